@@ -46,9 +46,9 @@ chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu'] 
     await search(text);
     await took(what, shown);
   }
-  await took('its calls, in the node’s first search of all blocks', 'The record begins');
+  await took('its calls, in the node’s first search of all blocks', 'The history starts');
   await search('zoe');
-  await took('another account with its calls', 'None. The record begins');
+  await took('another account with its calls', 'None. The history starts');
   began = performance.now();
   await page.getByRole('link', { name: 'Blocks' }).click();
   await took('the list of blocks', 'Older blocks');

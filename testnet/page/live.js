@@ -188,7 +188,7 @@ function showParameter() {
   $('#parameter').value = name;
   if (loaded.parameter !== `${name} ${value}`) $('#value').value = value;
   loaded.parameter = `${name} ${value}`;
-  setText($('#parameter-doc'), `${doc} From ${min} to ${max}; now ${value}.`);
+  setText($('#parameter-doc'), `${doc} From ${min} to ${max}; now ${value}.`.replace(/ (?=[%ατ])/g, '\u00a0'));
   render();
 }
 

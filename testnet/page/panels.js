@@ -257,7 +257,8 @@ const PANELS = {
   validator_trust: overEpochs('Vtrust', 'The part of each validator’s weights that was not clipped.',
     'validator_trust', isValidator),
   incentive: overEpochs('Incentive', 'Each miner’s share of miner emissions.', 'incentive', isMiner),
-  consensus: overEpochs('Consensus', 'For each miner, the highest weight that enough stake supports.', 'consensus', isMiner),
+  consensus: overEpochs('Consensus', 'For each miner, the highest weight that enough stake supports.',
+    'consensus', isMiner),
   emission_by_uid: overEpochs('Emission by neuron', 'Alpha paid to each neuron per epoch.', 'emission', () => true),
 };
 

@@ -363,7 +363,8 @@ function paintCells(pen, cells, highest, box) {
     const texts = [value ? value.toFixed(hasRoom ? 3 : 2) : '0'];
     if (hasRoom && isClipped) texts.push(`→ ${kept.toFixed(3)}`);
     const [side, half] = [pen.measure(texts) / 2 + 2, texts.length * em * .65];
-    if (isClipped && solid < width / 2 + side) pen.use('card').fillRect(middle - side, centre - half, 2 * side, 2 * half);
+    const isOnStripes = isClipped && solid < width / 2 + side;
+    if (isOnStripes) pen.use('card').fillRect(middle - side, centre - half, 2 * side, 2 * half);
     texts.forEach((text, line) =>
       pen.text(text, middle, centre - half + (line + .5) * em * 1.3, 'center', value ? 'text' : 'muted'));
   }));

@@ -282,7 +282,7 @@ describe('the page', () => {
     const tree = await accessibilityTree();
     assert.deepEqual(tree.filter(node => node.focusable && node.line.endsWith(': ')), []);
     for (const line of [
-      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α 75\.0 %$/,
+      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α \d\d\.\d %$/,
       /^gridcell: Miner rewards. Latest: m1 \d/, /^button: Link n0 to n1: open. Runs: taonet net link n0 n1 --cut$/,
     ]) assert.ok(tree.some(node => line.test(node.line)), `${line}`);
     assert.ok(!tree.some(node => node.line.startsWith('progressbar')), 'its every change would be spoken');

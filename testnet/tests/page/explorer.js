@@ -134,7 +134,9 @@ describe('the explorer', () => {
     assert.deepEqual(calls.map(call => call.result), ['executed', 'failed', 'refused']);
     for (const [index, { call, result, error }] of calls.toReversed().entries()) {
       const row = part('Calls').locator('tbody tr').nth(index);
-      assert.match(await row.textContent(), new RegExp(`${call}${result}${error ? `: ${error.name} Why` : '[^:]'}`));
+      assert.equal(await row.locator('[data-label=Call]').textContent(), call);
+      const outcome = await row.locator('[data-label=Result]').textContent();
+      assert.equal(outcome, error ? `${result}: ${error.name} Why?` : result);
       if (!error) continue;
       await row.getByRole('button').click();
       await shows('#answer', error.sentence);
@@ -147,6 +149,30 @@ describe('the explorer', () => {
     await page.getByRole('button', { name: 'Why add_stake did not succeed' }).click();
     await shows('#answer', calls[1].error.remedy.replaceAll('`', ''));
     await page.keyboard.press('Escape');
+  });
+
+  it('describes a call in a sentence, with its raw arguments one click away', async () => {
+    const [{ block, transaction }] = taonet('calls //zoe').calls;
+    for (const path of ['account/zoe', `block/${block}`, `transaction/${transaction}`]) {
+      await open(path);
+      const call = page.locator('#view :is(td, dd)', { hasText: 'Stake 5.0000 τ with val-a on subnet 1' });
+      await link('val-a', call).waitFor();
+      assert.doesNotMatch(await call.innerText(), /5000000000/);
+
+      await call.locator('summary').press('Enter');
+      assert.match(await call.innerText(), /amount: 5000000000\n/);
+    }
+  });
+
+  it('marks epochs in the list of blocks, and names the node that proposed each block', async () => {
+    await open('blocks?blocks=20');
+    await shows('#view td');
+    const column = name => page.locator(`#view td[data-label^=${name}]`).allTextContents();
+
+    assert.deepEqual(new Set(await column('Proposer')), new Set(['n0\u00a0(//Bob)']));
+    assert.deepEqual(await column('Epoch'), ['#1 of subnet 1, #1 of subnet 2', ...Array(19).fill('')]);
+    const time = new Date(taonet('query block 20').timestamp_ms).toISOString().slice(11, 19);
+    assert.equal((await column('Time'))[0], time);
   });
 
   it('finds a height, a hash, a name and an address', async () => {
@@ -166,7 +192,7 @@ describe('the explorer', () => {
     }
     taonet('subnets set-identity 1 --name see');
     await search('see');
-    await heading('Everything with the name see');
+    await heading('Results for see');
     await page.reload();
     await link('The account see').waitFor();
     await follow(link('Subnet 1 see'), 'Subnet 1 see');
@@ -188,7 +214,7 @@ describe('the explorer', () => {
       [`0x${transfer.id.slice(0, 8).toUpperCase()}`, 'Transaction: transfer'],
       ['ZO', 'Account //zoe'],
       [HOSTILE.slice(0, 4), `Subnet 2 ${HOSTILE}`],
-      ['val', 'Everything that begins with val'],
+      ['val', 'Results starting with val'],
     ]) {
       await search(text);
       await heading(title);
@@ -221,10 +247,10 @@ describe('the explorer', () => {
     for (const [text, message] of [
       ['999999', 'Block 999999 does not exist yet'],
       ['ab'.repeat(32), 'No stored block or transaction has this hash'],
-      ['ab'.repeat(6), 'no hash in the last 1,000 blocks begins like this'],
-      [`${zoe.slice(0, -1)}0`, 'no known name and no valid address'],
+      ['ab'.repeat(6), 'no hash in the last 1,000 blocks starts with it'],
+      [`${zoe.slice(0, -1)}0`, 'neither a known name nor a valid address'],
       ['bottom drive obey lake curtain', '(not shown)'],
-      ['<img src=y>', '`<img src=y>` is no known name'],
+      ['<img src=y>', '`<img src=y>` is neither a known name'],
     ]) {
       await search(text);
       await shows('#not-found', message);
@@ -252,7 +278,7 @@ describe('the explorer', () => {
     await open('account/eve');
     await link('Older calls').waitFor();
     const newest = await blocks();
-    await follow(link('Older calls'), 'What //Eve sent');
+    await follow(link('Older calls'), 'Calls sent by //Eve');
     assert.deepEqual([...new Set([...newest, ...await blocks()])].map(Number), heights.toReversed());
 
     await follow(link('Blocks', page), 'Blocks');
@@ -281,7 +307,7 @@ describe('the explorer', () => {
     for (const [width, colorScheme] of [[360, 'light'], [1280, 'dark']]) {
       await page.setViewportSize({ width, height: 800 });
       await page.emulateMedia({ colorScheme });
-      for (const path of ['block/20', 'account/zoe', 'subnet/2']) {
+      for (const path of ['blocks', 'block/20', 'account/zoe', 'subnet/2']) {
         await open(path);
         await shows(path.startsWith('account') ? '#view td button' : '#view td');
         await page.evaluate(axe.source);

@@ -15,6 +15,7 @@
 mod accounts;
 mod blocks;
 mod search;
+mod sentences;
 mod subnets;
 mod view;
 
@@ -30,17 +31,18 @@ use crate::{
     },
     network::record::NetworkRecord,
 };
+use sentences::ReportedCall;
 use serde_json::Value;
 use std::{collections::BTreeSet, str::FromStr};
 use taonet_chain::{AccountId, Code, Keypair, ethereum::Address};
 use taonet_node::{ApiError, Client, cli::Global, proto};
-use view::{Section, Text, View, link, linked, text};
+use view::{Section, Text, View, folded, link, linked, text};
 
 /// The longest path, in bytes. A search is a path too.
 const MAX_PATH: usize = 512;
 /// The most rows of a table in one view.
 const MAX_ROWS: usize = 100;
-/// The most characters of an event, or of the arguments in the view of a transaction.
+/// The most characters of an event, or of the raw arguments of a call.
 const MAX_SENTENCE: usize = 4_000;
 
 const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, account/ADDRESS, subnet/NETUID or \
@@ -158,7 +160,10 @@ impl Explorer<'_> {
         account.or_else(of_uri).ok_or_else(|| {
             let remedy =
                 "Use a height, an address, or the beginning of a name or of a hash (6 digits or more).";
-            ApiError::not_found(format!("{} is no known name and no valid address", quoted(word)), remedy)
+            ApiError::not_found(
+                format!("{} is neither a known name nor a valid address", quoted(word)),
+                remedy,
+            )
         })
     }
 
@@ -171,14 +176,22 @@ impl Explorer<'_> {
         link(self.name(address), format!("account/{address}"))
     }
 
+    /// An authority's account, after the name of its node if the node belongs to this network.
+    fn to_authority(&self, address: &str) -> Text {
+        match self.record.nodes.iter().find(|node| node.authority == address) {
+            Some(node) => text(&node.name) + "\u{a0}(" + self.to_account(address) + ")",
+            None => self.to_account(address),
+        }
+    }
+
     /// An event as the commands write it, with links to its accounts. An address within a longer text stays text.
-    fn sentence(&self, event: &proto::Event, limit: usize) -> Text {
+    fn sentence(&self, event: &proto::Event) -> Text {
         let fields = Value::Object(screens::fields(event));
         let values = texts(&fields);
 
         // These names belong to no network, so the sentence keeps its addresses.
         let sentence = screens::sentence(event, &Names::new(&[]));
-        linked(&sentence, limit, |word| {
+        linked(&sentence, MAX_SENTENCE, |word| {
             if !values.contains(word) {
                 None
             } else if word.parse::<AccountId>().is_ok() {
@@ -189,9 +202,16 @@ impl Explorer<'_> {
         })
     }
 
-    /// Formats the arguments of a call like the fields of an event.
-    fn arguments(&self, call: &str, json: String, limit: usize) -> Text {
-        self.sentence(&proto::Event { name: call.to_owned(), fields_json: json, netuid: None }, limit)
+    /// A sentence about a call, with its raw arguments folded away behind it.
+    fn describe(&self, name: &str, arguments: &Value) -> Text {
+        let call = ReportedCall { name, arguments, to_account: &|address| self.to_account(address) };
+
+        let fields = arguments.as_object().into_iter().flatten();
+        let lines = Vec::from_iter(fields.map(|(key, value)| format!("{key}: {value}")));
+        if lines.is_empty() {
+            return call.sentence();
+        }
+        call.sentence() + " " + folded("Raw", shorten(&lines.join("\n"), MAX_SENTENCE, false))
     }
 
     /// The position at which the table with this title begins, if the path gives one.

@@ -23,8 +23,6 @@ use taonet_node::ApiError;
 
 /// The number of calls in one view.
 const LISTED: usize = 20;
-/// The most characters of a call's arguments in that list. The view of its transaction has more.
-const MAX_ARGUMENTS: usize = 160;
 
 impl Explorer<'_> {
     pub(super) async fn account(&self, id: AccountId) -> Result<View, ApiError> {
@@ -35,11 +33,11 @@ impl Explorer<'_> {
             ("Address", Some(text(id))),
             ("Balance", Some(text(format!("{} τ", exact(account.balance))))),
             ("Nonce", Some(text(grouped(account.nonce)))),
-            ("Owned by the coldkey", (!account.owner.is_empty()).then(|| self.to_account(&account.owner))),
+            ("Coldkey", (!account.owner.is_empty()).then(|| self.to_account(&account.owner))),
             ("As of block", Some(to_block(account.height))),
         ]);
 
-        let columns = &["Subnet", "Hotkey", "Stake", "If sold now"];
+        let columns = &["Subnet", "Hotkey", "Stake", "Value if sold now"];
         let mut stakes = self.table(&path, "Stakes", columns, &account.stakes, |stake| {
             let size = text(format!("{} {}", amount(stake.alpha), if stake.netuid == 0 { 'τ' } else { 'α' }));
             let proceeds = text(format!("{} τ", amount(stake.proceeds)));
@@ -50,7 +48,7 @@ impl Explorer<'_> {
         if let Some(note) = account.stakes.iter().find_map(|stake| note.about(stake.netuid)) {
             stakes.footer = stakes.footer + " " + note;
         } else if account.stakes.is_empty() && !account.owner.is_empty() {
-            stakes.footer = stakes.footer + " What a hotkey earns belongs to its coldkey and to its stakers.";
+            stakes.footer = stakes.footer + " A hotkey’s rewards go to its coldkey and its stakers.";
         }
         if !account.stakes.is_empty() {
             let title = "What these stakes earn".to_owned();
@@ -95,12 +93,12 @@ impl Explorer<'_> {
 
         let section = Section {
             title: "Calls",
-            columns: &["Block", "Account", "Call", "Result", "Arguments"],
+            columns: &["Block", "Account", "Call", "Description", "Result"],
             rows,
             footer: older(&calls, &path) + calls.gaps().as_str(),
         };
         let whose = Vec::from_iter(addresses.iter().map(|address| self.name(address))).join(" and ");
-        Ok(View { path, title: format!("What {whose} sent"), sections: vec![section], continued: None })
+        Ok(View { path, title: format!("Calls sent by {whose}"), sections: vec![section], continued: None })
     }
 
     /// The cells of one call's row. Only a call that is in a block has links to its block and its transaction.
@@ -122,12 +120,12 @@ impl Explorer<'_> {
         let balance_note = self.balance_before(row.block, &row.account, error_in_block).await?;
         let result = result(&row.call, &row.fate(), row.error.as_ref(), &balance_note, command);
 
-        let arguments = self.arguments(&row.call, row.arguments.to_string(), MAX_ARGUMENTS);
-        Ok(vec![block, self.to_account(&row.account), call, result, arguments])
+        let description = self.describe(&row.call, &row.arguments);
+        Ok(vec![block, self.to_account(&row.account), call, description, result])
     }
 }
 
-/// The link to the calls before these, or else where the record begins.
+/// The link to the calls before these, or else where the history starts.
 fn older(calls: &Calls, path: &str) -> Text {
     let until = |block: u64| link("Older calls", format!("{path}?calls={block}"));
     match calls.calls.first().zip(calls.calls.last()) {
@@ -137,7 +135,7 @@ fn older(calls: &Calls, path: &str) -> Text {
             let rest = text("Further calls may be in block ") + to_block(oldest.block);
             rest + ". " + until(oldest.block.saturating_sub(1))
         }
-        Some(_) => text(format!("The record begins at block {}.", grouped(calls.first_block))),
-        None => text(format!("None. The record begins at block {}.", grouped(calls.first_block))),
+        Some(_) => text(format!("The history starts at block {}.", grouped(calls.first_block))),
+        None => text(format!("None. The history starts at block {}.", grouped(calls.first_block))),
     }
 }

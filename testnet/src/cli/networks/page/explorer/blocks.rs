@@ -5,7 +5,7 @@
 //! `Section::fields` leaves out a label whose value is `None`. `accounts.rs` shares `result` and `balance_before`.
 
 use super::{
-    Explorer, MAX_SENTENCE, found, to_block, to_subnet, to_transaction,
+    Explorer, found, to_block, to_subnet, to_transaction,
     view::{Section, Text, View, Why, link, text},
 };
 use crate::cli::{
@@ -18,6 +18,9 @@ use taonet_node::{ApiError, proto};
 
 /// The number of blocks on one page of their list.
 const LISTED: u64 = 20;
+
+/// The most subnets whose epochs a row of that list names.
+const MAX_EPOCHS: usize = 3;
 
 /// The state at a block, with its hotkeys and balances, is read only for this many of the newest blocks, because an
 /// archive node needs seconds for an old state.
@@ -53,6 +56,35 @@ fn result_of(transaction: &proto::ExecutedTransaction, balance_note: &str) -> Te
     )
 }
 
+fn arguments_of(transaction: &proto::ExecutedTransaction) -> serde_json::Value {
+    serde_json::from_str(&transaction.arguments_json).unwrap_or_default()
+}
+
+/// The time of day in UTC, such as `14:05:09`. The view of a block also shows the date.
+fn time_of_day(timestamp_ms: u64) -> String {
+    let seconds = timestamp_ms / 1_000;
+    format!("{:02}:{:02}:{:02}", seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60)
+}
+
+/// Joins texts with commas. Returns `None` if there are none.
+fn joined(items: impl Iterator<Item = Text>) -> Option<Text> {
+    items.reduce(|all, item| all + ", " + item)
+}
+
+/// Names the epochs that ran in a block, if any did.
+fn epochs(block: &proto::Block) -> Option<Text> {
+    let mut epochs = block.events.iter().filter(|event| event.name == "EpochRan").filter_map(|event| {
+        let index = screens::fields(event).get("index")?.as_u64()?;
+        Some(text(format!("#{} of ", grouped(index))) + to_subnet(event.netuid?))
+    });
+
+    let named = joined(epochs.by_ref().take(MAX_EPOCHS))?;
+    Some(match epochs.count() {
+        0 => named,
+        more => named + text(format!(" and {more} more")),
+    })
+}
+
 impl Explorer<'_> {
     pub(super) async fn blocks(&self) -> Result<View, ApiError> {
         let newest = self.client.status().await?.height;
@@ -65,13 +97,18 @@ impl Explorer<'_> {
             if before > 0 { page_link("Older blocks", before) } else { text("The chain begins here.") };
         for height in (before + 1..=last).rev() {
             let Some(block) = found(self.client.block_at(height).await)? else {
-                older = text("Older blocks are gone. A network that starts with --archive keeps all blocks.");
+                older = text("Older blocks were pruned. To keep all blocks, start a network with --archive.");
                 break;
             };
             let events = block.events.iter().filter(|event| !screens::is_empty_claim(event)).count();
-            let time = text(date(block.timestamp_ms));
-            let proposer = self.to_account(&block.proposer);
-            rows.push(vec![to_block(height), time, proposer, text(block.transactions.len()), text(events)]);
+            rows.push(vec![
+                to_block(height),
+                text(time_of_day(block.timestamp_ms)),
+                self.to_authority(&block.proposer),
+                text(block.transactions.len()),
+                text(events),
+                epochs(&block).unwrap_or_default(),
+            ]);
         }
 
         let newer = if last < newest {
@@ -79,7 +116,7 @@ impl Explorer<'_> {
         } else {
             Text::default()
         };
-        let columns = &["Block", "Time", "Proposer", "Transactions", "Events"];
+        let columns = &["Block", "Time (UTC)", "Proposer", "Transactions", "Events", "Epoch"];
         let sections = vec![Section { title: "", columns, rows, footer: newer + older }];
         Ok(View { path: "blocks".to_owned(), title: "Blocks".to_owned(), sections, continued: None })
     }
@@ -97,28 +134,27 @@ impl Explorer<'_> {
         let height = block.height;
         let newest = self.client.status().await?.height;
 
-        let mut signers = Text::default();
-        for signer in &block.signers {
-            signers = signers + self.to_account(signer) + " ";
-        }
+        let signers = joined(block.signers.iter().map(|signer| self.to_authority(signer)));
         let fields = Section::fields([
             ("Time", Some(text(date(block.timestamp_ms)))),
+            ("Epoch", epochs(&block)),
             ("Hash", Some(text(&block.hash))),
             ("Previous block", (height > 1).then(|| to_block(height - 1))),
             ("Next block", (height < newest).then(|| to_block(height + 1))),
-            ("Proposer", Some(self.to_account(&block.proposer))),
-            ("Signed by", Some(signers)),
+            ("Proposer", Some(self.to_authority(&block.proposer))),
+            ("Signed by", signers),
             ("State root", Some(text(&block.state_root))),
         ]);
 
         let path = format!("block/{height}");
-        let columns = &["Transaction", "Signer", "Call", "Result"];
+        let columns = &["Transaction", "Signer", "Call", "Description", "Result"];
         let transactions = self.table(&path, "Transactions", columns, &block.transactions, |transaction| {
             let id = to_transaction(&shorten(&transaction.id, 13, true), &transaction.id);
             vec![
                 id,
                 self.to_account(&transaction.signer),
                 text(&transaction.call),
+                self.describe(&transaction.call, &arguments_of(transaction)),
                 result_of(transaction, ""),
             ]
         });
@@ -130,8 +166,7 @@ impl Explorer<'_> {
         let invalid = || ApiError::invalid(format!("invalid hash {}", quoted(id)), "Use 64 hex digits.");
         let transaction = self.client.transaction(&Hash::from_hex(id).ok_or_else(invalid)?).await?;
 
-        let arguments: serde_json::Value =
-            serde_json::from_str(&transaction.arguments_json).unwrap_or_default();
+        let arguments = arguments_of(&transaction);
 
         // A call within another call may spend the TAO of somebody who did not sign, so the signer's balance says
         // nothing about its error.
@@ -144,7 +179,7 @@ impl Explorer<'_> {
             ("Block", Some(to_block(transaction.height))),
             ("Signer", Some(self.to_account(&transaction.signer))),
             ("Subnet", arguments["netuid"].as_u64().map(to_subnet)),
-            ("Arguments", Some(self.arguments(&transaction.call, transaction.arguments_json, MAX_SENTENCE))),
+            ("Description", Some(self.describe(&transaction.call, &arguments))),
             ("Fee", Some(text(format!("{} τ", exact(transaction.fee))))),
             ("Hash", Some(text(&transaction.id))),
         ]);
@@ -170,7 +205,7 @@ impl Explorer<'_> {
         let block = grouped(height);
         Ok(match self.client.at(height.saturating_sub(1)).account(&self.account_of(address)?).await {
             Ok(account) => format!("\nBefore block {block}, {name} had {} τ.", exact(account.balance)),
-            Err(error) => format!("\nThe balance of that time is unknown: {}.", error.sentence),
+            Err(error) => format!("\nThe balance at that time is unknown: {}.", error.sentence),
         })
     }
 
@@ -193,11 +228,7 @@ impl Explorer<'_> {
         }
 
         Ok(self.table(path, "Events", &["Event", "Subnet", "What happened"], &events, |event| {
-            vec![
-                text(&event.name),
-                event.netuid.map(to_subnet).unwrap_or_default(),
-                self.sentence(event, MAX_SENTENCE),
-            ]
+            vec![text(&event.name), event.netuid.map(to_subnet).unwrap_or_default(), self.sentence(event)]
         }))
     }
 }

@@ -66,11 +66,11 @@ impl Explorer<'_> {
         let (mut matches, mut missing) = self.exact_matches(wanted).await?;
         let same_name = subnets.iter().filter(|subnet| subnet.name.to_lowercase() == lowercase);
         matches.extend(same_name.map(Match::subnet));
-        let mut title = format!("Everything with the name {wanted}");
+        let mut title = format!("Results for {wanted}");
 
         // Otherwise, treat the text as the prefix of a name or of a hash.
         if matches.is_empty() && !wanted.is_empty() {
-            title = format!("Everything that begins with {wanted}");
+            title = format!("Results starting with {wanted}");
             let begins = |name: &str| {
                 let name = name.to_lowercase();
                 name.starts_with(&lowercase) || name.trim_start_matches('/').starts_with(&lowercase)
@@ -86,7 +86,7 @@ impl Explorer<'_> {
                 matches.extend(self.hashes_with_prefix(digits).await?);
                 if let Some(error) = &mut missing {
                     let blocks = grouped(SEARCHED_BLOCKS);
-                    error.sentence += &format!(", and no hash in the last {blocks} blocks begins like this");
+                    error.sentence += &format!(", and no hash in the last {blocks} blocks starts with it");
                     "For an older block or transaction, use its whole hash.".clone_into(&mut error.remedy);
                 }
             }
@@ -133,8 +133,8 @@ impl Explorer<'_> {
                 matches.push(Match::transaction(&hash, executed.height));
             }
 
-            let remedy = "Nodes forget old blocks, unless they run with --archive. A transaction that is in no \
-                          block is among the calls of its account.";
+            let remedy = "Nodes prune old blocks unless they run with --archive. If the transaction never \
+                          reached a block, look for it in its account’s calls.";
             missing = Some(ApiError::not_found("no stored block or transaction has this hash", remedy));
         }
 

@@ -38,7 +38,7 @@ impl Explorer<'_> {
     pub(super) async fn subnets(&self) -> Result<View, ApiError> {
         let all = self.client.subnets().await?.subnets;
         let path = "subnets".to_owned();
-        let columns = &["Subnet", "Name", "Owner", "Price", "New TAO in a block", "Neurons"];
+        let columns = &["Subnet", "Name", "Owner", "Price", "Emission per block", "Neurons"];
         let table = self.table(&path, "Subnets", columns, &all, |subnet| {
             let owner = self.owner(subnet).unwrap_or_default();
             let price = subnet.pool.as_ref().map_or(0, |pool| pool.price);
@@ -80,24 +80,26 @@ impl Explorer<'_> {
         let price = why("Why the price moves", format!("explain price --netuid {netuid}"));
         let last = subnet.last_epoch_block;
         let now = subnet.height;
-        let epoch = why("How this epoch paid", format!("explain epoch --netuid {netuid} --block {now}"));
+        let epoch = why(
+            "How this epoch’s emissions were distributed",
+            format!("explain epoch --netuid {netuid} --block {now}"),
+        );
         let stopped = screens::why_no_emission(&subnet).join("; ");
 
         let fields = Section::fields([
             ("Owner", self.owner(&subnet)),
-            ("Price of α", pool.map(|pool| tao(pool.price) + price)),
+            ("Alpha price", pool.map(|pool| tao(pool.price) + price)),
             ("Moving price", pool.map(|pool| tao(pool.moving_price))),
             ("Pool", pool.map(|pool| tao(pool.tao) + " and " + alpha(&subnet, pool.alpha))),
-            ("New TAO in a block", pool.map(|_| new_tao(&subnet))),
+            ("Emission per block", pool.map(|_| new_tao(&subnet))),
             ("No emission", (!stopped.is_empty()).then(|| text(&stopped))),
             ("Last epoch in block", has_had_epoch(&subnet).then(|| to_block(last) + epoch)),
-            ("Blocks between epochs", pool.map(|_| text(subnet.tempo))),
+            ("Tempo", pool.map(|_| text(subnet.tempo) + " blocks")),
             ("As of block", Some(to_block(subnet.height))),
         ]);
 
         let validators = roles::validators(&self.record, netuid, &neurons);
-        let columns =
-            &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Last epoch’s pay"];
+        let columns = &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Emission"];
         let table = self.table(&path, "Neurons", columns, &neurons, |neuron| {
             vec![
                 to_neuron(subnet.netuid, neuron.uid),
@@ -127,8 +129,11 @@ impl Explorer<'_> {
         let last = subnet.last_epoch_block;
         let command = format!("explain neuron {uid} --netuid {netuid} --block {}", subnet.height);
         let why = Why { title: format!("Why {name} earns this"), command, answer: None };
-        let note =
-            if screens::is_withheld(&metagraph, neuron) { " (withheld: a hotkey of the owner)" } else { "" };
+        let note = if screens::is_withheld(&metagraph, neuron) {
+            " (withheld: the subnet owner’s hotkey)"
+        } else {
+            ""
+        };
         let validators = roles::validators(&self.record, netuid, &metagraph.neurons);
         let was_in_epoch = has_had_epoch(subnet) && neuron.registered_at < last;
 
@@ -138,7 +143,7 @@ impl Explorer<'_> {
             ("Coldkey", Some(self.to_account(&neuron.coldkey))),
             ("Role", Some(role(&validators, neuron))),
             ("Stake", Some(alpha(subnet, neuron.stake))),
-            ("Emission of the last epoch", was_in_epoch.then(|| alpha(subnet, neuron.emission) + note + why)),
+            ("Emission, last epoch", was_in_epoch.then(|| alpha(subnet, neuron.emission) + note + why)),
             ("Incentive", Some(text(share(screens::incentive(neuron, &subnet.mechanism_split))))),
             ("Dividends", Some(text(share(neuron.dividends)))),
             ("Vtrust", Some(text(share(neuron.validator_trust)))),

@@ -30,7 +30,7 @@ pub(super) struct Section {
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Text(Vec<Span>);
 
-/// A run of plain text, a link to another view, or a button.
+/// A run of plain text, a link to another view, a button, or the label of folded raw data.
 #[derive(Debug, Default, Serialize)]
 struct Span {
     text: String,
@@ -38,6 +38,8 @@ struct Span {
     link: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<Why>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    raw: Option<String>,
 }
 
 /// An explanation that a button opens.
@@ -54,7 +56,12 @@ pub(super) fn text(text: impl ToString) -> Text {
 }
 
 pub(super) fn link(text: impl ToString, path: String) -> Text {
-    Text(vec![Span { text: text.to_string(), link: Some(path), why: None }])
+    Text(vec![Span { text: text.to_string(), link: Some(path), ..Span::default() }])
+}
+
+/// A label that unfolds `raw` when the reader clicks it.
+pub(super) fn folded(label: &str, raw: String) -> Text {
+    Text(vec![Span { text: label.to_owned(), raw: Some(raw), ..Span::default() }])
 }
 
 impl Add for Text {
@@ -71,7 +78,7 @@ impl Add<&str> for Text {
 
     fn add(mut self, more: &str) -> Text {
         match self.0.last_mut() {
-            Some(Span { text, link: None, why: None }) => text.push_str(more),
+            Some(Span { text, link: None, why: None, raw: None }) => text.push_str(more),
             _ => self.0.push(Span { text: more.to_owned(), ..Span::default() }),
         }
         self
@@ -82,7 +89,7 @@ impl Add<Why> for Text {
     type Output = Text;
 
     fn add(self, why: Why) -> Text {
-        self + " " + Text(vec![Span { text: "Why?".to_owned(), link: None, why: Some(why) }])
+        self + " " + Text(vec![Span { text: "Why?".to_owned(), why: Some(why), ..Span::default() }])
     }
 }
 
