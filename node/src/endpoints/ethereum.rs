@@ -2,8 +2,8 @@
 //! and by `POST /` on the port of the gRPC API.
 //!
 //! Rules:
-//! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. The one exception
-//!    is a request for the `pending` nonce, which also counts the transactions in the mempool.
+//! 1. Every block is final, so `latest`, `safe` and `finalized` all name the last block. The [`pending`] block and
+//!    nonce include the transactions in the mempool.
 //! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
 //!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Searching the logs is a slow read too, and
 //!    so is reading a block or a receipt with many logs.
@@ -23,6 +23,7 @@ mod blocks;
 mod fees;
 mod filters;
 mod logs;
+mod pending;
 mod simulation;
 mod submission;
 mod watch;
@@ -181,7 +182,7 @@ impl Endpoint {
                 "unknown account: the node has no keys; sign in the client, and use eth_sendRawTransaction",
             )),
             "eth_sendRawTransaction" => self.submit(&bytes(take::<1>(params)?[0])?).await,
-            "eth_getTransactionCount" if params[1] == "pending" => {
+            "eth_getTransactionCount" if matches!(Block::any(&params[1]), Ok(Block::Pending)) => {
                 let account = address(take::<2>(params)?[0])?.account();
                 Ok(quantity(self.context.next_nonce(account).await?))
             }
@@ -194,6 +195,7 @@ impl Endpoint {
                 take::<0>(params)?;
                 self.syncing().await
             }
+            _ if pending::is_requested(method, params) => self.answer_about_pending(method, params).await,
             _ if METHODS.contains(&method) => self.read(method, params).await,
             _ => {
                 // When ethers sees these words, it does without the method.

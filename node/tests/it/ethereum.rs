@@ -12,7 +12,7 @@ use taonet_chain::{
     contracts::{self, Message, TransactionType},
     ethereum::{Address, DEV_CHAIN_ID, DEV_KEYS},
 };
-use taonet_node::Handle;
+use taonet_node::{Handle, proto::Production};
 use taonet_subnets::amount::Tao;
 
 const ALICE: &str = DEV_KEYS[0].0;
@@ -321,4 +321,40 @@ async fn fuzz_every_ethereum_method_answers_or_refuses() {
     });
     assert!(answered > 0 || std::env::var("TAONET_FUZZ_SEED").is_ok(), "no request got past the checks");
     node.stop().await.expect("stopped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_pending_block_has_the_waiting_transactions_and_no_mined_ones() {
+    let fixture = Fixture::new("pending");
+    let node = funded(&fixture).await;
+    let client = node.client().expect("a client");
+    let result = |method: &str, params: Value| {
+        let mut answer = ask(&node, method, &params);
+        assert!(answer["error"].is_null(), "{method}: {answer}");
+        answer["result"].take()
+    };
+
+    let started = client.produce(Production::Manual, 0).await.expect("paused").started;
+    client.wait_for_height(started).await.expect("the last block");
+    let height = client.status().await.expect("a status").height + 1;
+    let mined = result("eth_sendRawTransaction", signed(0, |_| {}));
+    client.produce(Production::Manual, height).await.expect("one more block");
+    client.wait_for_height(height).await.expect("that block");
+
+    let waiting = result("eth_sendRawTransaction", signed(1, |_| {}));
+    let _behind_a_gap = result("eth_sendRawTransaction", signed(3, |_| {}));
+
+    let latest = result("eth_getBlockByNumber", json!(["latest", false]));
+    let pending = result("eth_getBlockByNumber", json!(["pending", false]));
+    assert_eq!(latest["transactions"], json!([mined]));
+    assert_eq!(pending["transactions"], json!([waiting]));
+    assert_eq!(pending["number"], format!("{:#x}", height + 1));
+    assert_eq!(pending["parentHash"], latest["hash"]);
+    assert_eq!(pending["hash"], Value::Null);
+
+    assert_eq!(result("eth_getBlockByNumber", json!(["pending", true]))["transactions"][0]["hash"], waiting);
+    assert_eq!(result("eth_getTransactionByBlockNumberAndIndex", json!(["pending", "0x0"]))["hash"], waiting);
+    assert_eq!(result("eth_getBlockTransactionCountByNumber", json!(["pending"])), "0x1");
+    assert_eq!(result("eth_getTransactionCount", json!([ALICE, { "blockNumber": "pending" }])), "0x2");
+    assert_eq!(result("eth_getBlockReceipts", json!(["pending"])), Value::Null);
 }

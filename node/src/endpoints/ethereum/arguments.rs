@@ -119,8 +119,10 @@ pub(super) fn number<T: TryFrom<u128>>(value: &Value) -> Answer<T> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Block {
     Earliest,
-    /// Also `safe`, `finalized` and `pending`.
+    /// Also `safe` and `finalized`.
     Latest,
+    /// The next block. Its state is that of the last block.
+    Pending,
     Number(u64),
     Hash(Hash),
 }
@@ -132,7 +134,8 @@ impl Block {
             "a block must be 0x and at most 16 hex digits, or earliest, latest, safe, finalized or pending";
         match value.as_str() {
             Some("earliest") => Ok(Block::Earliest),
-            Some("latest" | "safe" | "finalized" | "pending") => Ok(Block::Latest),
+            Some("latest" | "safe" | "finalized") => Ok(Block::Latest),
+            Some("pending") => Ok(Block::Pending),
             // `0x` and 64 digits are a hash, even if the value would fit a number.
             Some(hash) if hash.len() == 66 => Err(RpcError::params(text)),
             _ => number(value).map(Block::Number).map_err(|_| RpcError::params(text)),

@@ -67,7 +67,7 @@ impl Chain<'_> {
         let first = self.context.genesis.height;
         Ok(match block {
             Block::Earliest => Some(first),
-            Block::Latest => Some(self.head.height),
+            Block::Latest | Block::Pending => Some(self.head.height),
             Block::Number(height) => (first..=self.head.height).contains(&height).then_some(height),
             Block::Hash(hash) if hash == self.context.genesis_hash => Some(first),
             Block::Hash(hash) => self.view.height_of(&hash)?,
@@ -161,6 +161,24 @@ impl Chain<'_> {
             };
             fields["transactions"] = all.iter().map(show).collect();
             fields["uncles"] = json!([]);
+        }
+        Ok(fields)
+    }
+
+    /// The header of the block after `parent`, which has not been executed.
+    pub(super) fn pending_header(&self, parent: &Head, is_empty: bool) -> Answer {
+        // The genesis has no results either, so most fields are the same.
+        let mut fields = self.block(Block::Earliest, None)?;
+
+        fields["number"] = quantity(parent.height.saturating_add(1));
+        fields["hash"] = Value::Null;
+        fields["parentHash"] = hex_text(&parent.id.0).into();
+        fields["mixHash"] = fields["parentHash"].clone();
+        fields["timestamp"] = quantity(parent.timestamp_ms / 1_000);
+
+        // go-ethereum's client refuses a block that has transactions and the root of an empty trie.
+        if !is_empty {
+            fields["transactionsRoot"] = hex_text(&Hash::ZERO.0).into();
         }
         Ok(fields)
     }

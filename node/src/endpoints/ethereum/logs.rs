@@ -90,6 +90,11 @@ impl Query {
 
     /// The answer to `eth_getLogs`.
     pub(super) fn search(&self, chain: &Chain<'_>) -> Answer {
+        // The pending block has not been executed, so it has no logs.
+        if self.from == Block::Pending {
+            return Ok(Value::Array(Vec::new()));
+        }
+
         let height = |block| match block {
             Block::Number(height) => Ok(height),
             _ => chain.height(block),
