@@ -81,7 +81,7 @@ macro_rules! calls {
             #[doc(hidden)]
             pub const FIELDS: &[[&str; 3]] = &[$($($([stringify!($name), stringify!($field), stringify!($type)],)*)?)*];
 
-            /// The name of the call on the public network.
+            /// The name of the call in subtensor.
             pub const fn name(&self) -> &'static str {
                 match self { $(Call::$call { .. } => stringify!($name)),* }
             }
@@ -413,7 +413,7 @@ calls! {
     153 dev_set_moving_price DevSetMovingPrice { netuid: u16, price: i128 } costs 200, by ONLY_ANY, Development;
     /// Sets the owner of a subnet or of root.
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, by ONLY_ANY, Development;
-    /// Sets parameters by the keys and encoded values of the public network's storage.
+    /// Sets parameters by the keys and encoded values of subtensor's storage.
     155 dev_set_storage DevSetStorage { items: Vec<(Vec<u8>, Vec<u8>)> }
         costs 200 * items.len().max(1) as u64, by ONLY_ANY, Development;
     /// Like `burned_register`, but replaces the neuron with this UID, even if it is immune or a slot is free.

@@ -91,7 +91,7 @@ pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transacti
     Transaction::sign(&key(signer), body(chain, signer, call))
 }
 
-/// The next transaction of a signer, as an extrinsic that never expires. `call` is in the public network's encoding.
+/// The next transaction of a signer, as an extrinsic that never expires. `call` is in subtensor's encoding.
 pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, call: &[u8]) -> Transaction {
     let key = key(signer);
     let genesis = chain.genesis();

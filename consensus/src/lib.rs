@@ -160,7 +160,7 @@ impl Error {
             ),
             Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or raise the tip."),
             Error::NotDevelopment => cannot_mine(
-                "Start a development network with `taonet up`. To give it the limits of the public network, \
+                "Start a development network with `taonet up`. To give it mainnet's limits, \
                  write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.",
             ),
             Error::InProgress => cannot_mine("Pause all nodes first, as `taonet dev` does."),

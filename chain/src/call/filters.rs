@@ -21,7 +21,7 @@ pub const SMALL_TRANSFER: u64 = 500_000_000;
 
 macro_rules! proxy_types {
     ($($name:ident)*) => {
-        /// What a proxy may do. The names and their numbers are the public network's.
+        /// What a proxy may do. The names and their numbers are subtensor's.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[derive(BorshSerialize, BorshDeserialize, Encode, Decode, Serialize)]
         #[allow(missing_docs)]

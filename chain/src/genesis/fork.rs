@@ -123,7 +123,7 @@ records! {
         uid: u16,
         /// The block in which it was published.
         block: u64,
-        /// Its fields as the public network encodes them, in hex.
+        /// Its fields as subtensor encodes them, in hex.
         fields: String,
     }
 

@@ -232,12 +232,12 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
         }
         Some(me) if me.incentive == 0 => {
             tracing::info!(
-                "block {height}: no pay in the last epoch; see `taonet explain neuron {name} -u {netuid}`"
+                "block {height}: no reward in the last epoch; see `taonet explain neuron {name} -u {netuid}`"
             );
         }
         Some(me) => {
             let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
-            tracing::info!("block {height}: {name} earns {percent:.1} % of the miners' pay");
+            tracing::info!("block {height}: {name} earns {percent:.1} % of the miners' emissions");
         }
         None => tracing::warn!("{name} has no UID: run `taonet subnets register -u {netuid} -H {name}`"),
     }

@@ -209,10 +209,10 @@ fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
     net.run("net kill n3");
     net.node_sees(0, &["AuthorityAbsent"]);
     let log = || fs::read_to_string(text(&nodes(&net.record)[0], "log")).expect("a log");
-    until("the node logs it", || log().contains("not well: the authority n3 is connected to no node"));
+    until("the node logs it", || log().contains("unhealthy: the authority n3 is connected to no node"));
     net.mend(&["NodeDown"]);
-    until("the node logs it", || log().contains("well again"));
-    assert_eq!(log().matches("not well: the authority n3").count(), 1);
+    until("the node logs it", || log().contains("healthy again"));
+    assert_eq!(log().matches("unhealthy: the authority n3").count(), 1);
 
     net.run("net kill n2");
     net.run("net pause n3");

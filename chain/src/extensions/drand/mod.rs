@@ -78,7 +78,7 @@ impl Due {
     }
 }
 
-/// Why a timelocked field of a commitment could not be revealed. The names are the public network's.
+/// Why a timelocked field of a commitment could not be revealed. The names are subtensor's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub enum RevealFailure {
     /// The bytes do not have drand's format.

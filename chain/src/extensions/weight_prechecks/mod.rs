@@ -26,7 +26,7 @@ use crate::{
     ledger::{epochs::Mechanism, null::is_null},
 };
 
-/// The most blocks by which a commit can miss a round that its client has predicted. The public network leaves a
+/// The most blocks by which a commit can miss a round that its client has predicted. Mainnet leaves a
 /// client 36 seconds or more to send the commit, and fast blocks would leave it less than one.
 const MAX_ROUND_DELAY: u64 = 32;
 

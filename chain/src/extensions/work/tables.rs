@@ -19,7 +19,7 @@ tables! {
     LAST_WORK: Table<AccountId, u64> = 200, "The block on which the last proof of work of each hotkey was based.";
 }
 
-/// The greatest age of a proof of work, in milliseconds. It equals five blocks of the public network. A network with
+/// The greatest age of a proof of work, in milliseconds. It equals five blocks on mainnet. A network with
 /// other slots allows at least 5 blocks, and at most the 256 whose hashes it knows.
 const MAX_WORK_AGE_MS: u64 = 60_000;
 

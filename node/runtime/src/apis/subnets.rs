@@ -429,7 +429,7 @@ pub(super) enum HyperparamValue {
     U16(Compact<u16>),
     U32(Compact<u32>),
     U64(Compact<u64>),
-    #[allow(dead_code, reason = "the public network has the variant, and no hyperparameter of that type")]
+    #[allow(dead_code, reason = "subtensor has the variant, and no hyperparameter of that type")]
     U128(Compact<u128>),
     TaoBalance(Compact<u64>),
     I32F32(FixedI64),

@@ -20,7 +20,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{amount::Alpha, yuma::Row};
 
-/// The maximum number of neurons of a forked subnet: as many as the public network's first subnets could have.
+/// The maximum number of neurons of a forked subnet: as many as mainnet's first subnets could have.
 const MAX_NEURONS: u16 = 4_096;
 
 /// The maximum number of parents of a neuron. The time to link the parents to their child grows with the square of

@@ -246,13 +246,13 @@ impl Monitor {
             if names == previous && names != logged {
                 for problem in &problems {
                     tracing::warn!(
-                        "the network is not well: {}; what to try: {}",
+                        "the network is unhealthy: {}; what to try: {}",
                         problem.sentence,
                         problem.remedy
                     );
                 }
                 if problems.is_empty() {
-                    tracing::info!("the network is well again");
+                    tracing::info!("the network is healthy again");
                 }
                 logged.clone_from(&names);
             }

@@ -123,7 +123,7 @@ fn own_rounding(replay: &Replay, rewards: &Compared) -> Option<String> {
     let has_split =
         added_params::runtime(after).owner_split && emission::split(after, *netuid) != Split::DEFAULT;
     (is_small && has_split).then(|| {
-        "The subnet does not have the default split. How the public network then rounds the emission of neurons is \
+        "The subnet does not have the default split. How mainnet then rounds the emission of neurons is \
          not known, and these differences are small enough for a rounding."
             .to_owned()
     })
