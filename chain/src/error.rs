@@ -100,7 +100,7 @@ macro_rules! call_errors {
             /// All errors, sorted by number.
             pub const ALL: &[CallError] = &[$(CallError::$name),*];
 
-            /// The name of the error, as on the public network.
+            /// The name of the error, as in subtensor.
             pub const fn name(self) -> &'static str {
                 match self { $(CallError::$name => stringify!($name)),* }
             }
@@ -304,7 +304,7 @@ call_errors! {
     605 InvalidValue InvalidArgument "The value conflicts with other settings of the network."
         "Look up the parameter's rule in the list of parameters.";
     606 TxRateLimitExceeded RateLimited "This setting was changed too recently."
-        "Wait. Most settings are limited by owner_hyperparam_rate_limit, and child keys by set_children_rate_limit.";
+        "Wait. `taonet calls ACCOUNT` names the limit for this call, and the block from which it is allowed.";
     607 EpochTriggerAlreadyPending AlreadyExists "A triggered or deferred epoch is already pending."
         "Wait until it has run.";
     608 AutoEpochAlreadyImminent AlreadyExists "The regular epoch will run sooner than a triggered epoch would."
@@ -397,7 +397,7 @@ call_errors! {
     800 InvalidIpType InvalidArgument "The address is neither IPv4 nor IPv6."
         "Use ip_type 4 or 6.";
     801 InvalidIpAddress InvalidArgument "This address cannot be served."
-        "Use an address that others can reach, or 127.0.0.2. The public network refuses 127.0.0.1 and ::1.";
+        "Use an address that others can reach, or 127.0.0.2. Mainnet refuses 127.0.0.1 and ::1.";
     802 InvalidPort InvalidArgument "Port 0 cannot be served."
         "Use the port on which the axon or Prometheus is served.";
     803 ServingRateLimitExceeded RateLimited "The hotkey published its address too recently."
@@ -437,7 +437,8 @@ call_errors! {
         "Choose an unused coldkey, or let the new coldkey sign `taonet tx accept-coldkey-swap`.";
     822 ColdkeySwapAnnounced NotAuthorized
         "The coldkey is about to be swapped: it can do nothing else, and nobody can give it stake."
-        "Make the swap, take the announcement back, or dispute it if it is not yours.";
+        "Make the swap, take the announcement back, or dispute it if it is not yours. Unlike taonet, subtensor would \
+         accept incoming stake, and a shielded call before the swap is due.";
     823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
         "Ask governance to reset or swap the coldkey.";
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
@@ -536,7 +537,7 @@ call_errors! {
     985 ContractTrapped InvalidArgument "The contract has an invalid instruction, or its code is too long."
         "Compile it for the EVM version cancun, and keep its code within 24,576 bytes.";
     986 InvalidPrecompileCall InvalidArgument "The precompile has no such function, or an argument is out of range."
-        "Compare the call with the precompiles in the book's page on contracts.";
+        "Compare the call with the book's page Precompiles.";
     987 IndirectPrecompileCall NotAuthorized "A delegated or static call cannot change the ledger."
         "Call the precompile with an ordinary call.";
     988 AllowanceTooLow NotAuthorized "The caller is trying to spend more than allowed."

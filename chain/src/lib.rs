@@ -51,6 +51,8 @@ pub mod query;
 pub mod roles;
 pub mod state;
 pub mod step;
+#[doc(hidden)]
+pub mod stricter;
 #[cfg(test)]
 mod testing;
 pub mod text;
@@ -116,16 +118,18 @@ error::errors! {
         UnusableSigner "nobody can sign for this account";
         Era(max: u64) "the extrinsic's era is malformed, or its birth block is not among the last {max}";
         UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
-        Unavailable(call: &'static str) "{call} cannot be called on this network: it is not modelled";
+        Unavailable(call: &'static str)
+            "{call} cannot be called on this network: it is not modelled, although subtensor has this call";
         StorageKey(start: String)
             "System.set_storage cannot write the item with the key 0x{start}. Here it writes parameters, SubnetOwner, \
-             SubnetMovingPrice and Drand; change other state with its call, or with `taonet dev`";
+             SubnetMovingPrice and Drand; change other state with its call, or with `taonet dev`. Only taonet \
+             refuses this; subtensor would accept any key";
         StorageValue(item: &'static str)
             "System.set_storage cannot write this {item}: the key or the value has another type, or the value is \
-             out of range. The book's page Parameters has the ranges";
+             out of range. The book's page Parameters has the ranges; subtensor would accept any value";
         NestedBatch "a batch contains a development call, or batches are nested too deeply";
         UnequalLists "the lists of revealed weights have different lengths";
-        NotText "a text field is not valid UTF-8";
+        NotText "a text field is not valid UTF-8. Only taonet refuses this; subtensor would accept any bytes";
         PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here";
         EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
         Rlp "the transaction is not in canonical RLP, or has no chain id (EIP-155)";

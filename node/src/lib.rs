@@ -41,7 +41,7 @@ mod system;
 
 pub use endpoints::{page, substrate};
 #[doc(hidden)]
-pub use operations::{health, neuron_links, team};
+pub use operations::{calls::inner::find_call, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
 #[doc(hidden)]

@@ -38,7 +38,7 @@ corrections! {
     2 PublicTimelocks "With `public_timelocks`, as on `taonet localnet`, timelocks without the shim are accepted.";
     2 StartedSubnetsEmit "With the preset `mainnet`, the started subnets of a network file get TAO emission.";
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
-    2 PublicExtrinsics "Extrinsics have the public network's signed extensions, with `CheckMetadataHash`.";
+    2 PublicExtrinsics "Extrinsics have mainnet's signed extensions, with `CheckMetadataHash`.";
     2 Create2Deployer "A development network starts with the CREATE2 deployer.";
     2 SetterChecks "Setters of parameters have subtensor's rights, freeze windows, bounds and errors.";
     2 SubnetChecks "Registrations, addresses and the calls of a subnet's owner have subtensor's checks and errors.";
@@ -62,7 +62,7 @@ corrections! {
     2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
     3 Records "The chain records the dividends of stakers, the lineage of keys and burned alpha, for clients to read.";
     3 MinAlpha "Under 495, `alpha_low` and `alpha_high` must be at least 1,639.";
-    3 AccountTypes "With `wrapped_balances`, `System.Account` has the types of today's public network.";
+    3 AccountTypes "With `wrapped_balances`, `System.Account` has the same types as on today's mainnet.";
     3 FreeFailures "An extrinsic without a fee that subtensor's pool accepts enters a block, even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
     3 IdlePools "Under 495, the weights of a pool are computed anew even in a block that gives it no liquidity.";

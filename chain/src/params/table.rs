@@ -438,7 +438,7 @@ params! {
     1_081 evm_whitelist_disabled bool = true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether everybody may deploy contracts; always on.";
     1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
-        "The version of the public network's rules that this network follows.";
+        "The version of Bittensor's rules that this network follows.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether contracts under runtime 425 can call all precompile functions, and not only the first ones.";
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
@@ -450,7 +450,7 @@ params! {
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether timelocks for the public drand beacon are accepted, although they never open here.";
     1_096 wrapped_balances bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether System.Account wraps its balances, as today's public network does. SDK 9 cannot read those.";
+        "Whether System.Account wraps its balances, as mainnet does today. SDK 9 cannot read those.";
     1_100 emission_bar_rank u16 = 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds as "EmissionBarRank"
         if emission_gate
         "The bar of the emission gate is the subnet with this rank; 0 lets emission_bar_quantile decide.";

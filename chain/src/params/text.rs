@@ -215,8 +215,31 @@ impl Param {
     pub fn remark(&self, text: &str, value: i128) -> Option<String> {
         let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
 
-        // What the user may have meant instead.
-        let alternative = match (self.unit, self.unit.one()) {
+        let alternative = self.with_unit(raw)?;
+        let hint = if self.accepts(&alternative) {
+            format!("; for more, write `{alternative}`")
+        } else {
+            String::new()
+        };
+
+        Some(format!("{self} = {raw} is read as the chain's integer, which is {}{hint}", self.display(value)))
+    }
+
+    /// If `text` was taken as the raw `value` but would also be valid with a unit, returns it with that unit.
+    #[doc(hidden)]
+    pub fn other_reading(&self, text: &str, value: i128) -> Option<String> {
+        let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
+
+        self.with_unit(raw).filter(|alternative| self.accepts(alternative))
+    }
+
+    fn accepts(&self, text: &str) -> bool {
+        self.unit.read(text).is_ok_and(|value| self.allows(value))
+    }
+
+    /// Writes an integer with the unit that the user may have had in mind; `None` if the parameter is a plain number.
+    fn with_unit(&self, raw: i128) -> Option<String> {
+        Some(match (self.unit, self.unit.one()) {
             (Unit::Rao, _) => format!("{raw} TAO"),
             (Unit::Alpha, _) => format!("{raw} alpha"),
             (Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths, _) if raw != 1 => {
@@ -224,10 +247,6 @@ impl Param {
             }
             (_, Some(_)) => format!("{raw}.0"),
             (_, None) => return None,
-        };
-        let is_possible = self.unit.read(&alternative).is_ok_and(|value| self.allows(value));
-        let hint = if is_possible { format!("; for more, write `{alternative}`") } else { String::new() };
-
-        Some(format!("{self} = {raw} is read as the chain's integer, which is {}{hint}", self.display(value)))
+        })
     }
 }

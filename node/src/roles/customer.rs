@@ -157,9 +157,17 @@ impl<'c, C: Chain> Customer<'c, C> {
         let reason = purchases
             .first()
             .and_then(|best| Some(format!("{}: {}", chain::name(&best.hotkey), best.error.as_ref()?)));
-        let reason = reason.unwrap_or_else(|| "no miner can be asked yet".to_owned());
+        let Some(reason) = reason else {
+            let sentence = format!("no miner runs on `{}`, or none can be asked yet", quoted(&name));
+            let remedy =
+                "Check the miners with `taonet status`. A network that was started with --bare runs none.";
+            return Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, remedy));
+        };
+
         let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
-        let remedy = format!("Check the payer's balance, --max-price, and `taonet subnets show {netuid}`.");
+        let remedy = format!(
+            "Check that the miners run, the payer's balance, --max-price, and `taonet subnets show {netuid}`."
+        );
         Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, &remedy))
     }
 

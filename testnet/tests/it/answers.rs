@@ -4,6 +4,7 @@
 mod bounds;
 mod causes;
 mod market_note;
+mod mistakes;
 mod notes;
 mod omitted;
 mod plain;

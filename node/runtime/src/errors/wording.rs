@@ -7,7 +7,7 @@
 //! this.
 
 use std::{collections::BTreeMap, sync::LazyLock};
-use taonet_chain::CallError;
+use taonet_chain::{CallError, stricter};
 
 /// The official SDK's tests compare the texts of the pallet `Proxy` word for word.
 const FIXED_TEXTS: &[(&str, &str)] = &[
@@ -43,16 +43,21 @@ const HEADINGS: &[(&str, &str)] = &[
 
 /// The lines for the error with this name; none if this network never returns it.
 pub(super) fn docs(name: &str) -> Vec<&'static str> {
-    static LINES: LazyLock<BTreeMap<&str, (String, &str)>> = LazyLock::new(|| {
-        let lines =
-            |error: &CallError| (format!("{}. {}", heading(error.name()), error.sentence()), error.remedy());
-        CallError::ALL.iter().map(|error| (error.name(), lines(error))).collect()
-    });
+    static LINES: LazyLock<BTreeMap<&str, Vec<String>>> =
+        LazyLock::new(|| CallError::ALL.iter().map(|&error| (error.name(), lines(error))).collect());
 
     match find(FIXED_TEXTS, name) {
         Some(text) => vec![text],
-        None => LINES.get(name).map_or(Vec::new(), |(first, remedy)| vec![first.as_str(), *remedy]),
+        None => LINES.get(name).into_iter().flatten().map(String::as_str).collect(),
     }
+}
+
+fn lines(error: CallError) -> Vec<String> {
+    let message = format!("{}. {}", heading(error.name()), error.sentence());
+    let mut lines = vec![message, error.remedy().to_owned()];
+
+    lines.extend(stricter::note(error).map(str::to_owned));
+    lines
 }
 
 fn find(table: &[(&str, &'static str)], name: &str) -> Option<&'static str> {

@@ -12,6 +12,8 @@
 //!
 //! A call that has failed, or was not tried, has left no events. The calls inside it share its result.
 
+use crate::rpc::convert;
+use serde_json::Value;
 use std::borrow::Cow;
 use taonet_chain::{
     AccountId, BatchMode, Body, Call, CallError, Event, Inner,
@@ -63,6 +65,13 @@ pub(crate) fn leaves<'a>(body: &'a Body, result: CallResult, events: &[Event]) -
     walk.visit(body.signer, &body.call, result);
     walk.leaves.reverse();
     walk.leaves
+}
+
+/// Finds the call in a transaction that the API lists with this name and these arguments.
+pub fn find_call(body: &Body, name: &str, arguments: &Value) -> Option<Call> {
+    let mut calls = leaves(body, None, &[]).into_iter().map(|leaf| leaf.call);
+
+    calls.find(|call| call.name() == name && convert::arguments(call) == *arguments).map(Cow::into_owned)
 }
 
 /// The calls that `call` makes right away; `None` if it makes none, or only later.

@@ -16,12 +16,13 @@ use taonet_chain::{
     ledger::{
         added_params,
         governance::governance,
-        neurons, null, params,
+        neurons, null, params, stakes,
         subnets::{self, ROOT},
     },
     params::{Param, ParamId, Rate, WhoMaySet},
     query,
     state::{Overlay, StateRead},
+    stricter,
 };
 
 /// An explained error.
@@ -92,6 +93,10 @@ pub fn advice(
     let failure =
         FailedCall { state, next: height.saturating_add(1), origin, call, error, netuid: netuid(call) };
     let text = failure.wait().or_else(|| failure.range()).unwrap_or_else(|| match (error, call) {
+        (CallError::AmountTooLow | CallError::NotEnoughStakeToWithdraw, _) if failure.has_no_stake() => {
+            "The coldkey has no stake with this hotkey on this subnet. `taonet stake list ACCOUNT` shows its stakes."
+                .into()
+        }
         (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
             "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
         }
@@ -111,6 +116,7 @@ pub fn advice(
         (CallError::BadOrigin, _) if failure.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
             "There is no such subnet, so nobody owns it. List the subnets and check the number.".into()
         }
+        (CallError::NonAssociatedColdKey, Call::SetOwnerHotkey { .. }) => "Use another hotkey.".into(),
         (CallError::StakeUnavailable, _) => {
             super::collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
         }
@@ -125,7 +131,9 @@ pub fn advice(
         _ => error.remedy().to_owned(),
     });
 
-    text.split(' ').map(|word| failure.with_value(word)).collect::<Vec<_>>().join(" ")
+    let mut words: Vec<String> = text.split(' ').map(|word| failure.with_value(word)).collect();
+    words.extend(stricter::note_for_call(call, error).map(str::to_owned));
+    words.join(" ")
 }
 
 /// The subnet whose parameters limit a call.
@@ -148,6 +156,7 @@ fn netuid(call: &Call) -> Option<u16> {
         | Call::BurnedRegister { netuid, .. }
         | Call::RegisterLimit { netuid, .. }
         | Call::Register { netuid, .. }
+        | Call::PowRegister { netuid, .. }
         | Call::SetChildkeyTake { netuid, .. }
         | Call::SetAlphaValues { netuid, .. }
         | Call::SetMechanismSplit { netuid, .. }
@@ -171,7 +180,7 @@ fn netuid(call: &Call) -> Option<u16> {
         | Call::DevSetSubnetOwner { .. } | Call::DevRegisterAt { .. } | Call::BatchSetWeights { .. }
         | Call::BatchCommitWeights { .. } | Call::AssociateEvmKey { .. }
         | Call::EnableVotingPowerTracking { .. } | Call::DisableVotingPowerTracking { .. }
-        | Call::AddCollateral { .. } | Call::SetMinCollateral { .. } | Call::PowRegister { .. }
+        | Call::AddCollateral { .. } | Call::SetMinCollateral { .. }
         | Call::TrimNullUids { .. } | Call::MoveStakeLimit { .. } | Call::TransferStakeAndHotkey { .. }
         // These calls name no subnet.
         | Call::Transfer { .. } | Call::TransferKeepAlive { .. } | Call::TransferAll { .. }
@@ -379,6 +388,13 @@ impl FailedCall<'_> {
         }
     }
 
+    /// Whether the call takes from a stake that its origin does not have.
+    fn has_no_stake(&self) -> bool {
+        let Some((hotkey, netuid)) = self.call.stake_flow().and_then(|flow| flow.from) else { return false };
+
+        stakes::stake(self.state, netuid, hotkey, self.origin).is_zero()
+    }
+
     fn is_null(&self) -> bool {
         self.netuid.is_some_and(|netuid| null::is_null(self.state, netuid))
     }
@@ -445,7 +461,7 @@ mod tests {
 
     #[test]
     fn the_waiting_time_of_an_error_is_the_parameter_in_its_remedy() {
-        let own_rules = [CallError::TxRateLimitExceeded, CallError::AdminActionProhibitedDuringWeightsWindow];
+        let own_rules = [CallError::AdminActionProhibitedDuringWeightsWindow];
         for error in CallError::ALL.iter().filter(|error| !own_rules.contains(error)) {
             let waits = matches!(error.code(), Code::RateLimited | Code::TooEarly);
             let named = error.remedy().split(' ').find_map(parameter).filter(|_| waits);

@@ -13,15 +13,18 @@ use crate::{
         output::table::Table,
     },
     network::{
-        calls::{Calls, MAX_CALLS, Row, Wanted},
+        calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
         faults::neuron_links::{Traffic, traffic},
     },
 };
 use clap::Args;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use taonet_chain::AccountId;
-use taonet_node::{ApiError, Client};
+use taonet_chain::{AccountId, CallError, Code, stricter};
+use taonet_node::{ApiError, Client, find_call};
+
+/// How many of the newest failed calls get advice of their own. Each costs a few requests to the node.
+const MAX_ADVISED: usize = 20;
 
 #[derive(Args)]
 pub(crate) struct Arguments {
@@ -48,9 +51,18 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
     // The name of a neuron also stands for its coldkey.
     accounts.extend(names.find_account(&format!("{account}.cold")).filter(|coldkey| *coldkey != accounts[0]));
 
-    let calls =
+    let mut calls =
         list(names, &session.client, Wanted { accounts: accounts.clone(), since, until, last: last.into() })
             .await?;
+
+    let failed = calls.calls.iter_mut().filter(|row| row.result == CallOutcome::Failed);
+    for row in failed.rev().take(MAX_ADVISED) {
+        if let Some(advice) = advice(session, row).await
+            && let Some(error) = &mut row.error
+        {
+            error.remedy = advice;
+        }
+    }
 
     let mut value = json!(calls);
     value["accounts"] = json!(accounts);
@@ -65,6 +77,23 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
         text(&calls, &accounts, since, names) + &connection.as_ref().map(about).unwrap_or_default()
     });
     Ok(())
+}
+
+/// For a call that has failed in its block, says which rate limit has refused it and when it is allowed, or that
+/// subtensor would accept it. Returns `None` for other errors, and if this node does not have the block.
+async fn advice(session: &Session, row: &Row) -> Option<String> {
+    let error = CallError::from_number(row.error.as_ref()?.number.try_into().ok()?)?;
+    let must_wait = matches!(error.code(), Code::RateLimited | Code::TooEarly);
+    if !must_wait && stricter::note(error).is_none() {
+        return None;
+    }
+
+    let block = session.client.raw_block(row.block).await.ok()?.committed.block;
+    let transaction = block.transactions.iter().find(|sent| sent.id().to_string() == row.transaction)?;
+    let call = find_call(&transaction.body, &row.call, &row.arguments)?;
+    let account = session.names.account(&row.account).ok()?;
+
+    Some(session.with_advice(error.into(), account, call).await.remedy)
 }
 
 /// The connections and requests of the program that has this hotkey, if the nodes count them.
@@ -138,12 +167,7 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
         format!("Calls of {whose}, up to block {}\n{table}\n", calls.height)
     };
 
-    // Explain each kind of error once, below the table.
-    let errors =
-        BTreeMap::from_iter(calls.calls.iter().flat_map(|row| &row.error).map(|error| (&error.name, error)));
-    for (name, error) in errors {
-        text += &format!("{name}: {}. {}\n", error.sentence.trim_end_matches('.'), error.remedy);
-    }
+    text += &explain_errors(&calls.calls);
 
     // Say which older calls are missing from the list.
     text += &match calls.calls.first() {
@@ -157,6 +181,22 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
     };
 
     text + &calls.gaps()
+}
+
+/// Explains each error once for each kind of call, because different calls may need different advice.
+fn explain_errors(rows: &[Row]) -> String {
+    let mut newest = BTreeMap::new();
+    for row in rows {
+        if let Some(error) = &row.error {
+            newest.insert((&error.name, &row.call), error);
+        }
+    }
+
+    let mut text = String::new();
+    for ((name, call), error) in newest {
+        text += &format!("{call}, {name}: {}. {}\n", error.sentence.trim_end_matches('.'), error.remedy);
+    }
+    text
 }
 
 /// The arguments of a call in one short line. `--json` has them whole.

@@ -31,6 +31,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{
+    Code,
     genesis::spellings,
     params::{Param, names},
 };
@@ -199,8 +200,8 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, Error> {
     values::millis(text, Some(1_000)).map(Duration::from_millis)
 }
 
-/// Reads the value of a parameter.
-pub(crate) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
+/// Reads the value of a parameter. In a terminal, asks about a number that could mean two values, unless `yes` is set.
+pub(crate) fn parameter(param: &Param, text: &str, yes: bool) -> Result<i128, ApiError> {
     let value = param.read(text).map_err(|error| {
         let sentence = format!("invalid value `{text}` for `{param}`: {error}");
         ApiError::invalid(sentence, "See its range with `taonet hparams list`.")
@@ -208,6 +209,20 @@ pub(crate) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
 
     if let Some(remark) = param.remark(text, value) {
         output::remark(&remark);
+    }
+
+    if !yes
+        && let Some(other) = param.other_reading(text, value)
+        && output::ask(&format!("Set {param} to {}, and not to {other}?", param.display(value)))
+            == Some(false)
+    {
+        let hint = format!("Write `{other}` if you meant that, or add --yes to use the chain's integer.");
+        return Err(ApiError::new(
+            Code::PolicyViolation,
+            "NotConfirmed",
+            format!("{param} was not set"),
+            &hint,
+        ));
     }
     Ok(value)
 }

@@ -33,8 +33,8 @@ const WHOLE_NETWORK: &str = "network";
 /// The commands for parameters, authorities and development networks.
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
-        tx("set-param|set-hyperparameter", |SetParam { name, value, netuid }, _, _| {
-            set_param(&name, &value, netuid)
+        tx("set-param|set-hyperparameter", |SetParam { name, value, netuid }, _, names| {
+            set_param(&name, &value, netuid, names.global().yes)
         })
         .about("Set a parameter; the subnet's owner or the sudo account signs")
         .also("hparams set"),
@@ -95,7 +95,7 @@ struct SetParam {
 }
 
 /// Builds the call that sets a parameter. Fails if `netuid` does not fit the parameter's scope.
-fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiError> {
+fn set_param(name: &str, value: &str, netuid: Option<u16>, yes: bool) -> Result<Call, ApiError> {
     let name = name.replace('-', "_");
     // Translate an alternative name of the parameter, and its value, into taonet's own.
     let (own, value) = taonet_chain::params::names::own_setting(&name, value);
@@ -113,7 +113,7 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiEr
             Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), hint))
         }
         _ => {
-            let value = spellings::parameter(param, value)?;
+            let value = spellings::parameter(param, value, yes)?;
             Ok(Call::SetParam { netuid, param: param.id, value })
         }
     }
@@ -200,7 +200,7 @@ fn dev_set_param(
         }
     };
 
-    match set_param(&name, &value, netuid)? {
+    match set_param(&name, &value, netuid, names.global().yes)? {
         Call::SetParam { netuid, param, value } => Ok(Call::DevSetParam { netuid, param, value }),
         call => Ok(call),
     }
