@@ -50,7 +50,14 @@ ERRORS = {
 FOLLOWER = """
 while True:
     client.wait_for_epoch(1)
-    set_weights()
+    client.execute(bt.SetWeights(netuid=1, weights={1: 1}), wallet)
+"""
+FOLLOWER_NETWORK = """
+[[subnet]]
+name = "s"
+tempo = 60
+validators = [{ name = "judge", stake = 10000, command = "python3 follower.py" }]
+miners = [{ name = "one", command = false }]
 """
 
 
@@ -73,9 +80,8 @@ def drills(subnet):
         step = re.findall("- run: (taonet drill.*)", Path(".github/workflows/ci.yml").read_text())
         started["sdk"] = alone.submit(subprocess.run, step, shell=True, stdout=subprocess.PIPE, text=True)
         Path("follower.py").write_text(start + FOLLOWER)
-        follower = Path(network("follower", "python3 follower.py", ["one"]))
-        follower.write_text(follower.read_text().replace("tempo = 10", "tempo = 100").replace("= true }", "= false }"))
-        started["follower"] = pool.submit(taonet.drill, follower, only="slow-rpc")
+        Path("follower.toml").write_text(FOLLOWER_NETWORK)
+        started["follower"] = pool.submit(taonet.drill, "follower.toml", only="slow-rpc", timeout=300)
         for name, (row, *_) in SOUND.items():
             file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips")
             started[name] = pool.submit(taonet.drill, file, only=row)
@@ -134,7 +140,8 @@ def test_the_repair_of_the_page_works(drills):
 
 def test_a_slow_connection_gives_no_backlog_to_a_validator_that_reads_every_block(drills):
     drill = drills["follower"].result()
-    assert drill.passed, str(drill)
+    # With a backlog, its weights would take more than an epoch.
+    assert drill.passed and drill["slow-rpc"].blocks < 60, str(drill)
 
 
 def test_no_row_is_tried_on_a_program_that_does_not_start(taonet):
