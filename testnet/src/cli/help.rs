@@ -25,7 +25,7 @@ use clap::{
 use clap_complete::Shell;
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode};
-use taonet_simulator::scenario::file::nearest;
+use taonet_simulator::{layout, scenario::file::nearest};
 
 const FIRST: &str = "\
 Start here:
@@ -209,7 +209,7 @@ fn main_commands(line: &Command) -> String {
     let rows = MAIN
         .split(' ')
         .filter_map(|name| Some(format!("  {name:<12}{}\n", line.find_subcommand(name)?.get_about()?)));
-    format!("{FIRST}\n\nMain commands:\n{}\n{MORE}", rows.collect::<String>())
+    format!("{}\n\nMain commands:\n{}\n{MORE}", fit_examples(FIRST), rows.collect::<String>())
 }
 
 /// The overview of `taonet help`.
@@ -236,7 +236,11 @@ fn examples(name: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
 fn examples_text(name: &str) -> String {
     let width = examples(name).map(|(words, _)| words.len()).max().unwrap_or(0);
     let rows = examples(name).map(|(words, effect)| format!("\n  taonet {words:<width$}   {effect}"));
-    format!("Examples:{}", rows.collect::<String>())
+    fit_examples(&format!("Examples:{}", rows.collect::<String>()))
+}
+
+fn fit_examples(rows: &str) -> String {
+    layout::stack_descriptions(rows, layout::terminal_width().unwrap_or(usize::MAX))
 }
 
 /// The error for an unknown command, with a suggestion if one is close. `None` if clap's error is clear.
@@ -343,7 +347,7 @@ impl Completions {
         let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut line, "taonet", &mut script);
         let script = String::from_utf8_lossy(&script).into_owned();
-        output.result(&json!({ "shell": self.shell.to_string(), "script": script }), || script.clone());
+        output.verbatim(&json!({ "shell": self.shell.to_string(), "script": script }), || script.clone());
         Ok(ExitCode::SUCCESS)
     }
 }

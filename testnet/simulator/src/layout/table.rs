@@ -40,7 +40,7 @@ impl Column {
     }
 
     fn title(&self) -> &str {
-        &self.cells[0]
+        self.cells[0].trim()
     }
 
     fn cell_widths(&self) -> impl Iterator<Item = usize> {

@@ -17,7 +17,7 @@ pub(crate) mod successor;
 use super::{proxied, session::Session};
 use crate::cli::{
     input::names::Names,
-    output::{grouped, wrap},
+    output::{for_stderr, grouped},
 };
 use taonet_chain::{
     AccountId, BlockContext, Call, ConsensusMode, Hash,
@@ -127,7 +127,7 @@ pub(super) fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
 
 fn print_remarks(session: &Session, remarks: &[String]) {
     for remark in remarks {
-        session.output.warn(wrap("note: ", 6, remark).trim_end());
+        session.output.warn(for_stderr("note: ", remark).trim_end());
     }
 }
 

@@ -9,7 +9,7 @@ use super::{effects::acting, session::Session};
 use crate::{
     cli::{
         input::{lookup, names::Names},
-        output::wrap,
+        output::for_stderr,
     },
     network::{faults::links::Quorum, stored::seats::dependence},
 };
@@ -93,7 +93,7 @@ pub(super) async fn foresee(
 
     let names = &session.names;
     if let Some(note) = note(call, &before, &after, names) {
-        session.output.warn(wrap("note: ", 6, &note).trim_end());
+        session.output.warn(for_stderr("note: ", &note).trim_end());
     }
 
     // Blocks need a quorum of the voting power, and only authorities with a connected node can vote.
@@ -117,7 +117,7 @@ pub(super) async fn foresee(
             quorum(&after.set),
             missing.join(", ")
         );
-        session.output.warn(wrap("warning: ", 9, &text).trim_end());
+        session.output.warn(for_stderr("warning: ", &text).trim_end());
     }
 
     let depends_on_guests = warn_of_guests(session, &before.set, &after.set, is_dry_run).await;
@@ -146,7 +146,7 @@ async fn warn_of_guests(
 
     let remedy =
         "To avoid that, leave more than two thirds to the network's own nodes, as with --authority //Bob=10.";
-    session.output.warn(wrap("warning: ", 9, &format!("after this, {sentence}. {remedy}")).trim_end());
+    session.output.warn(for_stderr("warning: ", &format!("after this, {sentence}. {remedy}")).trim_end());
 
     if let Some(mut record) = lookup::record(session.names.global())
         && !is_dry_run

@@ -25,7 +25,7 @@ use super::{
 use crate::cli::{
     input::{keys, names::Names},
     networks::{dev, stalled},
-    output::{Output, amount, ask, wrap},
+    output::{Output, amount, ask, for_stderr},
 };
 use clap::Args;
 use std::fs;
@@ -424,7 +424,7 @@ impl Session {
                  current price. A smaller trade loses less.",
                 lost / whole * 100.0
             );
-            self.output.warn(wrap("warning: ", 9, &text).trim_end());
+            self.output.warn(for_stderr("warning: ", &text).trim_end());
         }
         Ok(loses_much)
     }

@@ -149,7 +149,7 @@ impl LogPrinter<'_> {
             let counts: Vec<String> =
                 longer.iter().map(|(all, name)| format!("{} of {name}", all - lines)).collect();
             let note = format!("earlier lines are left out: {}; --lines {most} shows all", counts.join(", "));
-            self.output.warn(taonet_node::error::wrap("note: ", 6, &note).trim_end());
+            self.output.warn(crate::cli::output::for_stderr("note: ", &note).trim_end());
         }
         Ok(())
     }

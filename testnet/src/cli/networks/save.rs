@@ -2,7 +2,7 @@
 
 use crate::cli::{
     input::lookup::find,
-    output::{CommandResult, Output, Signals, block_on, prefix, wrap},
+    output::{CommandResult, Output, Signals, block_on, for_stderr, prefix},
 };
 use clap::Args;
 use serde_json::json;
@@ -31,7 +31,7 @@ impl Save {
             let remedy =
                 "For a file that works alone, take their seats away with `taonet authorities set` first.";
             Output::from(global)
-                .warn(wrap("warning: ", 9, &format!("in this file, {sentence}. {remedy}")).trim_end());
+                .warn(for_stderr("warning: ", &format!("in this file, {sentence}. {remedy}")).trim_end());
         }
 
         let file = self.file.to_string_lossy();

@@ -79,6 +79,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
                 .number("NEURONS", |record| record.neurons.len())
                 .text("RPC", |record| record.nodes.first().map_or("", |node| &node.rpc))
                 .text("SDK", |record| substrate(record).unwrap_or("-"))
+                .drop_first(&["PRESET", "RPC", "NEURONS"])
                 .to_string()
         }
     });
@@ -201,26 +202,26 @@ impl Status {
                 .text("BLOCK", |row| prefix(&row.status.hash))
                 .text("ROOT", |row| prefix(&row.status.state_root))
                 .number("PEERS", |row| row.status.peers)
-                .number("RSS", |row| megabytes(row.status.rss_bytes))
-                .text("RPC", |row| &row.node.rpc);
+                .number("MEMORY", |row| megabytes(row.status.rss_bytes))
+                .text("RPC", |row| &row.node.rpc)
+                .drop_first(&["MEMORY", "RPC"]);
             let neurons = Table::new(&record.neurons)
                 .text("NEURON", |neuron| &neuron.name)
                 .text("SUBNET", |neuron| members.subnet(neuron))
                 .text("ROLE", |neuron| &neuron.role)
                 .text("STATE", neuron_state)
                 .text("METHOD", |neuron| method(neuron).unwrap_or("-"))
-                .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
-                .text("HOTKEY", |neuron| &neuron.hotkey);
+                .number("MEMORY", |neuron| megabytes(resident_bytes(neuron)))
+                .raw_address("HOTKEY", |neuron| &neuron.hotkey);
 
             let id = &record.id;
-            let genesis = prefix(&record.genesis);
             let runtime = runtime.map(|number| format!("   runtime {number}")).unwrap_or_default();
             let (revision, newer) = revision.map(about_revision).unwrap_or_default();
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
-            let heading = format!("network {id}   genesis {genesis}…{runtime}{revision}{sdk}");
+            let heading = format!("network {id}{runtime}{revision}{sdk}");
 
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
-            let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
+            let tables = crate::screen::with_colored_states(&format!("{nodes}\n{neurons}"));
             let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
             let notes = members.notes(&record, &verdict, blocks);
 

@@ -14,7 +14,9 @@ mod saved;
 use crate::{
     cli::{
         input::{spellings, toml_strings},
-        output::{CliError, CommandResult, Output, block_on, duration, grouped, printable, stdout, wrap},
+        output::{
+            CliError, CommandResult, Output, block_on, duration, for_stderr, grouped, printable, stdout,
+        },
     },
     network::Fork,
     screen::Screen,
@@ -74,7 +76,7 @@ impl ForkCommand {
         FORK.remove(&mut plain.params);
         let mut value = json!(plain);
         value[FORK.key] = json!(genesis.fork());
-        output.result(&value, || toml_strings::escaped(genesis.to_toml()));
+        output.verbatim(&value, || toml_strings::escaped(genesis.to_toml()));
 
         // The downloaded pages are kept until the genesis is known to have been printed.
         if !stdout::has_failed() {
@@ -259,7 +261,7 @@ fn with_numbers(text: &str) -> String {
 
 fn warn(genesis: &Genesis, output: Output) {
     for warning in warnings(genesis) {
-        output.warn(wrap("warning: ", 9, &printable(&warning)).trim_end());
+        output.warn(for_stderr("warning: ", &printable(&warning)).trim_end());
     }
 }
 

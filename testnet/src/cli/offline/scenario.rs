@@ -36,7 +36,7 @@ use taonet_chain::{
 };
 use taonet_node::files;
 use taonet_simulator::{
-    HarnessError,
+    HarnessError, layout,
     scenario::{
         BackendKind, Checked, Report, broken, bundled,
         file::nearest,
@@ -349,10 +349,12 @@ impl Run {
 
         let backend = report.layer.to_string();
         let height = report.height;
-        let root: String = report.root.to_string().chars().take(8).collect();
-        let mut text = format!(
-            "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
-        );
+        let mut heading =
+            format!("{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s");
+        if layout::terminal_width().is_some_and(|width| layout::display_width(&heading) > width) {
+            heading = format!("{mark} {name} {word} ({backend}, {height} blocks, {seconds:.2}s)");
+        }
+        let mut text = format!("{heading}\n{report}");
 
         if self.broken
             && let Some(change) = &job.checked.scenario.fails_if

@@ -51,6 +51,11 @@ impl<'r, T> Table<'r, T> {
         self.column(ColumnKind::Address, title, |row| names.of(&cell(row).to_string()))
     }
 
+    /// Adds a column with addresses that are shown even if they have names.
+    pub(crate) fn raw_address<C: ToString>(self, title: &str, cell: impl Fn(&'r T) -> C) -> Table<'r, T> {
+        self.column(ColumnKind::Address, title, cell)
+    }
+
     fn column<C: ToString>(
         mut self,
         kind: ColumnKind,

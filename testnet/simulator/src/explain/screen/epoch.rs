@@ -414,7 +414,12 @@ fn payments(page: &mut Page, epoch: &Epoch) {
     }
 
     let shown = &rows[..rows.len().min(MAX_PAYMENTS)];
-    page.table(2, ["PAID(α)", "UID", "MINED/CUT", "TAKE", "STAKERS", "ROOT", "WITHHELD"], shown);
+    page.table_dropping(
+        2,
+        ["PAID(α)", "UID", "MINED/CUT", "TAKE", "STAKERS", "ROOT", "WITHHELD"],
+        shown,
+        &["UID"],
+    );
     page.more(2, rows.len(), MAX_PAYMENTS);
 }
 

@@ -248,7 +248,12 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
         ]
     };
     let rows: Vec<_> = emission.subnets.iter().map(row).collect();
-    page.table(2, ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "GETS(τ)"], &rows);
+    page.table_dropping(
+        2,
+        ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "GETS(τ)"],
+        &rows,
+        &["OF ALL", "WITHHELD"],
+    );
 
     // Point out where the moving price keeps a subnet's share down.
     let follows_price = matches!(share_rule, Some(Share::PriceAndMiners | Share::Price));

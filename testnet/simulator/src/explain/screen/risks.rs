@@ -285,7 +285,12 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
         ]
     };
     let rows: Vec<_> = (1..).zip(&order.candidates).take(MAX_ENTRIES).map(row).collect();
-    page.table(2, ["NAME", "ORDER", number, score, "REGISTERED", "IMMUNE FOR", "PROTECTED BY"], &rows);
+    page.table_dropping(
+        2,
+        ["NAME", "ORDER", number, score, "REGISTERED", "IMMUNE FOR", "PROTECTED BY"],
+        &rows,
+        &["REGISTERED", number],
+    );
     page.more(2, taken, MAX_ENTRIES);
 }
 
@@ -342,7 +347,12 @@ pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
         [crate::explain::numbered(subnet.netuid, &subnet.name), emission, issuance, threshold, blocks]
     };
     let rows = Vec::from_iter(all.iter().take(MAX_ENTRIES).map(row));
-    page.table(2, ["SUBNET", "α PER BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"], &rows);
+    page.table_dropping(
+        2,
+        ["SUBNET", "α PER BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"],
+        &rows,
+        &["ISSUED(α)"],
+    );
     page.more(2, all.len(), MAX_ENTRIES);
     page.line("  These estimates assume that alpha is issued at the current rate.");
     page.finish()

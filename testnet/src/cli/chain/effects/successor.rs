@@ -14,7 +14,7 @@
 
 use crate::cli::{
     input::names::Names,
-    output::{Output, wrap},
+    output::{Output, for_stderr},
 };
 use clap::ArgMatches;
 use taonet_chain::{
@@ -121,7 +121,7 @@ impl Swap {
                     error.sentence(),
                     commands.join("; ")
                 );
-                Output::from(names.global()).warn(wrap("warning: ", 9, &text).trim_end());
+                Output::from(names.global()).warn(for_stderr("warning: ", &text).trim_end());
                 Ok(())
             }
             SwapForecast::NeedsFee(error) => Err(ApiError {

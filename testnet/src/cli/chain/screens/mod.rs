@@ -20,7 +20,7 @@ pub(crate) use subnets::{
 use crate::cli::{
     input::names::Names,
     output::{
-        amount, exact, grouped, shorten,
+        amount, exact, grouped, rounded, shorten,
         table::{Fields, Table},
     },
 };
@@ -79,7 +79,8 @@ pub(crate) fn block(block: &proto::Block, names: &Names) -> String {
             .address("TRANSACTION", names, |transaction| &transaction.id)
             .address("SIGNER", names, |transaction| &transaction.signer)
             .text("CALL", |transaction| &transaction.call)
-            .text("RESULT", |transaction| transaction.error.as_ref().map_or("ok", |error| &error.name));
+            .text("RESULT", |transaction| transaction.error.as_ref().map_or("ok", |error| &error.name))
+            .drop_first(&["TRANSACTION", "#"]);
         let _ = write!(text, "\n{table}");
     }
 
@@ -95,10 +96,10 @@ pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> 
     let mut lines = Fields::new(names)
         .add("call", format_args!("{} by {}", executed.call, names.of(&executed.signer)))
         .add("transaction", &executed.id)
-        .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
+        .add("block", grouped(executed.height))
         .add("fee", format_args!("{} τ", exact(executed.fee)));
     if let Some(price) = price_paid(&executed.events) {
-        lines = lines.add("price", format_args!("{} τ", exact(price)));
+        lines = lines.add("price", format_args!("{} τ", rounded(price)));
     }
 
     let lines = match &executed.error {
@@ -114,7 +115,7 @@ pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> 
 
 /// Formats the result of a successful dry run.
 pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: &Names) -> String {
-    let price = price_paid(&forecast.events).map(|price| format!("a price of {} τ and ", exact(price)));
+    let price = price_paid(&forecast.events).map(|price| format!("a price of {} τ and ", rounded(price)));
     let mut text = format!(
         "{call} would succeed now, for {}a fee of {} τ\n",
         price.unwrap_or_default(),
@@ -140,15 +141,15 @@ pub(crate) fn economy(economy: &proto::Economy, names: &Names) -> String {
         .add("staked", format_args!("{} τ", amount(economy.staked)))
         .add("block reward", format_args!("{} τ", amount(economy.block_emission)))
         .add("subnets", economy.subnets)
-        .add("subnet cost", format_args!("{} τ", exact(economy.lock_cost)))
+        .add("subnet cost", format_args!("{} τ", rounded(economy.lock_cost)))
         .add("sudo", &economy.sudo)
         .0
 }
 
 pub(crate) fn channel(channel: &proto::Channel, _: &Names) -> String {
     let account = &channel.account;
-    let balance = exact(channel.balance);
-    let collected = exact(channel.collected);
+    let balance = rounded(channel.balance);
+    let collected = rounded(channel.collected);
     let closing = channel
         .closes_at
         .map(|block| format!("\nclosing    the payer can withdraw in block {block} or later"));
@@ -185,7 +186,8 @@ pub(crate) fn authorities(answer: &proto::Authorities, names: &Names) -> String 
         .number("POWER", power)
         .number("ROOT STAKE(τ)", |account| amount(account.stake))
         .number("MISSED", |account| account.missed_slots)
-        .text("STATUS", standing);
+        .text("STATUS", standing)
+        .drop_first(&["MISSED", "ROOT STAKE(τ)"]);
     format!("{}\n{table}", lines.0)
 }
 

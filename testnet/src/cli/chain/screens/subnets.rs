@@ -10,7 +10,7 @@ use crate::cli::{
     chain::market_note::MarketNote,
     input::names::Names,
     output::{
-        amount, compact, exact, grouped, printable, ratio, share,
+        amount, compact, grouped, printable, ratio, rounded, share,
         table::{Fields, Table},
         wrap,
     },
@@ -44,7 +44,8 @@ pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
         .number("NEURONS", |subnet| format!("{}/{}", subnet.neurons, subnet.max_neurons))
         .number("REGISTER(τ)", |subnet| amount(if subnet.netuid == 0 { 0 } else { subnet.burn }))
         .number("TEMPO", |subnet| subnet.tempo)
-        .text("EMISSION", emission);
+        .text("EMISSION", emission)
+        .drop_first(&["TEMPO", "POOL(α)", "REGISTER(τ)", "MOVING(τ)"]);
 
     if answer.subnets.iter().any(gets_little_tao) {
         format!("{table}{}", wrap("little TAO: ", 12, SLOW_MOVING_PRICE))
@@ -81,6 +82,10 @@ pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
     let alpha_in = amount(last.alpha_in);
     let bought = amount(last.bought);
     let alpha_out = amount(last.alpha_out);
+    let last_block = format!(
+        "the chain added {tao_in} τ and {alpha_in} α to the pool, bought alpha for {bought} τ, and emitted \
+         {alpha_out} α for miners, validators and the owner"
+    );
 
     let mut lines = Fields::new(names)
         .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
@@ -88,15 +93,9 @@ pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
         .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
         .add("pool", format_args!("{} τ, {} α", amount(pool.tao), amount(pool.alpha)))
         .add("alpha out", format_args!("{} α are outside the pool, mostly as stake", amount(pool.alpha_out)))
-        .add(
-            "last block",
-            format_args!(
-                "the chain added {tao_in} τ and {alpha_in} α to the pool, bought alpha for {bought} τ,"
-            ),
-        )
-        .add("", format_args!("and emitted {alpha_out} α for miners, validators and the owner"))
+        .add_wrapped("last block", &last_block)
         .add("epochs", epochs(subnet))
-        .add("registration", format_args!("{} τ", exact(subnet.burn)))
+        .add("registration", format_args!("{} τ", rounded(subnet.burn)))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
 
     for reason in why_no_emission(subnet) {
@@ -136,14 +135,12 @@ pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
 }
 
 const METAGRAPH_LEGEND: &str = "\
-VAL marks validators. VTRUST is the part of a validator's weights that counted, and CONSENSUS the
-weight that enough stake gave a miner. INCENTIVE and DIVIDENDS are shares of the miners' and the
-validators' pay. EMISSION is the pay of the whole last epoch, not of one block. UPDATED counts the
-blocks since the neuron set weights or registered. Why a neuron earns: taonet explain neuron NAME
-";
+VAL marks a validator permit, which a miner with stake can hold too. VTRUST is the share of a validator's weights \
+that counted. CONSENSUS is the weight that the validators agreed on for a miner. INCENTIVE and DIVIDENDS are shares \
+of the miners' and the validators' emissions. EMISSION covers the whole last epoch. UPDATED counts the blocks since \
+the neuron set weights or registered. To see why a neuron earns what it does: taonet explain neuron NAME";
 
-const ROOT_LEGEND: &str =
-    "Root has no epochs: its STAKE is TAO, and its members earn on the other subnets.\n";
+const ROOT_LEGEND: &str = "Root has no epochs: its STAKE is TAO, and its members earn on the other subnets.";
 
 /// Formats the neurons of a subnet as a table, with a legend.
 pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
@@ -171,13 +168,14 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
         .number("DIVIDENDS", |neuron| share(neuron.dividends))
         .number("EMISSION(α)", |neuron| compact(neuron.emission))
         .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
-        .address("AXON", names, |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default());
+        .address("AXON", names, |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default())
+        .drop_first(&["AXON", "COLDKEY", "UPDATED", "CONSENSUS", "VTRUST"]);
 
-    let mut text = format!("{table}{legend}");
+    let mut text = format!("{table}\n{}", wrap("", 0, legend));
     if split.len() > 1 {
-        let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because \
-                    each mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
-                    the real pay.";
+        let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the actual rewards, \
+                    because each mechanism's share is applied twice, as on mainnet. `taonet explain epoch` shows \
+                    the actual rewards.";
         text += &wrap(&format!("{} mechanisms: ", split.len()), 14, note);
     }
     text + &withheld(metagraph, |_| true)
@@ -295,7 +293,8 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
         .text("VALIDATOR", |(validator, _)| validator)
         .number("ROUNDS", |(_, miner)| miner.asked)
         .number("SCORE", |(_, miner)| format!("{:.4}", miner.score))
-        .text("LAST ANSWER", |(_, miner)| printable(&miner.why));
+        .text("LAST ANSWER", |(_, miner)| printable(&miner.why))
+        .drop_first(&["ROUNDS", "METHOD"]);
 
     let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
     let baseline = if has_baseline {
@@ -334,6 +333,7 @@ pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
             .text("RANGE", range)
             .text("UNIT", |parameter| if is_raw(parameter) { parameter.unit.as_str() } else { "" })
             .text("SET BY", |parameter| &parameter.who)
+            .drop_first(&["RANGE", "DEFAULT"])
             .to_string();
     };
 
@@ -380,7 +380,7 @@ pub(crate) fn price(subnet: &proto::Subnet, _: &Names) -> String {
 }
 
 pub(crate) fn lock_cost(economy: &proto::Economy, _: &Names) -> String {
-    let cost = exact(economy.lock_cost);
+    let cost = rounded(economy.lock_cost);
     let block = grouped(economy.height + 1);
     format!("a new subnet costs {cost} τ in block {block}")
 }

@@ -80,8 +80,8 @@ fn a_subnet_with_its_metagraph() {
     price         0.0213 τ   (moving 0.0210 τ)
     pool          1,000.0000 τ, 47,000.0000 α
     alpha out     12,345,678.0000 α are outside the pool, mostly as stake
-    last block    the chain added 0.0000 τ and 0.0000 α to the pool, bought alpha for 0.0000 τ,
-                  and emitted 0.0000 α for miners, validators and the owner
+    last block    the chain added 0.0000 τ and 0.0000 α to the pool, bought alpha for 0.0000 τ, and
+                  emitted 0.0000 α for miners, validators and the owner
     epochs        7 run, tempo 20, next at block 160 (in 17); 0.0000 α is waiting to be paid
     registration  0.1000 τ
     neurons       2 of 256
@@ -89,10 +89,12 @@ fn a_subnet_with_its_metagraph() {
     UID HOTKEY    COLDKEY   STAKE(α) VAL VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION(α) UPDATED AXON
       0 5FA9…TTpu 5GoN…gN3E 6,000.00 *   1.0000    0.0000    0.0000    0.6667        5.46       4
       1 5GoN…gN3E 5FA9…TTpu     0.00     0.0000    0.5000    1.0000    0.0000        8.20     143 :41233
-    VAL marks validators. VTRUST is the part of a validator's weights that counted, and CONSENSUS the
-    weight that enough stake gave a miner. INCENTIVE and DIVIDENDS are shares of the miners' and the
-    validators' pay. EMISSION is the pay of the whole last epoch, not of one block. UPDATED counts the
-    blocks since the neuron set weights or registered. Why a neuron earns: taonet explain neuron NAME
+
+    VAL marks a validator permit, which a miner with stake can hold too. VTRUST is the share of a
+    validator's weights that counted. CONSENSUS is the weight that the validators agreed on for a miner.
+    INCENTIVE and DIVIDENDS are shares of the miners' and the validators' emissions. EMISSION covers the
+    whole last epoch. UPDATED counts the blocks since the neuron set weights or registered. To see why a
+    neuron earns what it does: taonet explain neuron NAME
     UID 1 is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.
     ");
 }
@@ -106,6 +108,17 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
     narrow(&text);
     assert!(text.contains("not started: its owner can run `taonet subnets start -u 1`"), "{text}");
     assert!(text.contains("taonet hparams set emission_enabled true --netuid 1"), "{text}");
+}
+
+#[test]
+fn the_metagraph_marks_exactly_the_neurons_with_a_permit() {
+    let mut example = example();
+    example.neurons[0].validator_permit = false;
+    example.neurons[1].validator_permit = true;
+
+    let text = metagraph(&example, &names());
+    let marks = Vec::from_iter(text.lines().skip(1).take(2).map(|row| row.contains('*')));
+    assert_eq!(marks, [false, true], "{text}");
 }
 
 #[test]
@@ -138,7 +151,7 @@ fn a_failed_transaction_shows_why_and_what_to_try() {
     insta::assert_snapshot!(text, @r"
     call          add_stake by 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
     transaction   abababababababababababababababababababababababababababababababab
-    block         12 (position 0)
+    block         12
     fee           0.0002 τ
     result        NotEnoughBalanceToStake (200, insufficient_balance)
                   The coldkey's free balance is too low.
