@@ -182,6 +182,8 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
 
 /// The node refuses to read old states, as a public node that is no archive does.
 pub(super) async fn pruned_state(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    trial.require_sdk_endpoint().await?;
+
     // The blocks pass just after its weights, so that no transaction expires. Then it may catch up with them.
     trial.sent_after(trial.height).await?;
     let height = trial.mine(AGE).await?;
@@ -201,6 +203,8 @@ pub(super) async fn pruned_state(trial: &mut Trial<'_>) -> Result<String, Stop> 
 
 /// The node announces a new runtime version, for which the validator must sign from then on.
 pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    trial.require_sdk_endpoint().await?;
+
     trial.inject(NeuronChange { upgrade: true, ..NeuronChange::default() }).await?;
     let height = trial.mine(BLOCKS_TO_UPGRADE).await?;
     trial.recovery(height).await?;

@@ -83,10 +83,7 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
 /// Counts the validator's requests per minute at mainnet's pace: with blocks of 12 s, and with its real sleeps.
 pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    if trial.traffic().await?.json_rpc_requests == 0 {
-        let why = "it makes no request to the SDK's endpoint, which is all that a public node serves";
-        return Err(ApiError::invalid(why, "Leave out this check with --skip.").into());
-    }
+    trial.require_sdk_endpoint().await?;
     if env::var_os(sleeps::VARIABLE).is_some_and(|limit| !limit.is_empty()) {
         let why = format!("this check needs the real sleeps, and {} shortens them", sleeps::VARIABLE);
         return Err(ApiError::invalid(why, "Unset it, and write `max_sleep` into the network file.").into());

@@ -351,6 +351,15 @@ impl<'d> Trial<'d> {
         })
     }
 
+    /// Fails if the validator uses only taonet's own API, which some faults cannot reach.
+    pub(super) async fn require_sdk_endpoint(&self) -> Result<(), ApiError> {
+        if self.traffic().await?.json_rpc_requests == 0 {
+            let why = "it does not use the SDK's endpoint, which is all that a mainnet node serves";
+            return Err(ApiError::invalid(why, "Leave out this check with --skip."));
+        }
+        Ok(())
+    }
+
     pub(super) async fn inject(&self, fault: NeuronChange) -> Result<(), ApiError> {
         neuron_links::change(self.record(), &self.validator().name, &fault).await
     }
