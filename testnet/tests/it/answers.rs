@@ -221,7 +221,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
         "explain neuron m3",
         &["m3 mined 4.1000 α", "mechanism 0 nothing mined", "in mechanism 0 (others"],
     );
-    net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than the real pay"]);
+    net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than the actual rewards"]);
     let epoch = net.json("explain epoch");
     let shared = &epoch["shared"][0];
     let parts = shared["parents"][0][1].as_u64().expect("an amount") + number(shared, "kept");
@@ -308,7 +308,7 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
         "subnets register -u 1 -k //Bob -H //x1",
         &["m2 lost UID 4 on subnet 1 to //x1; its score was 0.54"],
     );
-    net.says("query hotkey m2", &["taonet explain removal m2"]);
+    net.says("query hotkey m2", &["taonet explain deregistration m2"]);
     net.says(
         "explain removal m2",
         &["m2 lost UID 4 to //x1 in block 21", "would deregister m3", "21 14 blocks"],

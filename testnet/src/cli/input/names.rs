@@ -393,7 +393,9 @@ impl Names {
         let cause = if known::is_only_of_tour(self.global(), name) {
             format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
         } else {
-            format!("Register it, or check whether it was deregistered: `taonet explain removal {name}`")
+            format!(
+                "Register it, or check whether it was deregistered: `taonet explain deregistration {name}`"
+            )
         };
         let remedy = format!("{cause}. `taonet subnets show -u {netuid}` lists the subnet's neurons.");
         ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }

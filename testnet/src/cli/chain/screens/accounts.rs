@@ -130,7 +130,7 @@ pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
         lines = lines.add_wrapped(
             "no UID",
             &format!(
-                "to see whether it was deregistered: taonet explain removal {}",
+                "to see whether it was deregistered: taonet explain deregistration {}",
                 names.of(&hotkey.hotkey)
             ),
         );
