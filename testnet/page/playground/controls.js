@@ -5,13 +5,16 @@
 // 2. One request is under way at a time, so answers come in order. Only the newest state's answer moves the sliders.
 // 3. A slider enters the history when it is released, and once until another one moves.
 //
-// The server joins plots.js, figures.js, views.js and this file into one script. A change of the URL (`followUrl`) or
+// The server joins plots.js and the scripts of this folder into one script. A change of the URL (`followUrl`) or
 // of a slider calls `load`, which asks the server, draws the answer with its function in `VIEWS`, and updates the
 // sliders from the answer's `inputs`.
 
 /* global $, COLOUR, VIEWS, element, number, setAttributes, setText */
 
 const ANSWER_TIME_MS = 30_000;
+// The Yuma view opens with the stakes and weights of lesson 1. The server's defaults differ, and saved links rely on
+// them for the inputs that they leave out.
+const LESSON_1 = 'ann=4000&ben=4000&eve=2000&ann.good=90&ann.fair=0&ann.pal=10&ben.good=80&ben.fair=0&ben.pal=20';
 const all = selector => [...document.querySelectorAll(selector)];
 // `state` is the newest `{view, query}`. Each change makes a new object, so `load` can compare by identity.
 let state, isLoading;
@@ -63,7 +66,8 @@ function slider(parent) {
     Object.assign(range, { min, max, value });
     if (!isTyping) Object.assign(field, { min, max, value });
     field.style.width = `${Math.max(String(max).length, step.length) + 2}ch`;
-    if (state.query.has(name) && isFirst) parent.closest('details')?.setAttribute('open', '');
+    const isCustom = state.query.has(name) && state.query.get(name) !== new URLSearchParams(LESSON_1).get(name);
+    if (isCustom && isFirst) parent.closest('details')?.setAttribute('open', '');
     isFirst = false;
     setText(limits, `${number(min)} to ${number(max)}`);
   };
@@ -74,13 +78,13 @@ const SLIDERS = new Map(all('[data-input]').map(parent => [parent.dataset.input,
 /** The server's answer, or `{problem}`. */
 async function ask({ view, query }) {
   if (!VIEWS.has(view)) return { problem: `There is no view “${view.slice(0, 40)}”. Choose one above.` };
-  if (String(query).length > 1000) return { problem: 'The URL is too long: its inputs may have 1,000 characters.' };
+  if (String(query).length > 1000) return { problem: 'The URL is too long: its inputs are limited to 1,000 characters.' };
   try {
     const options = { headers: { authorization: 'Bearer playground' }, signal: AbortSignal.timeout(ANSWER_TIME_MS) };
     const { error, ...answer } = await (await fetch(`api/${view}?${query}`, options)).json();
     return error ? { problem: `${error.sentence.replace(/^./, one => one.toUpperCase())}. ${error.remedy}` } : answer;
   } catch {
-    return { problem: 'The playground does not answer. Run `taonet playground`, and reload this page.' };
+    return { problem: 'The playground is not responding. Run `taonet playground` and reload this page.' };
   }
 }
 
@@ -93,14 +97,14 @@ async function load(next) {
   const answer = await ask(next);
   isLoading = false;
 
-  if (!answer.problem) VIEWS.get(next.view)(answer);
+  if (!answer.problem) VIEWS.get(next.view)(answer, state !== next);
 
   // An outdated answer is still drawn, so that the figures follow a drag, but it must not move the sliders.
   if (state !== next) return load(state);
 
   setText($('#problem'), answer.problem ?? '');
   for (const view of all('article')) view.hidden = !!answer.problem || view.dataset.view !== state.view;
-  for (const [name, input] of Object.entries(answer.inputs ?? {})) SLIDERS.get(name)(input);
+  for (const [name, input] of Object.entries(answer.inputs ?? {})) SLIDERS.get(name)?.(input);
 }
 
 function followUrl() {
@@ -108,7 +112,7 @@ function followUrl() {
   const view = name || 'yuma';
   for (const link of all('nav a')) setAttributes(link, { 'aria-current': link.hash === `#${view}` });
   $('#reset').hash = VIEWS.has(view) ? view : 'yuma';
-  load({ view, query: new URLSearchParams(query.join('?')) });
+  load({ view, query: new URLSearchParams(query.join('?') || (view === 'yuma' ? LESSON_1 : '')) });
 }
 
 addEventListener('hashchange', followUrl);

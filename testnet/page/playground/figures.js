@@ -97,7 +97,8 @@ function medians(parent, title) {
       return painted;
     });
 
-    pen.text(`Striped: clipped. Dotted: ${number(kappa * 100)} % of the stake.`, 0, pen.height - em * .6, 'left');
+    const legend = `Stripes: clipped weight. Dots: ${number(kappa * 100)} % of stake.`;
+    pen.text(legend, 0, pen.height - em * .6, 'left');
     return {
       columns: columns.length,
       rows: 1,

@@ -3,9 +3,9 @@
 // `yuma`, `dtao` and `supply` each create their figures once (see figures.js), and return the function that
 // controls.js calls with every answer. The answers come from the files of the same names in
 // testnet/src/cli/offline/playground. A function's name is also the view's name in the URL, in the server's path and in
-// `data-view` of index.html.
+// `data-view` of index.html. The fourth view is in blocks.js.
 
-/* global $, alpha, clamp, curves, largest, medians, number, percent, precise, setText, stacks, sum, tao */
+/* global $, alpha, blocks, clamp, curves, largest, medians, number, percent, precise, setText, stacks, sum, tao */
 /* exported VIEWS */
 
 // The colours by participant, subnet or trade. A slider gets the colour of its name's first part.
@@ -27,9 +27,12 @@ function yuma() {
     const { stake, weights, consensus, clipped, vtrust, incentive, dividends } = epochs.at(-1);
     const votes = miner => validators.map((name, row) =>
       ({ name, colour: COLOUR[name], stake: stake[row], weight: weights[row][miner], kept: clipped[row][miner] }));
+
+    // Lesson 1 has no miner named fair, so it is shown only once it has a weight.
+    const isShown = ({ name }) => name !== 'fair' || validators.some(voter => inputs[`${voter}.fair`].value > 0);
     showMedians({
       kappa: inputs.kappa.value / 100,
-      miners: miners.map((name, miner) => ({ name, consensus: consensus[miner], votes: votes(miner) })),
+      miners: miners.map((name, miner) => ({ name, consensus: consensus[miner], votes: votes(miner) })).filter(isShown),
     });
 
     const paid = (name, note, pay) => ({
@@ -38,15 +41,15 @@ function yuma() {
       parts: [{ share: pay / largest([41, ...dividends]), colour: COLOUR[name] ?? 'muted' }],
     });
     showPaid([
-      ...miners.map((name, miner) => paid(name, 'incentive', incentive[miner])),
+      ...miners.map((name, miner) => paid(name, 'incentive', incentive[miner])).filter(isShown),
       ...validators.map((name, row) => paid(name, `dividends, vtrust ${twoPlaces(vtrust[row])}`, dividends[row])),
       paid('owner', 'of the subnet', owner),
     ]);
 
     $('#verdict').classList.toggle('failed', wins);
     setText($('#verdict'), `The cabal ${wins ? 'wins' : 'loses'}: with ${percent(cabal.stake)} of the stake, `
-      + `it gets ${percent(cabal.pay)} of what miners and validators are paid.`
-      + (sum(incentive) ? '' : ' No weight has enough support, so only stake is paid.'));
+      + `it gets ${percent(cabal.pay)} of miner and validator rewards.`
+      + (sum(incentive) ? '' : ' No weight has enough support, so validators are rewarded by stake alone.'));
 
     const overEpochs = (top, value) => ({
       top, range: [1, epochs.length],
@@ -54,17 +57,21 @@ function yuma() {
         ({ name, colour: COLOUR[name], points: epochs.map((epoch, index) => [index + 1, value(epoch, row)]) })),
     });
     const best = incentive.indexOf(largest(incentive));
-    setText($('#bonds h4'), `Bonds in ${miners[best]}, the best-paid miner`);
+    setText($('#bonds h4'), `Bonds in ${miners[best]}, the top-earning miner`);
     showBonds(overEpochs(.6, (epoch, row) => epoch.bonds[row][best]));
     showDividends(overEpochs(50, (epoch, row) => epoch.dividends[row]));
 
-    const swept = (name, colour, dash) => ({ name, colour, dash, points: sweep.map(at => [at.eve, at[name] * 100]) });
+    const swept = key => sweep.map(at => [at.eve, at[key] * 100]);
     showSweep({
-      top: 100, range: [0, inputs.eve.max], series: [swept('stake', 'muted', [2, 5]), swept('pay', COLOUR.eve)],
+      top: 100, range: [0, inputs.eve.max],
+      series: [
+        { name: 'stake', colour: 'muted', dash: [2, 5], points: swept('stake') },
+        { name: 'rewards', colour: COLOUR.eve, points: swept('pay') },
+      ],
       annotate: (pen, { x, y }) => pen.dot(x(cabal.eve), y(cabal.pay * 100), 'text'),
     });
     setText($('#answer'), winsAt === null ? `No stake up to ${number(inputs.eve.max)} α is enough.`
-      : `It first wins with ${number(winsAt)} α, which is `
+      : `The cabal wins once eve has ${number(winsAt)} α, which is `
         + `${percent(sweep.find(at => at.eve === winsAt).stake)} of the stake.`);
   };
 }
@@ -165,7 +172,7 @@ function supply() {
         pen.text(`${number(cap)} τ`, x(0), y(100) + pen.em * .8, 'left');
         const level = y(100 * today.issued / cap);
         pen.line([[x(0), level], [x(years), level]], 'good', 1, [6, 4]);
-        pen.text('public network, autumn 2026', x(years), level + pen.em * .9, 'right', 'good');
+        pen.text('mainnet, autumn 2026', x(years), level + pen.em * .9, 'right', 'good');
         for (const { early, year, issued } of next.slice(0, 3)) {
           pen.line([early, Math.min(year, years)].map(at => [x(at), y(100 * issued / cap)]), 'bad', 1.5);
         }
@@ -175,18 +182,18 @@ function supply() {
       },
     });
 
-    setText($('#public span'), 'The public network had its first halving in December 2025. '
+    setText($('#public span'), 'Mainnet had its first halving in December 2025. '
       + `By autumn 2026 it had issued ${number(today.issued)}\u00a0τ, `
-      + `and it creates ${number(today.emission)}\u00a0τ a block.`);
+      + `and it emits ${number(today.emission)}\u00a0τ per block.`);
 
     const [first, longest] = [next[0], next.at(-1).year];
     setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
       + `${number(first.block)} blocks. Recycling delays it by ${amount(first.year - first.early, 'years')}.`);
     showHalvings(next.map(({ halvings, emission, year, early }) => ({
-      name: `Halving ${halvings}`, note: `to ${precise(emission)} τ a block`, text: `year ${year.toFixed(1)}`,
+      name: `Halving ${halvings}`, note: `to ${precise(emission)} τ per block`, text: `year ${year.toFixed(1)}`,
       parts: [{ share: early / longest, colour: 'muted' }, { share: (year - early) / longest }],
     })));
   };
 }
 
-const VIEWS = new Map([yuma, dtao, supply].map(view => [view.name, view()]));
+const VIEWS = new Map([yuma, dtao, supply, blocks].map(view => [view.name, view()]));

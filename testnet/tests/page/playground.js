@@ -63,7 +63,7 @@ describe('the playground', () => {
     page.setDefaultTimeout(60_000);
     page.on('pageerror', error => errors.push(error));
     await page.goto(url);
-    await shows('h2', 'What does a purchase move?');
+    await shows('h2', 'What happens when you buy alpha?');
   });
 
   afterEach(() => assert.deepEqual(errors.splice(0), []));
@@ -107,9 +107,9 @@ describe('the playground', () => {
     assertNear(await label('#bonds'), bonds.flatMap(bond => [bond, 30]), .0002);
   });
 
-  it('pays pal what lesson 1 pays', async () => {
-    await open('yuma?ann=4000&ben=4000&eve=2000&ann.good=90&ann.fair=0&ann.pal=10&ben.good=80&ben.fair=0&ben.pal=20');
-    const [good, , pal, , , , owner] = await shown('#paid .value');
+  it('opens with the miners and the rewards of lesson 1', async () => {
+    await open('yuma');
+    const [good, pal, , , , owner] = await shown('#paid .value');
     assert.deepEqual([good, pal, owner], [32.8, 8.2, 18]);
   });
 
@@ -169,9 +169,9 @@ describe('the playground', () => {
     assert.deepEqual(await shown('#delay'), [10_500_000, 42_000_000, 11.98]);
   });
 
-  it('starts at the supply of the public network, after its first halving', async () => {
+  it('starts at the supply of mainnet, after its first halving', async () => {
     await open('supply');
-    await shows('#public', /11,597,619\sτ, and it creates 0.5\sτ a block/);
+    await shows('#public', /11,597,619\sτ, and it emits 0.5\sτ per block/);
     await shows('#delay', 'The next halving comes at 15,750,000');
     await page.getByRole('link', { name: 'supply of 0' }).click();
     await shows('#delay', 'The next halving comes at 10,500,000');
@@ -221,12 +221,12 @@ describe('the playground', () => {
     await shows('#verdict');
     for (const key of ['End', 'ArrowLeft']) await slider('Stake of eve').press(key);
     await slider('Stake of ann').press('Home');
-    assert.equal(page.url(), `${origin}/#yuma?eve=19900&ann=0`);
+    assert.match(page.url(), /#yuma\?ann=0&ben=4000&eve=19900&/);
     await page.reload();
-    await shows('#verdict', '86.9 % of the stake');
+    await shows('#verdict', '83.3 % of the stake');
     await page.goBack();
     await shows('#verdict', '71.3 % of the stake');
-    assert.equal(await slider('Stake of ann').inputValue(), '5000');
+    assert.equal(await slider('Stake of ann').inputValue(), '4000');
     await page.goBack();
     await shows('#verdict', '20.0 % of the stake');
     await page.goBack();
@@ -271,6 +271,6 @@ describe('the playground', () => {
     server.kill('SIGINT');
     assert.deepEqual(await once(server, 'exit'), [0, null]);
     await slider('Recycled').press('End');
-    await shows('#problem', 'The playground does not answer');
+    await shows('#problem', 'The playground is not responding');
   });
 });

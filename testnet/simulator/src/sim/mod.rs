@@ -24,6 +24,8 @@ pub mod byzantine;
 pub mod checks;
 pub mod node;
 pub mod random;
+#[doc(hidden)]
+pub mod scripted;
 pub mod storm;
 pub mod trace;
 pub mod world;

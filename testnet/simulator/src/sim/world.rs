@@ -8,7 +8,8 @@
 //! way, `Checks` is told of the messages sent and the blocks decided, and reports any breach of safety.
 //!
 //! The submodules add more methods to `World`: `crashes` stops and starts nodes, `faults` damages disks, clocks and
-//! links, `mining` imitates `taonet dev mine`, and `reverts` begins new branches of the chain.
+//! links, `mining` imitates `taonet dev mine`, `reverts` begins new branches of the chain, and `stepping` shows the
+//! queue.
 //!
 //! A node is identified by its index, because two nodes may share a key and thus an `AccountId`. A run depends only on
 //! its options, its seed and the calls made to it, so the order of events and of random draws must stay deterministic.
@@ -17,6 +18,7 @@ mod crashes;
 mod faults;
 mod mining;
 mod reverts;
+mod stepping;
 
 use super::{
     START_MS,
@@ -152,20 +154,28 @@ impl World {
     ) -> Result<bool, Violation> {
         let deadline = self.now + at_most_ms;
         while !goal(self) {
-            let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= deadline) else {
+            if !self.run_next(deadline)? {
                 self.now = deadline;
                 return Ok(goal(self));
-            };
-
-            let ((at, _), (node, event)) = next.remove_entry();
-            self.now = at;
-            match event {
-                Event::Deliver { from, packet } => self.deliver(from, node, &packet)?,
-                Event::Wake { restarts, timer } if restarts == self.nodes[node].restarts => {
-                    self.wake(node, timer)?;
-                }
-                Event::Wake { .. } => {}
             }
+        }
+        Ok(true)
+    }
+
+    /// Runs the next event. Returns `false` if there is none by the deadline.
+    pub(super) fn run_next(&mut self, deadline: Time) -> Result<bool, Violation> {
+        let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= deadline) else {
+            return Ok(false);
+        };
+
+        let ((at, _), (node, event)) = next.remove_entry();
+        self.now = at;
+        match event {
+            Event::Deliver { from, packet } => self.deliver(from, node, &packet)?,
+            Event::Wake { restarts, timer } if restarts == self.nodes[node].restarts => {
+                self.wake(node, timer)?;
+            }
+            Event::Wake { .. } => {}
         }
         Ok(true)
     }

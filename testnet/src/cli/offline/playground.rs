@@ -1,9 +1,10 @@
-//! `taonet playground`: a page with sliders for the rules of the economy. Its files are in `testnet/page/playground`.
+//! `taonet playground`: an interactive page about the economy and consensus. Its files are in `testnet/page/playground`.
 //!
 //! Rules:
 //! 1. The chain's own code computes the numbers, and the page only draws them.
 //! 2. An answer depends only on its URL. The server stores nothing, and knows no network and no secret.
 
+mod blocks;
 mod dtao;
 mod inputs;
 mod supply;
@@ -34,6 +35,8 @@ const SCRIPT: &str = concat!(
     "'use strict';\n",
     include_str!("../../../page/plots.js"),
     include_str!("../../../page/playground/figures.js"),
+    include_str!("../../../page/playground/network.js"),
+    include_str!("../../../page/playground/blocks.js"),
     include_str!("../../../page/playground/views.js"),
     include_str!("../../../page/playground/controls.js"),
 );
@@ -49,7 +52,7 @@ const FILES: [(&str, &str, &str); 4] = [
 #[derive(Debug, Args)]
 pub(crate) struct Playground {
     /// The view to open
-    #[arg(default_value = "yuma", value_parser = ["yuma", "dtao", "supply"])]
+    #[arg(default_value = "yuma", value_parser = ["yuma", "dtao", "supply", "blocks"])]
     view: String,
     /// Where to serve the page [default: 127.0.0.1:9780, or a free port if that is taken]
     #[arg(long, value_name = "IP:PORT")]
@@ -73,7 +76,7 @@ impl Playground {
             let url = format!("http://{address}/#{}", self.view);
             output.line(&json!({ "url": url }), || url.clone());
             if io::stdout().is_terminal() && !output.json {
-                output.note("Open this in a browser, if none opens. Ctrl-C ends the playground.");
+                output.note("If no browser opens, open this address yourself. Press Ctrl-C to stop.");
                 open_browser(&url);
             }
 
@@ -103,7 +106,13 @@ fn answer(request: &Request) -> Result<String, ApiError> {
         ("GET", "/api/yuma") => yuma::answer,
         ("GET", "/api/dtao") => dtao::answer,
         ("GET", "/api/supply") => supply::answer,
-        _ => return Err(ApiError::not_found("unknown path", "Use GET /api/yuma, /api/dtao or /api/supply.")),
+        ("GET", "/api/blocks") => blocks::answer,
+        _ => {
+            return Err(ApiError::not_found(
+                "unknown path",
+                "Use GET /api/yuma, /api/dtao, /api/supply or /api/blocks.",
+            ));
+        }
     };
 
     let mut inputs = Inputs::new(&request.query)?;

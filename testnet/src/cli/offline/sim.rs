@@ -37,6 +37,7 @@ use taonet_simulator::{
     lab,
     sim::{
         Violation,
+        scripted::{self, Script},
         storm::{HOUR_MS, Report, Storm},
         trace::COLUMNS,
     },
@@ -110,6 +111,10 @@ pub(crate) struct Replay {
     /// Show everything that happened, not only what preceded a failure
     #[arg(long)]
     trace: bool,
+    /// Replay a run of `taonet playground blocks` instead of a storm: `none`, or its actions with their times in
+    /// milliseconds, such as 0-crash-n1_900-restart-n1
+    #[arg(long, conflicts_with_all = ["hours", "short", "consensus"])]
+    actions: Option<String>,
 }
 
 /// Parses `4..10` or `4`. The range includes its end.
@@ -187,6 +192,10 @@ impl Storms {
 
 impl Replay {
     fn run(self, output: Output) -> CommandResult {
+        if let Some(actions) = &self.actions {
+            return self.run_script(actions, output);
+        }
+
         let mut storm = self.length.storm(self.seed, self.nodes);
         if self.trace {
             storm.trace = MAX_TRACE_LINES;
@@ -202,6 +211,22 @@ impl Replay {
         }
 
         print(&report, screen.seconds(), output);
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// Replays a run of the playground, whose only faults are the given actions.
+    fn run_script(&self, actions: &str, output: Output) -> CommandResult {
+        let script = Script::parse(self.seed, self.nodes, actions)
+            .map_err(|error| CliError::usage(error.sentence, &error.hint))?;
+        let recording = scripted::record(&script).map_err(|failed| error(&failed, output))?;
+        if self.trace && !output.json {
+            print_trace(&recording.trace);
+        }
+
+        let blocks = recording.blocks;
+        let digest = format!("{:016x}", recording.digest);
+        let result = json!({ "blocks": blocks, "digest": digest });
+        output.result(&result, || format!("final blocks: {blocks}, digest {digest}\n"));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -246,7 +271,7 @@ fn error(violation: &Violation, output: Output) -> CliError {
     CliError::new(format!("seed {seed}, {nodes} nodes: {failure}"), command)
 }
 
-/// Prints a report. What the output calls a twin is a second node that uses the key of an authority.
+/// Prints a report. What the JSON calls a twin is a second node that uses the key of an authority.
 pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
     let hours = report.simulated_ms as f64 / HOUR_MS as f64;
     let speed = speed(report, seconds);
@@ -275,7 +300,7 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
             ("crashes", format!("{crashes} between inputs, {crashes_at_calls} during a write")),
             ("disks lost", report.wiped.to_string()),
             ("partitions", format!("{partitions} two-way, {one_way} one-way")),
-            ("Byzantine nodes", format!("{twins} twins, {byzantine} others")),
+            ("Byzantine nodes", format!("{twins} with a duplicate key, {byzantine} others")),
             ("punished", format!("{punished} times, only Byzantine nodes")),
             ("set changes", format!("{set_changes} requested, {eras} eras")),
             ("recovery", format!("{recovery:.1} s and {rounds} rounds at worst")),

@@ -57,6 +57,13 @@ impl<'a> Inputs<'a> {
         Ok(value)
     }
 
+    /// The text of an input, or `default` if the URL has none. The view must check it.
+    pub(super) fn text(&mut self, name: &str, default: &'a str) -> &'a str {
+        let text = self.unread.remove(name).filter(|text| !text.is_empty()).unwrap_or(default);
+        self.read.insert(name.to_owned(), json!({ "value": text }));
+        text
+    }
+
     /// All inputs with their limits, or an error if the URL has one that the view did not read.
     pub(super) fn finish(self) -> Result<Value, ApiError> {
         let Some(name) = self.unread.keys().next() else { return Ok(Value::Object(self.read)) };

@@ -1,0 +1,364 @@
+//! Says in a sentence what has just happened, and why.
+//!
+//! Most methods of [`Transition`] return a sentence without its subject, such as "starts height 2". `describe` puts the
+//! node's name in front.
+
+use super::{
+    names::Names,
+    recording::{FrameKind, Transit, lock_of, message_kind, quorum, vote_kind, vote_of},
+    script::Action,
+};
+use crate::sim::trace::Event;
+use std::collections::BTreeSet;
+use taonet_chain::{AccountId, BlockId, Proposal, Vote, VoteKind};
+use taonet_consensus::{Agreement, Committed, Message, Step};
+
+/// One call of `Replica::step` on one node.
+pub(super) struct Transition<'a> {
+    pub me: AccountId,
+    pub before: &'a Agreement,
+    pub after: &'a Agreement,
+    /// The first thing that the trace says about the step.
+    pub cause: Option<&'a Event>,
+    pub finalized: Option<&'a Committed>,
+    pub names: &'a Names,
+}
+
+impl Transition<'_> {
+    /// `None` if there is nothing to see, as after a heartbeat or an outdated timer.
+    pub(super) fn describe(&self) -> Option<(FrameKind, String)> {
+        let (kind, text) = if let Some(committed) = self.finalized {
+            (FrameKind::Final, self.finalizes(committed))
+        } else if let Some(text) = self.progress().or_else(|| self.finds_evidence()) {
+            (FrameKind::Progress, text)
+        } else {
+            (FrameKind::Minor, self.receives()?)
+        };
+
+        Some((kind, format!("{} {text}.", self.names.node(self.me))))
+    }
+
+    fn finalizes(&self, committed: &Committed) -> String {
+        let block = self.value(Some(committed.id));
+        let precommits = counted(committed.block.certificate.signatures.len(), "precommit");
+        let reason = match self.message() {
+            Some(Message::Vote(vote)) if vote.kind == VoteKind::Prevote => {
+                format!("has enough prevotes to precommit {block}, which makes {precommits}")
+            }
+            Some(Message::Votes(_)) => {
+                format!("gets the votes that it missed and now has {precommits} for {block}")
+            }
+            Some(Message::Vote(_)) => format!("has {precommits} for {block}"),
+            _ => format!("has caught up on {block} and {precommits} for it"),
+        };
+
+        let authorities = self.before.authorities().iter();
+        let jailed = authorities.filter(|authority| committed.authorities.power(&authority.id) == 0);
+        let jailed: Vec<String> = jailed.map(|authority| self.names.node(authority.id)).collect();
+        if jailed.is_empty() {
+            return format!("{reason}, so the block is final");
+        }
+        format!(
+            "{reason}, so the block is final, and the evidence in it jails {} for signing twice",
+            list(&jailed)
+        )
+    }
+
+    /// The rounds that the node has started, and what it has signed. One input rarely causes more than one of these.
+    fn progress(&self) -> Option<String> {
+        let mut parts = Vec::new();
+        for round in self.before.round()..=self.after.round() {
+            match (self.starts(round), self.proposes(round)) {
+                (Some(starts), Some(proposes)) => parts.push(format!("{starts} and {proposes}")),
+                (None, Some(proposes)) => parts.push(proposes),
+                (Some(starts), None) if self.after.step() == Step::Propose => {
+                    parts.push(format!("{starts} and waits for a proposal from {}", self.proposer(round)));
+                }
+                (starts, None) => parts.extend(starts.into_iter().chain(self.prevotes(round))),
+            }
+            parts.extend(self.precommits(round));
+        }
+
+        (!parts.is_empty()).then(|| parts.join("; it then "))
+    }
+
+    fn starts(&self, round: u32) -> Option<String> {
+        let previous = self.before.round();
+        if round != self.after.round() || self.after.step() == Step::Waiting {
+            return None;
+        }
+
+        if round == previous {
+            (self.before.step() == Step::Waiting).then(|| format!("starts height {}", self.after.height()))
+        } else if self.timed_out(Step::Precommit) {
+            Some(format!("could not finalize a block in round {previous}, so it starts round {round}"))
+        } else {
+            Some(format!("sees that over a third of the nodes are ahead, so it skips to round {round}"))
+        }
+    }
+
+    fn proposes(&self, round: u32) -> Option<String> {
+        let proposal = self.after.proposal(round)?;
+        if proposal.proposer != self.me || self.before.proposal(round).is_some() {
+            return None;
+        }
+
+        let block = self.value(Some(proposal.value));
+        Some(match proposal.valid_round {
+            Some(earlier) => {
+                format!("proposes {block} again, because a quorum prevoted for it in round {earlier}")
+            }
+            None => format!("takes its turn to propose: it sends {block} and a prevote for it"),
+        })
+    }
+
+    fn prevotes(&self, round: u32) -> Option<String> {
+        let vote = self.new_own_vote(round, VoteKind::Prevote)?;
+        let proposer = self.proposer(round);
+
+        Some(if vote.value.is_some() {
+            format!("finds {proposer}’s proposal valid, so it prevotes for {}", self.value(vote.value))
+        } else if self.timed_out(Step::Propose) {
+            format!("got no proposal from {proposer} in time, so it prevotes nil, which means “no block”")
+        } else if let Some(lock) = lock_of(self.before, self.me) {
+            format!(
+                "is locked on {}, so it refuses {proposer}’s block and prevotes nil",
+                self.value(Some(lock))
+            )
+        } else {
+            format!("cannot accept {proposer}’s proposal, so it prevotes nil")
+        })
+    }
+
+    fn precommits(&self, round: u32) -> Option<String> {
+        let vote = self.new_own_vote(round, VoteKind::Precommit)?;
+        let prevotes = counted(self.count(round, VoteKind::Prevote, vote.value), "prevote");
+
+        Some(if vote.value.is_some() {
+            format!("has {prevotes} for {}, so it locks the block and precommits", self.value(vote.value))
+        } else if self.timed_out(Step::Prevote) {
+            "did not get a block with a quorum of prevotes in time, so it precommits nil".to_owned()
+        } else {
+            format!("has {prevotes} for nil, so it precommits nil")
+        })
+    }
+
+    /// The node has taken in a message that contradicts an earlier one of the same author.
+    fn finds_evidence(&self) -> Option<String> {
+        let message = self.message()?;
+        let author = match message {
+            Message::Vote(vote) if self.before.wants_vote(vote) => {
+                vote_of(self.before, vote.voter, vote.round, vote.kind)?.voter
+            }
+            Message::Proposal(proposed) if self.before.wants_proposal(&proposed.proposal) => {
+                self.before.proposal(proposed.proposal.round)?.proposer
+            }
+            _ => return None,
+        };
+
+        let author = self.names.node(author);
+        let kind = message_kind(message);
+        Some(format!("has two different {kind}s from {author} for one round, so it keeps them as evidence"))
+    }
+
+    /// A message has arrived, and the node signs nothing in response.
+    fn receives(&self) -> Option<String> {
+        let Event::Received { from, message } = self.cause? else { return None };
+
+        Some(match &**message {
+            Message::Vote(vote) => self.receives_vote(vote),
+            Message::Proposal(proposed) => self.receives_proposal(&proposed.proposal),
+            Message::Votes(votes) if self.before == self.after => {
+                format!("gets {} from n{from}, but learns nothing new", counted(votes.len(), "resent vote"))
+            }
+            Message::Votes(votes) => {
+                format!(
+                    "gets {} from n{from}, which is helping it catch up",
+                    counted(votes.len(), "resent vote")
+                )
+            }
+            Message::Fetch(height) => {
+                format!("is asked for the blocks from height {height} on, because n{from} has fallen behind")
+            }
+            Message::Blocks(blocks) => {
+                format!("gets {} that it requested from n{from}", counted(blocks.len(), "final block"))
+            }
+            _ => format!("gets a catch-up message from n{from}"),
+        })
+    }
+
+    fn receives_proposal(&self, proposal: &Proposal) -> String {
+        let obstacle = self.obstacle(proposal.height, proposal.round).unwrap_or_else(|| {
+            let is_new = self.before.wants_proposal(proposal);
+            if is_new { "has already prevoted in this round" } else { "already has it" }.to_owned()
+        });
+        format!("gets {}’s proposal, but {obstacle}", self.names.node(proposal.proposer))
+    }
+
+    fn receives_vote(&self, vote: &Vote) -> String {
+        let gets = format!("gets {}’s {}", self.names.node(vote.voter), vote_kind(vote));
+        if let Some(obstacle) = self.obstacle(vote.height, vote.round) {
+            return format!("{gets}, but {obstacle}");
+        }
+        if !self.before.wants_vote(vote) {
+            return format!("{gets}, but has already counted that node");
+        }
+
+        let count = self.count(vote.round, vote.kind, vote.value);
+        let needed = quorum(self.after.authorities());
+        let outcome = if vote.kind == VoteKind::Prevote && self.after.step() == Step::Precommit {
+            "but has already precommitted".to_owned()
+        } else if count < needed {
+            format!("which makes {} of the {} needed for a quorum", in_words(count), in_words(needed))
+        } else if vote.kind == VoteKind::Precommit && vote.value.is_none() {
+            format!("which makes {}, so this round will end without a block", in_words(count))
+        } else {
+            format!("which makes {}, but it still lacks the proposal", in_words(count))
+        };
+
+        format!("{gets} for {}, {outcome}", self.value(vote.value))
+    }
+
+    /// Why the node does not vote in response to any message of this height and round.
+    fn obstacle(&self, height: u64, round: u32) -> Option<String> {
+        let agreement = self.after;
+        if height < agreement.height() {
+            Some(format!("has already finished height {height}"))
+        } else if height > agreement.height() {
+            Some(format!("is still at height {}", agreement.height()))
+        } else if agreement.authorities().power(&self.me) == 0 {
+            Some("is jailed, so it follows the chain without voting".to_owned())
+        } else if agreement.step() == Step::Waiting {
+            Some(format!("has not started height {height} yet"))
+        } else if round != agreement.round() {
+            Some(format!("is in round {}, not in round {round}", agreement.round()))
+        } else {
+            None
+        }
+    }
+
+    fn message(&self) -> Option<&Message> {
+        match self.cause? {
+            Event::Received { message, .. } => Some(message),
+            _ => None,
+        }
+    }
+
+    fn timed_out(&self, expected: Step) -> bool {
+        matches!(self.cause, Some(Event::TimedOut { step, .. }) if *step == expected)
+    }
+
+    fn new_own_vote(&self, round: u32, kind: VoteKind) -> Option<&Vote> {
+        if vote_of(self.before, self.me, round, kind).is_some() {
+            return None;
+        }
+        vote_of(self.after, self.me, round, kind)
+    }
+
+    fn count(&self, round: u32, kind: VoteKind, value: Option<BlockId>) -> usize {
+        self.after.votes(round, kind).filter(|vote| vote.value == value).count()
+    }
+
+    fn proposer(&self, round: u32) -> String {
+        self.after.proposer(round).map_or_else(|| "the proposer".to_owned(), |id| self.names.node(id))
+    }
+
+    /// `block 3a`, or `nil`.
+    fn value(&self, value: Option<BlockId>) -> String {
+        let name = self.names.value(self.before.height(), value);
+        if value.is_some() { format!("block {name}") } else { name }
+    }
+}
+
+/// Why the nodes cannot decide a block, however long they wait.
+#[derive(Clone, Copy)]
+pub(super) enum Stall {
+    NoQuorum {
+        quorum: usize,
+    },
+    /// Too few nodes have the direct links that they need to start the first height.
+    CannotStart,
+}
+
+impl Stall {
+    fn reason(self) -> String {
+        match self {
+            Stall::NoQuorum { quorum } => format!("a quorum needs {}", counted(quorum, "connected voter")),
+            Stall::CannotStart => "a node needs direct links to a quorum to start height 1".to_owned(),
+        }
+    }
+}
+
+pub(super) fn action(action: &Action, stall: Option<Stall>) -> String {
+    match action {
+        Action::Crash(node) => {
+            format!("n{node} crashes, so it sends and receives nothing until it restarts.")
+        }
+        Action::Restart(node) => {
+            format!(
+                "n{node} restarts and reads its log from disk, so it remembers any vote and lock that it had."
+            )
+        }
+        Action::Rewire { left, right, is_cut: true } => {
+            format!("The connection from {} to {} is cut in both directions.", group(left), group(right))
+        }
+        Action::Rewire { left, right, is_cut: false } => {
+            format!(
+                "The connection from {} to {} works again, so missed votes can be resent.",
+                group(left),
+                group(right)
+            )
+        }
+        Action::DoubleSign(node) => {
+            format!(
+                "n{node} starts to cheat: it will sign two conflicting versions of each vote and new proposal."
+            )
+        }
+        Action::Honest(node) => {
+            format!("n{node} stops signing twice, but any evidence against it remains valid.")
+        }
+        Action::Wait => match stall {
+            Some(stall) => format!("Time passes, but the nodes can only wait, because {}.", stall.reason()),
+            None => "The simulation continues.".to_owned(),
+        },
+    }
+}
+
+pub(super) fn lost(message: &Transit, is_receiver_up: bool) -> String {
+    let Transit { from, to, kind, .. } = message;
+    let reason = if is_receiver_up { "their link is cut" } else { "it has crashed" };
+    format!("n{to} misses a {kind} from n{from}, because {reason}.")
+}
+
+pub(super) fn end(height: u64, earlier_height: u64, stall: Option<Stall>) -> String {
+    if let Some(stall) = stall {
+        format!("The chain has stopped, because {}: restart a node or heal a link.", stall.reason())
+    } else if height == earlier_height {
+        "The faults have spoiled every round so far, but the nodes keep trying with longer timeouts."
+            .to_owned()
+    } else {
+        format!("The simulation pauses here, with {}.", counted(height as usize, "final block"))
+    }
+}
+
+/// Small numbers are spelled out, so that they stand apart from heights, rounds and names.
+pub(super) fn in_words(number: usize) -> String {
+    let words = ["no", "one", "two", "three", "four", "five", "six", "seven"];
+    words.get(number).map_or_else(|| number.to_string(), |word| (*word).to_owned())
+}
+
+fn counted(number: usize, noun: &str) -> String {
+    let plural = if number == 1 { "" } else { "s" };
+    format!("{} {noun}{plural}", in_words(number))
+}
+
+fn group(nodes: &BTreeSet<usize>) -> String {
+    list(&Vec::from_iter(nodes.iter().map(|node| format!("n{node}"))))
+}
+
+fn list(names: &[String]) -> String {
+    match names {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => names.concat(),
+    }
+}

@@ -1,0 +1,118 @@
+//! Checks recordings of random scripts. The browser tests in `testnet/tests/page/blocks.js` cover the stories.
+
+use super::{Recording, Script, record, recording::FrameKind};
+use crate::sim::{Random, START_MS, trace::Event};
+
+fn run(seed: u64, actions: &[String]) -> Recording {
+    let text = actions.join("_");
+    let script = Script::parse(seed, nodes(seed) as u16, &text).expect("a valid script");
+    record(&script).unwrap_or_else(|violation| panic!("seed {seed}, {text}: {violation}"))
+}
+
+fn nodes(seed: u64) -> u64 {
+    4 + seed % 4
+}
+
+fn random_actions(seed: u64) -> Vec<String> {
+    let mut random = Random::new(seed);
+    let mut actions = Vec::new();
+    let mut time = 0;
+
+    for _ in 0..4 {
+        let node = random.below(nodes(seed));
+        let link = format!("n{node}-n{}", (node + 1) % nodes(seed));
+        let fault_and_fix = match random.below(3) {
+            0 => [format!("crash-n{node}"), format!("restart-n{node}")],
+            1 => [format!("cut-{link}"), format!("heal-{link}")],
+            _ => [format!("double-n{node}"), format!("honest-n{node}")],
+        };
+
+        for action in fault_and_fix {
+            time += random.below(400);
+            actions.push(format!("{time}-{action}"));
+        }
+    }
+    actions
+}
+
+#[test]
+fn each_arrival_and_each_decision_in_the_trace_has_a_frame() {
+    for seed in 0..12 {
+        let Recording { frames, messages, trace, .. } = run(seed, &random_actions(seed));
+
+        let delivered = messages.iter().filter(|message| !message.is_lost);
+        let mut arrivals: Vec<usize> = delivered.filter_map(|message| message.last_frame).collect();
+        arrivals.sort_unstable();
+        let decisions = (0..frames.len()).filter(|step| frames[*step].kind == FrameKind::Final).collect();
+
+        let shown = |steps: Vec<usize>| {
+            Vec::from_iter(steps.iter().map(|step| (frames[*step].at, frames[*step].node)))
+        };
+        let traced = |is_wanted: fn(&Event) -> bool| {
+            let lines = trace.iter().filter(|line| is_wanted(&line.event));
+            Vec::from_iter(lines.map(|line| (line.at - START_MS, Some(line.node))))
+        };
+        assert_eq!(shown(arrivals), traced(|event| matches!(event, Event::Received { .. })), "seed {seed}");
+        assert_eq!(shown(decisions), traced(|event| matches!(event, Event::Decided { .. })), "seed {seed}");
+    }
+}
+
+#[test]
+fn an_action_changes_nothing_before_it() {
+    for seed in 0..4 {
+        let actions = random_actions(seed);
+        let with = run(seed, &actions).frames;
+        let without = run(seed, &actions[..actions.len() - 1]).frames;
+
+        let step = with.iter().rposition(|frame| frame.kind == FrameKind::Action).expect("an action");
+        let shared = step.min(without.len() - 1);
+        assert_eq!(with[..shared], without[..shared], "seed {seed}");
+    }
+}
+
+#[test]
+fn the_chain_stops_when_a_third_of_the_nodes_are_down() {
+    for (seed, tolerated) in [(0, 1), (1, 1), (2, 1), (3, 2)] {
+        let crashes = Vec::from_iter((0..=tolerated).map(|node| format!("0-crash-n{node}")));
+
+        let running = run(seed, &crashes[..tolerated]);
+        assert_eq!((running.is_stalled, running.blocks), (false, 3));
+
+        let stopped = run(seed, &crashes);
+        assert_eq!((stopped.is_stalled, stopped.blocks), (true, 0));
+    }
+}
+
+#[test]
+fn an_indirect_quorum_cannot_start_the_chain_but_can_continue_it() {
+    let faults = |time: u64| [format!("{time}-cut-n1-n3"), format!("{time}-crash-n2")];
+
+    let early = run(0, &faults(0));
+    assert_eq!((early.is_stalled, early.blocks), (true, 0));
+
+    let late = run(0, &[&faults(300)[..], &["6000-wait".to_owned()]].concat());
+    assert!(!late.is_stalled && late.blocks > 1);
+}
+
+#[test]
+fn an_invalid_script_says_what_to_do() {
+    let too_many = ["0-wait"; 41].join("_");
+    for (text, hint) in [
+        ("crash-n1", "Write the time"),
+        ("0-explode-n1", "Write the time"),
+        ("0-wait_", "Write the time"),
+        ("0-crash-n4", "from n0 to n3"),
+        ("0-cut-n0-", "from n0 to n3"),
+        ("0-cut-n0.n1-n1", "different nodes"),
+        ("10001-wait", "from 0 to 10000"),
+        ("5-wait_4-wait", "in order of time"),
+        ("0-restart-n1", "Crash n1 before"),
+        ("0-crash-n1_5-crash-n1", "Restart n1 before"),
+        (too_many.as_str(), "at most 40"),
+    ] {
+        let error = Script::parse(1, 4, text).expect_err(text);
+        assert!(error.hint.contains(hint), "{text}: {error:?}");
+    }
+
+    assert_eq!(Script::parse(1, 8, "none").expect_err("too many nodes").hint, "Use 4 to 7 nodes.");
+}
