@@ -97,10 +97,15 @@ function messageMark({ kind, from, to, subject }, centres) {
   return mark;
 }
 
+/** @type {(consensus: ?ConsensusState) => string} */
+function stepLabel(consensus) {
+  if (!consensus) return 'crashed';
+  return consensus.is_jailed ? 'jailed' : consensus.step;
+}
+
 /** @type {(state: NodeState) => string} */
 function nodeRole({ consensus, signs_twice: signsTwice }) {
-  if (!consensus) return '';
-  if (consensus.is_jailed) return 'jailed';
+  if (!consensus || consensus.is_jailed) return '';
   if (signsTwice) return 'signs twice';
   return consensus.is_proposer && consensus.step !== 'waiting' ? 'proposer' : '';
 }
@@ -125,7 +130,7 @@ function drawNode(group, state, centre, frame) {
     svgElement('title', {}, `${consensus ? 'Crash' : 'Restart'} n${node}`),
     svgElement('circle', { r: NODE_RADIUS }),
     svgElement('text', { y: -12, class: 'name' }, `n${node}`),
-    svgElement('text', { y: 5 }, consensus?.step ?? 'crashed'),
+    svgElement('text', { y: 5 }, stepLabel(consensus)),
     svgElement('text', { y: 21, class: 'block' }, block),
     svgElement('text', { y: isAtTop ? -NODE_RADIUS - 7 : NODE_RADIUS + 14, class: 'role' }, nodeRole(state)),
   );
@@ -218,8 +223,8 @@ function nodeTable(body) {
   const createRow = () => element('tr', {}, element('th', { scope: 'row' }), ...cells());
 
   return ({ nodes, frame }) => setChildren(body, nodes, createRow, (row, { node, consensus }) => {
-    const { height, round, step = 'crashed', lock, prevotes, precommits, is_jailed: isJailed } = consensus ?? {};
-    const texts = [`n${node}`, height, round, isJailed ? 'jailed' : step, lock];
+    const { height, round, lock, prevotes, precommits } = consensus ?? {};
+    const texts = [`n${node}`, height, round, stepLabel(consensus), lock];
     texts.forEach((text, column) => setText(row.children[column], String(text ?? '–')));
 
     const none = nodes.map(() => null);

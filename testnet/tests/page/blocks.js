@@ -176,6 +176,14 @@ describe('the Blocks view', () => {
     await shows('#narration', 'n2 crashes');
   });
 
+  it('crashes a proposer in the step before its proposal', async () => {
+    await open('step=1');
+    await shows('#narration', 'waits for a proposal from n1');
+    await fault('Crash', 'n1').press('Enter');
+    await shows('#narration', 'n1 crashes');
+    findInOrder(await walk(), /no proposal from n1 in time/, /1a, so the block is final/);
+  });
+
   it('jails a node that signs twice', async () => {
     await open();
     await fault('sign twice', 'n3').press('Enter');

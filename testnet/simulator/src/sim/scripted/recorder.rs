@@ -88,6 +88,12 @@ impl Recorder {
         options.trace = usize::MAX;
 
         let mut world = World::new(options, script.seed)?;
+
+        // With equal clocks, all nodes would start a height in one millisecond, and no action could come in between.
+        for node in 0..world.len() {
+            world.set_skew(node, -(node as i64));
+        }
+
         let mut recorder = Recorder {
             names: Names::new((0..world.len()).map(|node| world.id(node)).collect()),
             recording: Recording { trace: world.take_trace(), ..Recording::default() },
