@@ -70,13 +70,13 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("dev-fund", |Fund { account: to, amount }, _, names| {
             Ok(Call::DevFund { account: names.account(&to)?, amount })
         })
-        .about("Mint TAO for an account; on development networks")
+        .about("Mint TAO for an account (development networks only)")
         .also("dev fund"),
         tx("dev-set-param", dev_set_param)
-            .about("Set any parameter at any time; on development networks")
+            .about("Set any parameter at any time (development networks only)")
             .also("dev set-param"),
         plan_tx("dev-impersonate", impersonate)
-            .about("Make any call as another account, without its key; on development networks")
+            .about("Make any call as another account, without its key (development networks only)")
             .also("dev impersonate"),
     ]
 }
@@ -282,10 +282,10 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
         .about("Vote on a proposal, or change a vote")
         .also("governance vote"),
         tx("withdraw-proposal", |Number { proposal }, _, _| Ok(Call::WithdrawProposal { proposal }))
-            .about("End a proposal; its proposer signs")
+            .about("Withdraw a proposal; its proposer signs")
             .also("governance withdraw"),
         tx("veto-proposal", |Number { proposal }, _, _| Ok(Call::VetoProposal { proposal }))
-            .about("End a proposal; the guardian signs")
+            .about("Veto a proposal; the guardian signs")
             .also("governance veto"),
         tx("hand-over", |HandOver { to }, _, names| {
             Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { names.account(&to)? } })
