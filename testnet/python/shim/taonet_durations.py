@@ -23,7 +23,9 @@ def current_slot_ms() -> int | None:
     chains = taonet_shim.CHAINS
     if not chains.networks:
         return None
-    return SLOTS_MS.get(chains.last if chains.last in chains.networks else chains.networks[-1])
+    if chains.last is not None and chains.last in chains.networks:
+        return SLOTS_MS.get(chains.last)
+    return SLOTS_MS.get(chains.networks[-1])
 
 
 def patch_encrypt(timelock: Any) -> None:

@@ -94,6 +94,12 @@ if IS_11:
         with pytest.raises(bt.timelock.TimelockNotReady):
             bt.timelock.encrypt("secret", "1h").decrypt()
 
+    def test_a_duration_counts_blocks_if_the_shim_was_loaded_before_the_network(net: Any) -> None:
+        # `PYTHONPATH=$(taonet shim) pytest` installs the shim without an endpoint.
+        shim = import_module("taonet_shim")
+        with shim.installed(None), shim.installed(net.sdk_url):
+            assert bt.timelock.encrypt("secret", 240).reveal_round == net.height + 20
+
     def test_a_duration_counts_blocks_in_a_program_too(net: Any, tmp_path: Path) -> None:
         result = tmp_path / "round"
         script = "import bittensor as bt; print(bt.timelock.encrypt('secret', 240).reveal_round)"
