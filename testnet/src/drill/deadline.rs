@@ -2,7 +2,7 @@
 //! (`trial.rs`) can fail a validator.
 
 use crate::network::waits::MAX_STRETCH;
-use std::{cell::Cell, time::Duration};
+use std::{cell::Cell, fs, thread, time::Duration};
 use tokio::time::{Instant, sleep_until};
 
 /// A check may need two waits that use up `--timeout`. It gets this much more for its other steps.
@@ -15,10 +15,32 @@ const MIN_LIMIT: Duration = Duration::from_secs(180);
 pub(super) struct Deadline {
     began: Instant,
     allowed: Cell<Duration>,
-    /// How long the validator has waited for a processor since the check began.
-    starved: Cell<Duration>,
-    /// The last value that [`Deadline::note_starved`] was given.
-    last_reading: Cell<Option<Duration>>,
+    /// How much time the check has lost to a busy computer.
+    lost: Cell<Duration>,
+    last_load: Cell<Option<Load>>,
+}
+
+/// A reading of how busy the computer is.
+#[derive(Clone, Copy)]
+pub(super) struct Load {
+    at: Instant,
+    /// How long the validator's threads have waited for a processor. This drops when a thread ends.
+    starved: Duration,
+    /// The load average per core, but at least 1. It also covers the node, the miners and short-lived processes.
+    slowdown: f64,
+}
+
+impl Load {
+    pub(super) fn now(starved: Duration) -> Load {
+        Load { at: Instant::now(), starved, slowdown: load_per_core().unwrap_or(1.0).max(1.0) }
+    }
+}
+
+/// Only Linux tells.
+fn load_per_core() -> Option<f64> {
+    let text = fs::read_to_string("/proc/loadavg").ok()?;
+    let load: f64 = text.split(' ').next()?.parse().ok()?;
+    Some(load / thread::available_parallelism().ok()?.get() as f64)
 }
 
 impl Deadline {
@@ -26,8 +48,8 @@ impl Deadline {
         Deadline {
             began: Instant::now(),
             allowed: Cell::new(MIN_LIMIT.max(2 * timeout + OTHER_STEPS)),
-            starved: Cell::default(),
-            last_reading: Cell::default(),
+            lost: Cell::default(),
+            last_load: Cell::default(),
         }
     }
 
@@ -38,19 +60,20 @@ impl Deadline {
     /// The current limit. A busy computer extends it, but not without end.
     pub(super) fn limit(&self) -> Duration {
         let allowed = self.allowed.get();
-        (allowed + self.starved.get()).min(allowed * MAX_STRETCH)
+        (allowed + self.lost.get()).min(allowed * MAX_STRETCH)
     }
 
     pub(super) fn extend(&self, time: Duration) {
         self.allowed.set(self.allowed.get() + time);
     }
 
-    /// Takes a reading of how long the validator's threads have waited for a processor. The reading drops when a
-    /// thread ends or the program restarts, so only its increases are added up.
-    pub(super) fn note_starved(&self, reading: Duration) {
-        if let Some(last) = self.last_reading.replace(Some(reading)) {
-            self.starved.set(self.starved.get() + reading.saturating_sub(last));
-        }
+    /// Adds the time that was lost since the previous reading, by the larger of its two measures.
+    pub(super) fn note_load(&self, load: Load) {
+        let Some(last) = self.last_load.replace(Some(load)) else { return };
+
+        let starved = load.starved.saturating_sub(last.starved);
+        let slowed = (load.at - last.at).mul_f64(1.0 - 1.0 / load.slowdown);
+        self.lost.set(self.lost.get() + starved.max(slowed));
     }
 
     /// Runs `work`, or returns `None` at the deadline. `work` is then dropped in the middle of its wait, so it cannot
@@ -79,12 +102,20 @@ mod tests {
     #[test]
     fn a_busy_computer_extends_the_limit_across_restarts_but_not_without_end() {
         let deadline = Deadline::start(Duration::from_secs(120));
-        for reading in [7, 17, 0, 5] {
-            deadline.note_starved(Duration::from_secs(reading));
+        let note = |second, starved, slowdown| {
+            let at = deadline.began() + Duration::from_secs(second);
+            deadline.note_load(Load { at, starved: Duration::from_secs(starved), slowdown });
+        };
+
+        for (second, starved) in [(0, 7), (20, 17), (40, 0), (60, 5)] {
+            note(second, starved, 1.0);
         }
         assert_eq!(deadline.limit().as_secs(), 315);
 
-        deadline.note_starved(Duration::from_secs(100_000));
+        note(100, 5, 4.0);
+        assert_eq!(deadline.limit().as_secs(), 345);
+
+        note(120, 100_000, 1.0);
         assert_eq!(deadline.limit().as_secs(), 1_500);
     }
 

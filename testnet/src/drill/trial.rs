@@ -18,7 +18,10 @@
 //! Weights are *sent* once a block has taken them, and have *counted* once the chain has stored them. With
 //! commit-reveal, that is later.
 
-use super::{deadline::Deadline, folder::Folder};
+use super::{
+    deadline::{Deadline, Load},
+    folder::Folder,
+};
 use crate::{
     network::{
         NewNetwork, Running,
@@ -427,7 +430,7 @@ impl<'d> Trial<'d> {
 
     /// Updates the deadline, and tells the user about it and about refused weights.
     async fn report_progress(&mut self) {
-        self.deadline.note_starved(self.starved());
+        self.deadline.note_load(Load::now(self.starved()));
         let elapsed = self.deadline.began().elapsed();
         (self.show)(Progress::Waiting { what: self.awaited, elapsed, limit: self.deadline.limit() });
 
