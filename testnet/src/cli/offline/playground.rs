@@ -1,4 +1,4 @@
-//! `taonet playground`: an interactive page about the economy and consensus. Its files are in `testnet/page/playground`.
+//! `taonet playground`: a page about the economy and consensus. Its files are in `testnet/page/playground`.
 //!
 //! Rules:
 //! 1. The chain's own code computes the numbers, and the page only draws them.
