@@ -50,10 +50,9 @@ fn the_usual_word_and_the_old_one_have_the_same_definition() {
         ("//Alice", "development account"),
         ("authorities", "authority"),
     ] {
-        assert_eq!(
-            offline.says(&format!("explain -- {usual}"), &[]),
-            offline.says(&format!("explain -- {old}"), &[])
-        );
+        let definition = offline.0.taonet(&["explain", usual]);
+        assert!(definition.status.success(), "{usual}");
+        assert_eq!(definition.stdout, offline.0.taonet(&["explain", old]).stdout, "{usual} and {old}");
     }
     offline.run("explain reward; explain deregistration; explain testnet; explain Subtensor; explain scoring function");
 }
