@@ -46,16 +46,19 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 10] = [
+const INTERNAL: [&str; 13] = [
     "TAONET_FAILURE_FILE",
     "TAONET_KEPT_LOGS",
     "TAONET_LOG_FILE",
     "TAONET_MAX_SLEEP_FILE",
     "TAONET_MAX_SLEEP_MS",
     "TAONET_NEURON_DIR",
+    "TAONET_NEW_SESSION",
     "TAONET_PRIVATE_HOME",
     "TAONET_SUPERVISOR",
     "TAONET_TEST_PIPES",
+    "TAONET_TIMELOCKS_IN_BLOCKS",
+    "TAONET_TIMELOCK_SLOT_MS",
     "TAONET_USER_OPEN_FILES",
 ];
 
