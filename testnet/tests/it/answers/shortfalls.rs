@@ -92,7 +92,8 @@ fn a_miner_is_compared_with_the_miners_that_were_paid() {
 fn a_staker_is_told_that_other_validators_keep_a_smaller_take() {
     let net = independent_validators();
     net.run("stake add -u 1 -k //Dave -H val-c --amount 10 -y");
-    net.run("tx decrease-take -k val-a.cold --hotkey val-a --take 0; tx decrease-take -k val-b.cold --hotkey val-b --take 0");
+    net.run("tx decrease-take -k val-a.cold --hotkey val-a --take 0");
+    net.run("tx decrease-take -k val-b.cold --hotkey val-b --take 0");
     net.all_vote("--uids m1 --weights 1");
     net.epoch();
     net.says("explain stake //Dave", &["with the average paid validator: val-c keeps a take of 18.00 %."]);

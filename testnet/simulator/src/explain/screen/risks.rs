@@ -209,8 +209,8 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
         (None, 0, 1) => "will be deregistered next: the subnet is full".to_owned(),
         (None, 0, _) => format!("is number {place} in line for deregistration, and the subnet is full"),
         (None, ..) => format!(
-            "is safe for now: nobody is deregistered until the subnet is full (free slots: {free}). It would then be number \
-             {place} in line for deregistration"
+            "is safe for now: nobody is deregistered until the subnet is full (free slots: {free}). It would then be \
+             number {place} in line for deregistration"
         ),
     };
     let score = match removal.netuid {
