@@ -493,7 +493,8 @@ fn a_learner_is_told_what_a_healthy_network_does() {
     net.run("dev warp --epochs 4");
     assert!(!net.says("explain epoch", &[]).contains('←'), "miners that set no weights are no fault");
     assert!(!net.says("explain neuron m1", &[]).contains("as a validator"));
-    assert_eq!(net.says("subnets metagraph 1", &[]).matches('*').count(), 3);
+    // The two paid miners have earned stake, so they hold permits beside the three validators.
+    assert_eq!(net.says("subnets metagraph 1", &[]).matches('*').count(), 5);
 
     // The table of a validator has the bond that `explain bond` has, and its first line has what was paid.
     let bond = net.says("explain bond val-b m1", &[]);
