@@ -115,7 +115,7 @@ describe('the playground', () => {
 
   it('answers its question with the first stake that wins', async () => {
     await open('yuma');
-    await page.getByText('Try all stakes').click();
+    await page.getByText('Show the result for every stake').click();
     const [stake, share] = await shown('#answer');
     assert.equal(share, 50);
     for (const [eve, verdict] of [[stake, 'wins'], [stake - 1, 'loses']]) {
