@@ -82,8 +82,10 @@ async fn missing_stake(
         return Ok(None);
     }
 
-    // Anybody's pending transaction may still bring the stake, for example by a transfer.
-    if session.client.status().await?.mempool > 0 {
+    // Anybody's pending transaction may still bring the stake, for example by a transfer. Outside development
+    // networks, the user sees the failed dry run and decides.
+    let status = session.client.status().await?;
+    if status.mempool > 0 || !status.dev {
         return Ok(None);
     }
     let stake = session.read(move |state, _| stakes::stake(state, netuid, &hotkey, &actor)).await?;
