@@ -143,7 +143,7 @@ fn error_tables() -> String {
             continue;
         }
         // Writing into a string cannot fail.
-        let _ = writeln!(text, "\n## `{code}`\n\n| number | error | cause and remedy |\n|---|---|---|");
+        let _ = writeln!(text, "\n## `{code}`\n\n| number | error | cause and fix |\n|---|---|---|");
         for error in errors {
             let (number, name) = (error.number(), error.name());
             let _ = writeln!(text, "| {number} | `{name}` | {} {} |", error.sentence(), error.remedy());

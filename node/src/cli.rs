@@ -99,7 +99,7 @@ pub struct NodeCommand {
     /// Serve the Substrate endpoint on this address too; may be repeated
     #[arg(long, value_name = "ADDRESS")]
     substrate: Vec<SocketAddr>,
-    /// Let pages of all sites use the Substrate endpoint, under any host name
+    /// Let any website use the Substrate endpoint, under any host name
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
     /// How many connections to the Substrate endpoint one address beyond loopback may have [default: 32]

@@ -61,7 +61,7 @@ impl Members {
                 _ => format!("{} have", names.join(", ")),
             };
             notes.push(format!(
-                "{subject} no UID on subnet {netuid}; see: taonet explain removal -u {netuid}"
+                "{subject} no UID on subnet {netuid}; see: taonet explain deregistration -u {netuid}"
             ));
         }
         notes
