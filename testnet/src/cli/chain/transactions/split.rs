@@ -38,16 +38,16 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 pub(super) struct SetSplit {
     #[command(flatten)]
     subnet: Subnet,
-    /// The share to burn, such as 5%; with --recycle at most 33% [default: unchanged]
+    /// The share to burn, such as 5%; with --recycle at most 33% [default: no change]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     burn: Option<u64>,
-    /// The share to recycle, so that it can be emitted again [default: unchanged]
+    /// The share to recycle, so that it can be emitted again [default: no change]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     recycle: Option<u64>,
-    /// The owner's share, at most 33% [default: unchanged]
+    /// The owner's share, at most 33% [default: no change]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     owner: Option<u64>,
-    /// The share for validators and root, at most 50% [default: unchanged]
+    /// The share for validators and root, at most 50% [default: no change]
     #[arg(long, alias = "validator", value_name = "PERCENT", value_parser = part)]
     validators: Option<u64>,
 }
