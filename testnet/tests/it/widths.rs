@@ -11,7 +11,7 @@ use rustix::{
 };
 use std::{
     env,
-    fs::File,
+    fs::{self, File},
     io::Read,
     path::Path,
     process::{Child, Command, Stdio},
@@ -205,7 +205,9 @@ fn a_table_names_its_hidden_columns_and_data_is_never_wrapped() {
         }
     }
 
-    for line in ["completions fish", "query genesis", "export kubernetes", "run", "explain epoch --json"] {
+    fs::write(home.0.path().join("lab.toml"), "[network]\nauthorities = 4\n").expect("written");
+    let export = "export kubernetes --setup lab.toml";
+    for line in ["completions fish", "query genesis", export, "run", "explain epoch --json"] {
         let (screen, _) = Terminal::start(taonet(&home, line), 40).finish();
         let data = piped(&home, line);
         assert!(!data.is_empty() && screen.contains(&data), "{line}:\n{screen}");
