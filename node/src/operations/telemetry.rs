@@ -20,10 +20,10 @@ use prometheus_client::{
 use std::{
     env,
     fs::File,
-    io::{self, Read, Seek, SeekFrom},
+    io::{self, Read, Seek, SeekFrom, Write},
     panic::{AssertUnwindSafe, catch_unwind},
     path::PathBuf,
-    sync::{Arc, atomic::AtomicU64},
+    sync::{Arc, OnceLock, atomic::AtomicU64},
     thread,
     time::Duration,
 };
@@ -86,6 +86,31 @@ impl FormatTime for LogFormat {
     }
 }
 
+static WRAP: OnceLock<fn(&str) -> String> = OnceLock::new();
+
+/// Sets the function that fits each log line to the terminal. Only the first call in a process has an effect.
+#[doc(hidden)]
+pub fn wrap_lines_with(wrap: fn(&str) -> String) {
+    WRAP.get_or_init(|| wrap);
+}
+
+/// Writes to stderr. `tracing` passes it one whole line at a time.
+struct LogWriter;
+
+impl Write for LogWriter {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        match WRAP.get() {
+            Some(wrap) => io::stderr().write_all(wrap(&String::from_utf8_lossy(line)).as_bytes())?,
+            None => io::stderr().write_all(line)?,
+        }
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stderr().flush()
+    }
+}
+
 /// Starts writing logs to stderr. Only the first call in a process has an effect.
 pub fn init_logging(filter: &str, format: LogFormat) {
     let parse = |text: &str| {
@@ -99,7 +124,7 @@ pub fn init_logging(filter: &str, format: LogFormat) {
     let filter = named.or_else(|| parse(filter)).unwrap_or_else(|| Targets::new().with_default(Level::INFO));
 
     let ansi = wants_color() && io::IsTerminal::is_terminal(&io::stderr());
-    let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr).with_ansi(ansi);
+    let lines = tracing_subscriber::fmt::layer().with_writer(|| LogWriter).with_ansi(ansi);
     let lines = lines.with_timer(format).with_target(format == LogFormat::Full);
     if tracing_subscriber::registry().with(lines.with_filter(filter)).try_init().is_ok() {
         keep_short();

@@ -22,6 +22,7 @@ mod output;
 mod pipe;
 
 use crate::network::{process::open_files, wrap};
+use crate::screen::wrapping::{fit_log, stderr_width, stdout_width};
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
@@ -159,8 +160,9 @@ pub fn run() -> ExitCode {
 
     // JSON can contain formatted text, which must not depend on the window.
     if !words.iter().any(|word| word == "--json") {
-        taonet_simulator::layout::use_terminal(crate::screen::wrapping::stdout_width);
+        taonet_simulator::layout::use_terminal(stdout_width);
     }
+    taonet_node::telemetry::wrap_lines_with(|line| fit_log(line, stderr_width()));
 
     if let Some(code) = explain::terms::instead_of_topic(&words) {
         return stdout::finish(code);

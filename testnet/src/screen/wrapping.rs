@@ -34,6 +34,15 @@ pub(crate) fn progress_width() -> usize {
     stderr_width().map_or(NARROW, |width| width.min(NARROW))
 }
 
+/// Fits lines of a log to a terminal of this width, if there is one. Continued lines are indented.
+pub(crate) fn fit_log(text: &str, width: Option<usize>) -> String {
+    const INDENT: usize = 4;
+    let Some(width) = width else { return text.to_owned() };
+
+    let lines = text.split('\n').flat_map(|line| layout::fit_line(line, INDENT, width));
+    Vec::from_iter(lines).join("\n")
+}
+
 /// Fits a text to the terminal of stderr. In a log, its lines stay whole.
 pub(crate) fn fit_stderr(text: &str) -> String {
     stderr_width().map_or_else(|| text.to_owned(), |width| layout::fit(text, width))

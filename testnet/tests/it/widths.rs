@@ -151,13 +151,71 @@ fn the_commands_that_change_a_network_fit() {
             "dev set-param kappa 60% -u text",
             "stake remove -k me -u text -H val-a --all -y",
             "dev revert ready",
+            "stake move -u text -k val-a.cold --origin-hotkey val-a --dest-hotkey val-b --amount 1 -y",
+            "dev impersonate //Bob -- transfer --to me --amount 1",
+            "subnets create -H //eve-hotkey -k //Eve",
+            "dev mine 1",
+            "query status",
+            "page",
+            "net add",
+            "net link all --latency 1ms",
+            "net partition n0 / n1",
             "net heal",
+            "net kill n1",
+            "net restart n1",
+            "net remove n1",
+            "logs n0",
             "status",
             "save lab.taonet",
             "down lab",
         ] {
             show(&home, line, width);
         }
+    }
+}
+
+#[test]
+fn commands_that_run_until_ctrl_c_fit() {
+    for width in WIDTHS {
+        let home = Home::new();
+        home.up(&["--bare"]);
+
+        for (line, last_words) in [("miner -k m1 -u 1", "published"), ("playground", "http://")] {
+            let mut terminal = Terminal::start(taonet(&home, line), width);
+            while !terminal.screen().contains(last_words) {
+                assert!(terminal.read(), "{}", terminal.screen());
+            }
+
+            interrupt(&terminal.child);
+            assert_fits(&terminal.finish().0, width);
+        }
+    }
+}
+
+#[test]
+fn a_fork_and_a_drill_fit() {
+    let home = Home::new();
+    home.up(&["--bare"]);
+    run(&home, "dev warp --epochs 1");
+    let status = piped(&home, "status");
+    let url = words(&status).into_iter().find(|word| word.starts_with("ws://")).expect("an endpoint");
+
+    let subnet = "[[subnet]]\nname = 's'\nminers = [{ name = 'one', command = false }]\n\
+                  validators = [{ name = 'judge', stake = 10000, sdk = false, command = 'exit 1' }]";
+    fs::write(home.0.path().join("subnet.toml"), subnet).expect("written");
+
+    for width in WIDTHS {
+        let mut fork = Command::new("sh");
+        fork.args(["-c", "\"$0\" fork \"$1\" --netuid 1 > /dev/null", TAONET, url]);
+        fork.env("TAONET_HOME", home.0.path());
+        let (screen, has_succeeded) = Terminal::start(fork, width).finish();
+        assert!(has_succeeded, "{screen}");
+        assert_fits(&screen, width);
+
+        let drill = taonet(&home, "drill --setup subnet.toml --only slow-rpc");
+        let (screen, _) = Terminal::start(drill, width).finish();
+        assert!(screen.contains("0 passed"), "{screen}");
+        assert_fits(&screen, width);
     }
 }
 

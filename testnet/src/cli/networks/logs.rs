@@ -18,6 +18,10 @@ use crate::{
         output::{CliError, CommandResult, Output, block_on, reader_gone, stdout, system},
     },
     network::{record::NetworkRecord, stored::turn::Turn},
+    screen::{
+        for_terminal,
+        wrapping::{fit_log, stdout_width},
+    },
 };
 use clap::Args;
 use reader::{Item, Reader};
@@ -214,8 +218,8 @@ impl LogPrinter<'_> {
                     stdout::print(&printable_json(&json!({ "name": name, "line": line }).to_string()));
             }
             Item::Line(line) => {
-                self.is_open =
-                    stdout::print(&crate::screen::for_terminal(&format!("{name:<6} {line}"), true));
+                let line = for_terminal(&format!("{name:<6} {line}"), true);
+                self.is_open = stdout::print(&fit_log(&line, stdout_width()));
             }
         }
     }

@@ -10,7 +10,7 @@
 //!    progress and notes go to stderr.
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
-//! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON, logs and the results of `Output::verbatim`
+//! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON, traces and the results of `Output::verbatim`
 //!    are never wrapped.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
 
