@@ -216,6 +216,8 @@ fn differences(at: &str, old: &Value, new: &Value, found: &mut Vec<String>) {
                 differences(&format!("{at} [{index}]"), old, new, found);
             }
         }
+        // A note is a text for people too. It may be reworded, but must not appear or disappear.
+        (Value::String(_), Value::String(_)) if at.ends_with(" .note") => {}
         _ if old == new => {}
         _ => found.push(format!("{at}: was {old}, is {new}").chars().take(300).collect()),
     }
