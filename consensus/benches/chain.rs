@@ -4,6 +4,7 @@
 //! `cargo bench -p taonet-consensus`
 
 /// The in-memory network.
+#[allow(unused, reason = "a benchmark compiles the test modules, but not their tests")]
 #[path = "../../testnet/simulator/src/sim/mod.rs"]
 pub mod sim;
 

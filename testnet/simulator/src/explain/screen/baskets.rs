@@ -39,7 +39,7 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
         let command = format!("taonet root claim --hotkey {}", name(&held.basket.hotkey));
         match held.claim {
             0 => {
-                step!(page, " a claim", "pays nothing until the part is worth {} τ", rounded(held.threshold))
+                step!(page, " a claim", "pays nothing until the part is worth {} τ", rounded(held.threshold));
             }
             claim => {
                 step!(page, " a claim", "sells that part for {} τ of root stake: {command}", amount(claim));

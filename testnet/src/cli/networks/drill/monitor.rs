@@ -50,7 +50,7 @@ impl Monitor {
     pub(super) fn handle(&mut self, event: Event) {
         match event {
             Event::Progress(check, Progress::Starting) => {
-                self.set_status(check, "is starting its network".into())
+                self.set_status(check, "is starting its network".into());
             }
             Event::Progress(check, Progress::Waiting { what, elapsed, limit }) => {
                 let status = format!("({} of {} s) waits for {what}", elapsed.as_secs(), limit.as_secs());
