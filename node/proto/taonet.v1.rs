@@ -239,7 +239,7 @@ pub struct BlockEvents {
     #[prost(message, repeated, tag = "4")]
     pub events: ::prost::alloc::vec::Vec<Event>,
 }
-/// Something that happened; names and fields are subtensor's.
+/// Something that happened; names and fields are the public network's.
 #[derive(serde::Serialize)]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Event {
