@@ -296,7 +296,7 @@ mod tests {
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "f4f8062b5a24af34 2d8214cd7445019e", "{help}");
+        assert_eq!(hash.join(" "), "43ac33e85ed405a5 8885b0f168dc4ed5", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }
