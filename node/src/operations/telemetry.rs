@@ -20,7 +20,7 @@ use prometheus_client::{
 use std::{
     env,
     fs::File,
-    io::{self, Read, Seek, SeekFrom, Write},
+    io::{self, Read, Seek, SeekFrom},
     panic::{AssertUnwindSafe, catch_unwind},
     path::PathBuf,
     sync::{Arc, OnceLock, atomic::AtomicU64},
@@ -97,7 +97,7 @@ pub fn wrap_lines_with(wrap: fn(&str) -> String) {
 /// Writes to stderr. `tracing` passes it one whole line at a time.
 struct LogWriter;
 
-impl Write for LogWriter {
+impl io::Write for LogWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         match WRAP.get() {
             Some(wrap) => io::stderr().write_all(wrap(&String::from_utf8_lossy(line)).as_bytes())?,
