@@ -77,7 +77,8 @@ const MAX_CUSTOMERS: usize = 8;
 /// paying. At the limit, a further read waits instead of failing, so that a flood of unpaid requests cannot make paid
 /// requests fail.
 const MAX_READS: usize = 16;
-/// How long a miner waits for the block with a customer's deposit, if the miner's node is behind the customer's node.
+/// How long a request waits for the miner's node: for the first state of the subnet, or for the block with a customer's
+/// deposit.
 const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 
 /// Where the answers of a miner come from.
@@ -116,6 +117,8 @@ pub(crate) struct Server {
     source: Source,
     policy: MinerPolicy,
     height: watch::Sender<u64>,
+    /// Whether `update` has run. Until then, the server knows no validator.
+    knows_subnet: watch::Sender<bool>,
     state: Mutex<State>,
     validators: Arc<Semaphore>,
     customers: Arc<Semaphore>,
@@ -162,6 +165,7 @@ impl Server {
             source,
             policy,
             height: watch::Sender::new(0),
+            knows_subnet: watch::Sender::new(false),
             state: Mutex::new(state),
             validators: Arc::new(Semaphore::new(MAX_VALIDATORS)),
             customers: Arc::new(Semaphore::new(MAX_CUSTOMERS)),
@@ -178,6 +182,7 @@ impl Server {
         *neurons = subnet.neurons.iter().map(|neuron| (neuron.hotkey, caller(neuron))).collect();
         questions.retain(|sender, _| neurons.contains_key(sender));
         self.height.send_replace(subnet.height);
+        self.knows_subnet.send_replace(true);
 
         if self.policy.is_offline(subnet.height) {
             return None;
@@ -207,12 +212,16 @@ impl Server {
         buyer: &Customer<'_, C>,
         request: HttpRequest,
     ) -> Result<Response, ErrorReply> {
-        let height = *self.height.borrow();
+        // A signed request comes from a validator.
+        let is_from_validator = request.headers().contains_key(header::HOTKEY);
+        if is_from_validator {
+            self.wait_for_subnet().await?;
+        }
 
+        let height = *self.height.borrow();
         match (request.method().as_str(), request.uri().path()) {
             ("POST", FORWARD) if self.policy.is_offline(height) => Err(busy("this miner is offline")),
-            // A signed request comes from a validator.
-            ("POST", FORWARD) if request.headers().contains_key(header::HOTKEY) => {
+            ("POST", FORWARD) if is_from_validator => {
                 let sender = self.admit(&request)?;
                 // The sender is authenticated now, so a new connection may no longer replace this one.
                 let _protected = protect(&request);
@@ -239,6 +248,13 @@ impl Server {
             .into_response()),
             _ => Err(ErrorReply::new(StatusCode::NOT_FOUND, "not_found", "ask with POST /forward")),
         }
+    }
+
+    /// After a restart, the miner's address is already on chain, so a validator may ask before the first `update`.
+    async fn wait_for_subnet(&self) -> Result<(), ErrorReply> {
+        let mut knows_subnet = self.knows_subnet.subscribe();
+        let waited = timeout(CATCH_UP_TIME, knows_subnet.wait_for(|knows| *knows)).await;
+        waited.map(drop).map_err(|_| busy("this miner is starting, and has not read its subnet yet"))
     }
 
     /// Authenticates a validator's request, and updates the counters that the rate limit and the policy use.

@@ -264,6 +264,38 @@ impl Bench {
     }
 }
 
+/// After a restart, validators already know the miner's address, and may ask before it has read the subnet.
+#[tokio::test]
+async fn a_miner_that_has_just_started_does_not_call_a_validator_unregistered() {
+    let miner = key(1);
+    let validator = key(2);
+    let (world, _calls) = World::new(vec![neuron(0, &validator, true), neuron(1, &miner, false)]);
+    let view = world.seen_by(&miner);
+
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    let address = listener.local_addr().expect("an address");
+    let server = Arc::new(server(&miner, address, "two-opt"));
+    let bench = Bench { server, world, address, miner, validator, ordinary: key(3) };
+
+    let ask = || bench.ask(&bench.validator, bench.question());
+    let scenario = async {
+        assert_eq!(refusal(ask().await), (503, "busy".into()));
+
+        // The first block comes while a question waits. The other request gives that question time to arrive.
+        let first_block = async {
+            bench.answer(http::Request::get(format!("http://{address}/health")), Vec::new()).await;
+            bench.world.block();
+        };
+        let ((status, body), ()) = tokio::join!(ask(), first_block);
+        assert_eq!(status, 200, "{body}");
+    };
+
+    tokio::select! {
+        () = miner::serve(&view, listener, &bench.server) => panic!("the miner stopped"),
+        () = scenario => (),
+    }
+}
+
 fn question(challenge: &Challenge) -> Vec<u8> {
     let challenge: Value = serde_json::from_str(&Tour::write_challenge(challenge)).expect("JSON");
     json!({"task": "tour", "netuid": NETUID, "round": 1, "challenge": challenge}).to_string().into_bytes()
