@@ -371,7 +371,7 @@ pub fn change(earlier: &Inputs<'_>, later: &Inputs<'_>, uid: usize, names: &Name
         kind,
         // No epoch pays 2^63 units.
         effect: i64::try_from(effect).unwrap_or_default(),
-        because: pair.because(kind, uid),
+        because: pair.because(kind, uid, effect > 0),
     };
 
     let mut causes = Vec::from_iter(effects.into_iter().filter(|(_, effect)| *effect != 0).map(cause));

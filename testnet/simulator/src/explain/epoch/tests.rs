@@ -399,6 +399,19 @@ fn change_after(halves: bool, uid: usize, happen: impl FnOnce(&mut Net)) -> Chan
 }
 
 #[test]
+fn a_lower_reward_is_not_blamed_on_a_higher_weight() {
+    // The largest change is val-c's higher weight, but consensus clips it.
+    let change = change_after(false, 3, |net| {
+        net.all_vote([2, 3]);
+        let call = Call::SetWeights { netuid: NETUID, uids: vec![3, 4], values: vec![4, 1], version_key: 0 };
+        assert!(net.call(account("//val-c"), &call));
+    });
+
+    let cause = &change.causes[0];
+    assert!(cause.effect < 0 && cause.because.contains("gives m1 0.4000 instead of 0.5000"), "{cause:?}");
+}
+
+#[test]
 fn a_single_change_is_the_largest_cause() {
     let first = |change: Change| change.causes.first().map(|cause| cause.because.clone()).unwrap_or_default();
     let by_alice = |call: Call| move |net: &mut Net| assert!(net.call(account("//Alice"), &call));

@@ -25,8 +25,8 @@ struct WeightChange {
 }
 
 impl Pair<'_> {
-    /// The cause of this kind for the neuron that has the UID `uid` now.
-    pub(super) fn because(&self, kind: Kind, uid: usize) -> String {
+    /// The cause of this kind for the neuron that has the UID `uid` now. `is_gain` says whether it raised the reward.
+    pub(super) fn because(&self, kind: Kind, uid: usize, is_gain: bool) -> String {
         let Pair { earlier, later, .. } = *self;
         let (neuron, Some(old)) = (&later.epoch.neurons[uid], self.before(uid)) else {
             return format!(
@@ -47,7 +47,9 @@ impl Pair<'_> {
                 earlier.blocks()
             ),
             Kind::Emission => self.emission(),
-            Kind::Weights => with_detail("the weights that count have changed", self.weights(neuron)),
+            Kind::Weights => {
+                with_detail("the weights that count have changed", self.weights(neuron, is_gain))
+            }
             Kind::Bonds => "the bonds have changed: they follow the weights with a delay".into(),
             Kind::Stakes => with_detail("stakes or permits have changed", self.stakes(neuron, old)),
             Kind::Parameters => self.parameters(),
@@ -121,7 +123,7 @@ impl Pair<'_> {
 
     /// The largest change of a weight, or of a validator's activity. A change that concerns `neuron` comes before all
     /// others, and a change of activity concerns everybody.
-    fn weights(&self, neuron: &Neuron) -> Option<String> {
+    fn weights(&self, neuron: &Neuron, is_gain: bool) -> Option<String> {
         let mut changes = Vec::new();
         for (now, was) in self.both() {
             if now.active != was.active && (now.vote > 0.0) != (was.vote > 0.0) {
@@ -138,7 +140,10 @@ impl Pair<'_> {
             for (rated, old_rated) in self.both() {
                 let now = voter.weight_for(rated.uid).weight;
                 let was = old_voter.weight_for(old_rated.uid).weight;
-                if (now - was).abs() >= NOTABLE {
+
+                // A higher weight does not explain a lower reward, nor the other way round.
+                let is_contrary = rated.uid == neuron.uid && (now > was) != is_gain;
+                if (now - was).abs() >= NOTABLE && !is_contrary {
                     changes.push(WeightChange {
                         is_own: voter.uid == neuron.uid || rated.uid == neuron.uid,
                         size: voter.vote * (now - was).abs(),
