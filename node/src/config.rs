@@ -331,8 +331,7 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
 
     let text = read_genesis(file)?;
     for remark in taonet_chain::genesis::spellings::remarks(&text, true) {
-        let note = format!("note: {}, {remark}\n", file.display());
-        let _ = io::Write::write_all(&mut io::stderr(), note.as_bytes());
+        crate::telemetry::print_note(&format!("note: {}, {remark}", file.display()));
     }
 
     Genesis::from_toml(&text).map_err(|error| match error {

@@ -2,7 +2,7 @@
 //! of `links.toml`.
 
 use crate::config::P2pSettings;
-use std::{io::Write, path::Path};
+use std::path::Path;
 use tracing_subscriber::filter::Targets;
 
 pub use crate::ApiError as Fault;
@@ -45,7 +45,7 @@ pub(crate) fn note_passage(text: &str, file: &Path) {
 }
 
 fn note(file: &Path, old: &str, new: &str) {
-    let _ = writeln!(std::io::stderr(), "note: in {}, `{old}` is now `{new}`", file.display());
+    crate::telemetry::print_note(&format!("note: in {}, `{old}` is now `{new}`", file.display()));
 }
 
 #[cfg(test)]

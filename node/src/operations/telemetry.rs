@@ -111,11 +111,19 @@ impl io::Write for LogWriter {
     }
 }
 
+/// Prints a line on stderr, fitted to the terminal. Unlike a log line, it also appears before logging has started.
+pub(crate) fn print_note(text: &str) {
+    // A terminal that has closed must not stop the node.
+    let _ = io::Write::write_all(&mut LogWriter, format!("{text}\n").as_bytes());
+}
+
 /// Starts writing logs to stderr. Only the first call in a process has an effect.
 pub fn init_logging(filter: &str, format: LogFormat) {
     let parse = |text: &str| {
         let parsed = text.parse::<Targets>().map(crate::old_names::with_moved_targets);
-        parsed.inspect_err(|error| eprintln!("warning: the log filter {text:?} is ignored: {error}")).ok()
+        parsed
+            .inspect_err(|error| print_note(&format!("warning: the log filter {text:?} is ignored: {error}")))
+            .ok()
     };
 
     // The environment variable wins over the given filter. An invalid filter is skipped.

@@ -74,7 +74,7 @@ pub use programs::wrapper::wrap;
 pub use remote::{hosts, kubernetes};
 pub use stored::{record, state};
 
-use crate::screen::Screen;
+use crate::{screen::Screen, screen::wrapping::print_stderr};
 use blocks::{pace, time::TimeControl};
 use faults::neuron_links;
 use links::Faults;
@@ -85,11 +85,7 @@ use process::{OwnerLock, Process};
 use programs::{failure, home_copy, sleeps, wallet};
 use record::{Home, NetworkRecord, NeuronRecord, NodeRecord};
 use remote::visitors::Opening;
-use std::{
-    fs,
-    io::{self, Write},
-    time::Duration,
-};
+use std::{fs, io, time::Duration};
 use stored::{
     folders::{remove_folder, unwritable},
     kept::Named,
@@ -170,11 +166,7 @@ impl Drop for Running {
             // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
             let _ = remove_folder(&self.record.dir);
         } else if let Err(error) = syncs::set(&self.record.dir, Syncs::On) {
-            let _ = writeln!(
-                io::stderr(),
-                "warning: cannot sync {} to the disk: {error}",
-                self.record.dir.display()
-            );
+            print_stderr(&format!("warning: cannot sync {} to the disk: {error}", self.record.dir.display()));
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use super::WIDTH;
 use std::{
-    io::{stderr, stdout},
+    io::{Write, stderr, stdout},
     os::fd::AsFd,
 };
+use taonet_chain::text::printable_lines;
 use taonet_simulator::layout;
 
 /// The width of the narrowest common terminal. The screen of `taonet up` fits it.
@@ -48,9 +49,23 @@ pub(crate) fn fit_stderr(text: &str) -> String {
     stderr_width().map_or_else(|| text.to_owned(), |width| layout::fit(text, width))
 }
 
+/// Prints a note or a warning on stderr, fitted to its terminal and with its control characters escaped.
+pub(crate) fn print_stderr(text: &str) {
+    // A terminal that has closed must not stop the command.
+    let _ = writeln!(stderr(), "{}", fit_stderr(&printable_lines(text)));
+}
+
 /// Wraps a line into parts that are narrower than `width`. Keeps repeated spaces, so that tables stay aligned.
 pub(crate) fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
     layout::wrap("", indent, line, width.saturating_sub(1))
+}
+
+/// Wraps a line of fields that are two or more spaces apart, such as `block 7   links 6/6`. No field is split.
+pub(crate) fn wrap_fields(line: &str, width: usize) -> Vec<String> {
+    let bind = |field: &str| field.replace(field.trim(), &field.trim().replace(' ', NO_BREAK));
+    let bound = Vec::from_iter(line.split("  ").map(bind)).join("  ");
+
+    layout::wrap("", 0, &bound, width).iter().map(|line| line.replace(NO_BREAK, " ")).collect()
 }
 
 /// A label and its items, in lines of at most `width` columns. No item is split.
@@ -98,6 +113,11 @@ mod tests {
         let expected = " pay  m1 nearest .10, m2 nearest .10, m3 nearest .10, m4 nearest .10,\n      \
                         m5 nearest .10, m6 nearest .10";
         assert_eq!(list(" pay  ", &items, NARROW), expected);
+    }
+
+    #[test]
+    fn fields_stay_whole_and_keep_their_gaps() {
+        assert_eq!(wrap_fields("block 7   nodes 4  links 6/6", 25), ["block 7   nodes 4", "links 6/6"]);
     }
 
     #[test]

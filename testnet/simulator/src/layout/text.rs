@@ -120,11 +120,13 @@ fn bind_commands(text: &str) -> String {
         bound += &rest[..start];
         rest = &rest[start..];
 
-        // A command is in backticks, or is a clause of its own. Elsewhere, `taonet` is a word of the sentence.
+        // A command is in backticks or parentheses, or is a clause of its own. Elsewhere, `taonet` is just a word.
         let starts_clause =
             bound.is_empty() || [": ", "; ", "  ", "/"].iter().any(|mark| bound.ends_with(mark));
         let ends: &[&str] = if bound.ends_with('`') {
             &["`"]
+        } else if bound.rfind('(') > bound.rfind(')') {
+            &[")", ", ", "; "]
         } else if starts_clause {
             &["; ", ", ", ". ", "  ", " (", "`"]
         } else {
@@ -158,6 +160,7 @@ mod tests {
             "Stop it with\n`taonet down --keep` now"
         );
         assert_eq!(fit("To stop it: taonet down --keep lab", 12), "To stop it:\ntaonet down --keep lab");
+        assert_eq!(fit("It runs (taonet down --keep) now", 22), "It runs\n(taonet down --keep)\nnow");
         assert_eq!(fit("Here taonet is only a word", 14), "Here taonet is\nonly a word");
     }
 

@@ -7,15 +7,13 @@
 //! JSON had other keys call `with_keys` or `with_binary`, which print no note. `init_offline` is all that
 //! `taonet init --offline` does.
 
-use crate::init::{self, Dependency, File, Name};
+use crate::{
+    init::{self, Dependency, File, Name},
+    screen::wrapping::print_stderr,
+};
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use serde_json::Value;
-use std::{
-    ffi::OsString,
-    fs,
-    io::{self, Write},
-    path::Path,
-};
+use std::{ffi::OsString, fs, io, path::Path};
 use taonet_node::ApiError;
 use taonet_simulator::old_names::renew;
 
@@ -35,7 +33,7 @@ const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain conse
     testnet/simulator testnet/simulator/scenarios testnet/simulator/page";
 
 fn note(text: &str) {
-    let _ = writeln!(io::stderr(), "note: {text}");
+    print_stderr(&format!("note: {text}"));
 }
 
 /// The arguments of this process, with today's values in the place of old ones.

@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     fmt::Display,
+    iter,
     ops::{Range, RangeInclusive},
     process::ExitCode,
     str::FromStr,
@@ -34,7 +35,7 @@ use std::{
 };
 use taonet_chain::ConsensusMode;
 use taonet_simulator::{
-    lab,
+    lab, layout,
     sim::{
         Violation,
         scripted::{self, Script},
@@ -248,12 +249,15 @@ fn speed(report: &Report, seconds: f64) -> f64 {
 
 /// Prints a trace, and stops as soon as a line cannot be printed.
 fn print_trace(trace: &[impl Display]) {
-    if !stdout::print(COLUMNS) {
-        return;
-    }
+    let detail_column = COLUMNS.find("DETAIL").unwrap_or_default();
+    let lines = iter::once(COLUMNS.to_owned()).chain(trace.iter().map(ToString::to_string));
 
-    for line in trace {
-        if !stdout::print(&line.to_string()) {
+    for line in lines {
+        let fitted = match layout::terminal_width() {
+            Some(width) => layout::fit_line(&line, detail_column, width).join("\n"),
+            None => line,
+        };
+        if !stdout::print(&fitted) {
             return;
         }
     }

@@ -10,8 +10,8 @@
 //!    progress and notes go to stderr.
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
-//! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON, traces and the results of `Output::verbatim`
-//!    are never wrapped.
+//! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON and the results of `Output::verbatim` are
+//!    never wrapped.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
 
 mod exit_code;
@@ -30,7 +30,7 @@ use crate::{
     network::programs::{hangup, wrapper::received},
     screen::{
         Screen, WIDTH, for_terminal,
-        wrapping::{fit_stderr, stderr_width},
+        wrapping::{fit_stderr, print_stderr, stderr_width},
     },
 };
 use serde::Serialize;
@@ -57,8 +57,8 @@ use tokio::{
     signal::unix::{Signal, SignalKind, signal},
 };
 
-/// Formats the error for the terminal. Only the first line of the message is wrapped. Any further lines are log
-/// excerpts, and stay unchanged.
+/// Formats the error for the terminal. The lines after the first are excerpts of a log, so they keep their spacing,
+/// and are wrapped only in a terminal.
 impl Display for CliError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ApiError { number, name, code, sentence, remedy, paid } = &self.error;
@@ -67,7 +67,7 @@ impl Display for CliError {
 
         f.write_str(&for_stderr("error: ", &format!("{kind}{first}")))?;
         if !rest.is_empty() {
-            writeln!(f, "{}", printable_lines(rest))?;
+            writeln!(f, "{}", fit_stderr(&printable_lines(rest)))?;
         }
         f.write_str(&for_stderr("try:   ", remedy))?;
 
@@ -153,7 +153,7 @@ impl Output {
     /// Prints a note, even with `--json`.
     pub(crate) fn warn(self, text: impl Display) {
         if !self.quiet {
-            let _ = writeln!(io::stderr(), "{}", fit_stderr(&printable_lines(&text.to_string())));
+            print_stderr(&text.to_string());
         }
     }
 

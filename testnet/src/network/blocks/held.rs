@@ -3,10 +3,13 @@
 //! The command writes a note (`held.json`) with its process and the mode that it will set at its end. If the command
 //! fails or is killed, the note remains, so that the next command can set that mode.
 
-use crate::network::{process::Process, stored::folders::unwritable};
+use crate::{
+    network::{process::Process, stored::folders::unwritable},
+    screen::wrapping::print_stderr,
+};
 use std::{
     fs,
-    io::{self, ErrorKind, Write},
+    io::{ErrorKind, Write},
     path::{Path, PathBuf},
 };
 use taonet_node::{ApiError, files, proto::Production};
@@ -47,7 +50,7 @@ impl Drop for Holding {
 
         let abandoned = Held { by: None, ..held };
         if let Err(error) = files::replace(&self.dir.join(FILE), abandoned.line().as_bytes()) {
-            let _ = writeln!(io::stderr(), "warning: {}; block production stays paused", unwritable(error));
+            print_stderr(&format!("warning: {}; block production stays paused", unwritable(error)));
         }
     }
 }

@@ -1,10 +1,8 @@
 //! Limits the number of processes on one computer. A network that is spread over several computers has no such limit.
 
 use super::{NeuronRecord, Options};
-use std::{
-    collections::BTreeSet,
-    io::{self, Write},
-};
+use crate::screen::wrapping::print_stderr;
+use std::collections::BTreeSet;
 use taonet_simulator::scenario::read::lints::uses_count;
 
 /// The maximum number of miners and validators that run as processes: two full subnets. A program in Python needs
@@ -26,7 +24,7 @@ impl Options {
             return Err(format!("{many}, and the limit is {MAX_NEURON_PROCESSES}; {remedy}"));
         }
 
-        let _ = writeln!(io::stderr(), "note: {many}; if the memory runs out, {remedy}");
+        print_stderr(&format!("note: {many}; if the memory runs out, {remedy}"));
         Ok(())
     }
 

@@ -16,9 +16,9 @@
 //!    then: what the program has created stays in its home, and is deleted with it.
 
 use super::home_copy;
+use crate::screen::wrapping::print_stderr;
 use std::{
-    env, fs,
-    io::{self, Write},
+    env, fs, io,
     os::unix::fs::{DirBuilderExt, symlink},
     path::{Path, PathBuf},
     process::Command,
@@ -87,8 +87,7 @@ fn is_our_link(entry: &Path) -> bool {
 }
 
 fn warn(text: &str) {
-    // The terminal may have closed.
-    let _ = writeln!(io::stderr(), "warning: {}", printable(text));
+    print_stderr(&format!("warning: {}", printable(text)));
 }
 
 /// Removes the links that [`prepare`] has made.

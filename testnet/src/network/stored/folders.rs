@@ -1,12 +1,10 @@
 //! The folders of nodes and neurons: their names, and how they are copied and removed.
 
-use crate::network::{node::system_failure, programs::user_home};
-use std::{
-    collections::BTreeMap,
-    fs,
-    io::{self, Write},
-    path::Path,
+use crate::{
+    network::{node::system_failure, programs::user_home},
+    screen::wrapping::print_stderr,
 };
+use std::{collections::BTreeMap, fs, io, path::Path};
 use taonet_node::{ApiError, files};
 use taonet_simulator::harness::keys::{self, KeyName};
 
@@ -52,13 +50,7 @@ pub(crate) fn set_aside(dir: &Path) -> io::Result<()> {
     user_home::unlink(&user_home::of(dir));
     fs::rename(dir, &aside)?;
 
-    // The terminal may have closed.
-    let _ = writeln!(
-        io::stderr(),
-        "warning: {} was in the way, and is now at {}",
-        dir.display(),
-        aside.display()
-    );
+    print_stderr(&format!("warning: {} was in the way, and is now at {}", dir.display(), aside.display()));
     Ok(())
 }
 

@@ -354,6 +354,6 @@ pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
         &["ISSUED(α)"],
     );
     page.more(2, all.len(), MAX_ENTRIES);
-    page.line("  These estimates assume that alpha is issued at the current rate.");
+    page.paragraph("", 2, "These estimates assume that alpha is issued at the current rate.");
     page.finish()
 }

@@ -7,7 +7,7 @@ use crate::{
         output::{CliError, Output, failure_if},
     },
     network::{epochs::Report, record::Record},
-    screen::program,
+    screen::{program, wrapping::print_stderr},
 };
 use serde_json::json;
 use std::{
@@ -47,7 +47,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
         let _ = write!(stderr, "{}", CliError::new(problem, &hint));
     }
     for reason in &reasons {
-        let _ = writeln!(stderr, "why:   {reason}");
+        print_stderr(&format!("why:   {reason}"));
     }
 
     failure_if(!report.problems.is_empty())
