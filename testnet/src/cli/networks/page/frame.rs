@@ -1,7 +1,8 @@
 //! Renders the screen of `taonet top`, with its header and its tabs. This file does no I/O.
 //!
 //! Rules:
-//! 1. The layout is designed for 80 columns and 24 rows. Content that does not fit can be scrolled.
+//! 1. The layout is designed for at least 60 columns and 24 rows. The header and the footer wrap. A row that does not
+//!    fit ends with `…`, and can be scrolled.
 //! 2. Control characters are removed from every line, because anybody can put a name on the chain.
 //! 3. The "story" is a guided tour that explains one epoch in five steps. While the story or a past epoch is on the
 //!    screen, new epochs are not added to the view.
@@ -15,13 +16,17 @@
 //! A row's command must match a pattern in `commands.rs`, or Enter is refused. The keys in `KEYS` and `HELP` are
 //! handled in `top.rs`, which also assumes that there are eight tabs.
 
-use super::read::{Network, Proposal, Subnet};
+mod tabs;
+
+pub(super) use tabs::TABS;
+
+use super::read::{Network, Subnet};
 use crate::{
     cli::{
         chain::screens::safe_mode_notice,
         output::{grouped, shorten, without_control_codes},
     },
-    screen::wrapping::{rewrapped, wrapped},
+    screen::wrapping::{rewrapped, wrap_fields, wrapped},
 };
 use serde::Serialize;
 use std::{
@@ -30,6 +35,7 @@ use std::{
 };
 use taonet_simulator::{
     explain::story::Story,
+    layout,
     scenario::record::{EpochRecord, Mark, NeuronRecord},
 };
 use termion::{clear, color, cursor::Goto, style};
@@ -40,10 +46,11 @@ pub(super) const HELP: &str = "\
 i            who earns, and why: one epoch in five steps
 1 to 8, Tab  switch views
 [ ]          show the previous or the next subnet
-, . l        show the previous or the next epoch; l returns to the live view
+, .          show the previous or the next epoch
+l            return to the live view
 arrows       select a row or a cell; scroll
-Enter        explain the selection; in Nodes: toggle the selected node or link
-x, w         explain the whole epoch, or the scores behind the weights
+Enter        explain the selection; toggle a node or link
+x, w         explain the epoch, or the miners' scores
 g            show the guard of a coldkey
 q            quit
 
@@ -54,7 +61,8 @@ c, b         save a checkpoint, or revert to one
 p, h         partition the network, or heal all links
 t, T         buy or sell alpha
 s            set a parameter
-b, g, p, s, t and T show their command first. Edit it, then press Enter.";
+b, g, p, s, t and T show their command first.
+Edit it, then press Enter.";
 
 /// The indentation of continuation lines. It matches the column at which the text starts in `taonet explain`.
 const INDENT: usize = 14;
@@ -192,7 +200,7 @@ impl View {
         }
 
         let (_, render) = TABS[self.tab];
-        render(&self.overview, self.cursor.column)
+        render(self)
     }
 
     /// The command of the selected row.
@@ -225,7 +233,7 @@ impl View {
 
     /// The header and the current tab as plain text, for output that is not a terminal.
     pub(super) fn text(&self) -> String {
-        let lines = header(&self.overview).into_iter().chain(self.body());
+        let lines = header(&self.overview, self.width).into_iter().chain(self.body());
         lines.map(|line| without_control_codes(line.text.trim_end()) + "\n").collect()
     }
 
@@ -234,8 +242,12 @@ impl View {
         let View { width, height, .. } = *self;
         let footer = self.story_lines().unwrap_or_else(|| self.footer());
 
-        let mut lines = header(&self.overview);
-        lines.push(self.tab_bar());
+        let mut lines = Vec::new();
+        for Line { text, is_heading, .. } in header(&self.overview, width) {
+            let parts = layout::wrap("", 2, &without_control_codes(&text), width);
+            lines.extend(parts.into_iter().map(|part| Line { is_heading, ..plain(part) }));
+        }
+        lines.extend(self.tab_bar());
 
         let room = height.saturating_sub(lines.len() + footer.len());
         lines.extend(self.scrolled_body(room));
@@ -243,10 +255,7 @@ impl View {
         // Cut or pad the body, so that the footer ends on the last row.
         lines.resize_with(height.saturating_sub(footer.len()), Line::default);
 
-        let cut = |line: Line| Line {
-            text: without_control_codes(&line.text).chars().take(width).collect(),
-            ..line
-        };
+        let cut = |line: Line| Line { text: cut_to(&without_control_codes(&line.text), width), ..line };
         lines.into_iter().chain(footer).take(height).map(cut).collect()
     }
 
@@ -259,15 +268,16 @@ impl View {
             None => rewrapped(&self.result, self.width, INDENT).into_iter().map(plain).collect(),
         };
 
-        footer.push(plain(match (&self.prompt, &self.pager) {
+        let keys = match (&self.prompt, &self.pager) {
             (Some(_), _) => "Enter run  Esc cancel",
             (_, Some(_)) => "arrows scroll  Esc back",
             _ => KEYS,
-        }));
+        };
+        footer.extend(wrap_fields(keys, self.width).into_iter().map(plain));
         footer
     }
 
-    fn tab_bar(&self) -> Line {
+    fn tab_bar(&self) -> Vec<Line> {
         let mut tabs = String::new();
         for (index, (name, _)) in TABS.iter().enumerate() {
             let label = format!("{}:{name}", index + 1);
@@ -275,7 +285,8 @@ impl View {
         }
 
         let width = self.width;
-        plain(format!("─ {tabs:─<width$}"))
+        let rows = layout::wrap("─ ", 2, &tabs, width);
+        rows.into_iter().map(|row| plain(format!("{:─<width$}", row + " "))).collect()
     }
 
     /// The body, scrolled so that the selection is within the first `room` lines. The selection is marked with `›`.
@@ -339,6 +350,20 @@ impl View {
     }
 }
 
+/// Cuts a line that is too wide after a whole word, because half of a number would look like another number.
+fn cut_to(line: &str, width: usize) -> String {
+    let line = line.trim_end();
+    if layout::display_width(line) <= width {
+        return line.to_owned();
+    }
+
+    let short = shorten(line, width, false);
+    match short.rsplit_once(' ') {
+        Some((words, _)) if !words.trim().is_empty() => format!("{} …", words.trim_end()),
+        _ => short,
+    }
+}
+
 /// Adds escape codes that color the symbols in a line.
 fn colored(text: &str) -> String {
     let mut codes = String::new();
@@ -361,20 +386,6 @@ fn colored(text: &str) -> String {
 
     codes
 }
-
-/// The name of a tab, and the function that renders the tab. The function's second argument is the selected column.
-pub(super) type Tab = (&'static str, fn(&Overview, usize) -> Vec<Line>);
-
-pub(super) const TABS: [Tab; 8] = [
-    ("Neurons", |overview, _| neurons(overview)),
-    ("Weights", |overview, column| matrix(overview, column, false)),
-    ("Bonds", |overview, column| matrix(overview, column, true)),
-    ("Paid", |overview, _| payments(overview)),
-    ("Subnets", |overview, _| subnets(overview)),
-    ("Nodes", |overview, _| nodes(overview)),
-    ("Events", |overview, _| events(overview)),
-    ("Governance", |overview, _| governance(overview)),
-];
 
 /// The width of a name and of a matrix cell, in characters.
 const COLUMN: usize = 12;
@@ -490,11 +501,6 @@ fn cell(text: &str) -> String {
     format!("{:COLUMN$}", shorten(text, COLUMN - 1, false))
 }
 
-/// A horizontal bar for a share from 0 to 1.
-fn bar(share: f64) -> String {
-    format!("{:─<20}", "━".repeat((share.clamp(0.0, 1.0) * 20.0).round() as usize))
-}
-
 /// One character of a sparkline, for a share from 0 to 1.
 fn level(share: f64) -> char {
     ['▁', '▂', '▃', '▄', '▅', '▆', '▇'][(share.clamp(0.0, 1.0) * 6.0).round() as usize]
@@ -505,15 +511,15 @@ fn light(is_on: bool) -> char {
 }
 
 /// The lines above the tabs: the network, the subnet with its price, and any problem.
-fn header(overview: &Overview) -> Vec<Line> {
+fn header(overview: &Overview, width: usize) -> Vec<Line> {
     let Network { id, height, nodes, links, production, slot_ms, problem, problems, .. } = &overview.network;
 
     let lights: String = nodes.iter().map(|node| light(node.state == "running")).collect();
     let open = links.iter().filter(|link| link.state == "open").count();
     let all = links.len();
     let block = grouped(*height);
-    let mut lines =
-        vec![heading(format!("taonet {id}   block {block}   nodes {lights}   links {open}/{all}"))];
+    let title = format!("taonet {id}   block {block}   nodes {lights}   links {open}/{all}");
+    let mut lines = Vec::from_iter(wrap_fields(&title, width).into_iter().map(heading));
 
     if let Some(Subnet { netuid, name, price, next_epoch, note, .. }) = overview.subnet() {
         let next = match next_epoch.map(|next| next.saturating_sub(*height)) {
@@ -530,13 +536,17 @@ fn header(overview: &Overview) -> Vec<Line> {
             .map_or("no epoch".to_owned(), |epoch| format!("epoch {}", epoch.index));
         lines.push(plain(format!("subnet {netuid} {}   {epoch}, {next}", shorten(name, 20, false))));
 
+        // A narrow terminal leaves out the oldest prices.
+        let label = format!("price  {price:.4} τ  ");
+        let hidden = (layout::display_width(&label) + overview.prices.len()).saturating_sub(width);
+
         // The sparkline spans at least 1 % of the price, so that tiny changes do not look large.
-        let prices = || overview.prices.iter().map(|(_, price)| *price);
+        let prices = || overview.prices.iter().skip(hidden).map(|(_, price)| *price);
         let low = prices().fold(*price, f64::min);
         let high = prices().fold(*price, f64::max);
         let sparkline: String =
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
-        lines.push(plain(format!("price  {price:.4} τ  {sparkline}")));
+        lines.push(plain(label + &sparkline));
         if note.is_some() {
             lines.push(plain("       this subnet takes all new TAO here; on mainnet it would get far less"));
         }
@@ -554,151 +564,6 @@ fn header(overview: &Overview) -> Vec<Line> {
         lines.push(plain(format!("  try: {}", first.remedy)));
     } else if let Some(sentence) = problem {
         lines.push(heading(format!("✘ {sentence}")));
-    }
-
-    lines
-}
-
-/// The tab with the miners by their rewards, the validators, and the two newest events.
-fn neurons(overview: &Overview) -> Vec<Line> {
-    let mut miners = overview.miners();
-    miners.sort_by(|a, b| b.mined.total_cmp(&a.mined));
-    let mut lines = vec![heading(format!("MINER       METHOD       EARNED(α)  {:20}  BY EPOCH", ""))];
-    let total: f64 = miners.iter().map(|miner| miner.mined).sum();
-    let earned = overview.history(|neuron| neuron.mined);
-    let trusted = overview.history(|neuron| neuron.validator_trust);
-
-    for miner in &miners {
-        let method = overview.network.participants.get(&miner.name).and_then(|known| known.method.as_deref());
-        let method = cell(if miner.withheld { "(withheld)" } else { method.unwrap_or_default() });
-        let bar = bar(miner.mined / total);
-        lines.push(overview.row(miner, &format!("{method}{:10.4}  {bar}  {}", miner.mined, earned(miner))));
-    }
-
-    lines.extend([plain(""), heading("VALIDATOR   VOTE            VTRUST")]);
-    for validator in overview.validators() {
-        let vote = cell(&format!("{:.1} %", validator.vote * 100.0));
-        let trust = validator.validator_trust;
-        lines.push(
-            overview.row(validator, &format!("{vote}{trust:10.4}  {}  {}", bar(trust), trusted(validator))),
-        );
-    }
-
-    lines.push(plain(""));
-    let marks = overview.marks.iter().rev().take(2);
-    lines.extend(marks.map(|mark| plain(format!("block {}: {}", grouped(mark.block), mark.text))));
-    lines
-}
-
-/// The tab of weights or of bonds, with a row for each validator and a column for each miner.
-fn matrix(overview: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
-    let (topic, legend) = if of_bonds {
-        ("bond", "Each validator's share of a miner's bonds.")
-    } else {
-        ("weight", "How validators score miners. 0.50>0.20 means 0.50 was clipped to 0.20.")
-    };
-
-    // For each validator and miner, the value and the part of it that counted. Only weights can be clipped.
-    let cells = overview.epochs_until_shown().last().into_iter().flat_map(|epoch| &epoch.cells);
-    let cells: BTreeMap<_, _> = cells
-        .map(|&(from, to, weight, clipped, bond)| {
-            ((from, to), if of_bonds { (bond, bond) } else { (weight, clipped) })
-        })
-        .collect();
-
-    let miners = overview.miners();
-    let high = cells.values().map(|cell| cell.0).fold(0.0, f32::max);
-    let mut lines =
-        vec![heading(cell("") + &miners.iter().map(|miner| cell(&miner.name)).collect::<String>())];
-    for validator in overview.validators() {
-        let entry = |miner: &&NeuronRecord| {
-            let (value, kept) = cells.get(&(validator.uid, miner.uid)).copied().unwrap_or_default();
-            let shade = ['·', '░', '▒', '▓', '█'][((value / high * 4.0).ceil() as usize).min(4)];
-            let value = format!("{value:.2}");
-            let kept = format!("{kept:.2}");
-            cell(&if value == kept { format!("{shade} {value}") } else { format!("{shade} {value}>{kept}") })
-        };
-        let column = column.min(miners.len().saturating_sub(1));
-        let explain = |miner: &&NeuronRecord| overview.explain_command(topic, &[validator, miner]);
-        let text = cell(&validator.name) + &miners.iter().map(entry).collect::<String>();
-        lines.push(Line { command: miners.get(column).and_then(explain), cell: Some(column), ..plain(text) });
-    }
-
-    lines.extend([plain(""), plain(legend)]);
-    lines
-}
-
-fn subnets(overview: &Overview) -> Vec<Line> {
-    let Network { subnets, height, .. } = &overview.network;
-    let total: f64 = subnets.iter().map(|subnet| subnet.emission).sum();
-    let row = |Subnet { netuid, name, price, emission, .. }: &Subnet| Line {
-        command: Some(format!("explain emission --block {height}")),
-        ..plain(format!("{}{netuid:6}{price:12.4}{emission:13.4}  {}", cell(name), bar(emission / total)))
-    };
-    [heading("SUBNET      NETUID    PRICE(τ)  EMISSION(τ)")]
-        .into_iter()
-        .chain(subnets.iter().map(row))
-        .collect()
-}
-
-/// The tab of nodes and links. Enter toggles the selected one.
-fn nodes(overview: &Overview) -> Vec<Line> {
-    let mut lines = vec![heading("NODE        STATE       BLOCK")];
-    for node in &overview.network.nodes {
-        let (verb, block) = match node.state {
-            "running" => ("kill", grouped(node.height)),
-            "paused" => ("resume", String::new()),
-            _ => ("restart", String::new()),
-        };
-        let text = format!("{}{} {:10}{block}", cell(&node.name), light(node.state == "running"), node.state);
-        lines.push(Line { command: Some(format!("net {verb} {}", node.name)), ..plain(text) });
-    }
-
-    lines.extend([plain(""), heading("LINK")]);
-    for link in &overview.network.links {
-        let change = if ["cut", "mute"].contains(&link.state) { "--open" } else { "--cut" };
-        let ends = format!("{} {}", link.from, link.to);
-        let text = format!("{}{} {}", cell(&ends), light(link.state == "open"), link.state);
-        lines.push(Line { command: Some(format!("net link {ends} {change}")), ..plain(text) });
-    }
-    lines
-}
-
-fn payments(overview: &Overview) -> Vec<Line> {
-    let paid = overview.epochs_until_shown().last().into_iter().flat_map(|epoch| &epoch.paid);
-    let total: f64 = paid.clone().map(|(_, alpha, _)| alpha).sum();
-    let rows = paid.map(|(title, alpha, word)| Line {
-        command: overview.explain_command(&format!("payment {word}"), &[]),
-        ..plain(format!("{title:24}{alpha:10.4}  {}", bar(alpha / total)))
-    });
-    [heading("PAID TO                      ALPHA")].into_iter().chain(rows).collect()
-}
-
-fn events(overview: &Overview) -> Vec<Line> {
-    let row = |mark: &Mark| Line {
-        command: mark.command.clone(),
-        ..plain(cell(&grouped(mark.block)) + &mark.text)
-    };
-    [heading("BLOCK       EVENT")].into_iter().chain(overview.marks.iter().rev().map(row)).collect()
-}
-
-fn governance(overview: &Overview) -> Vec<Line> {
-    let Network { holders_govern, safe_mode_until, proposals, .. } = &overview.network;
-    let row = |command: &str, text: String| Line { command: Some(command.to_owned()), ..plain(text) };
-    let mut lines = vec![
-        row("governance list", cell("governed by") + if *holders_govern { "the holders" } else { "one key" }),
-        row("safe-mode show", cell("safe mode") + safe_mode_until.map_or("off", |_| "on")),
-        plain(cell("guards") + "press g to show the guard of a coldkey"),
-        plain(""),
-        heading("PROPOSAL    STATUS           AYES(τ)     NAYS(τ)  CALLS"),
-    ];
-
-    for Proposal { number, status, calls, ayes, nays } in proposals {
-        let text = format!("{number:<COLUMN$}{}{ayes:12.0}{nays:12.0}  {}", cell(status), calls.join(", "));
-        lines.push(row(&format!("governance show {number}"), text));
-    }
-    if proposals.is_empty() {
-        lines.push(plain("none"));
     }
 
     lines
@@ -744,7 +609,38 @@ pub(super) mod tests {
             }
         }
         assert!(!view().text().contains('\x1b'));
-        assert!(HELP.lines().chain([KEYS]).all(|line| line.len() < 80));
+        assert!(HELP.lines().all(|line| line.len() < 60) && KEYS.len() < 80);
+    }
+
+    #[test]
+    fn a_narrow_terminal_shows_all_tabs_keys_and_problems() {
+        for width in [60, 80, 120] {
+            let mut view = View { width, ..view() };
+            view.overview.network.id = "a-network-with-a-rather-long-name".into();
+            view.overview.network.problem = Some("a long sentence ".repeat(8) + "ends");
+
+            let screen = view.screen(false);
+            for words in ["links 0/0", "ends", "8:Governance", "BY EPOCH", "q quit"] {
+                assert!(screen.contains(words), "{width} columns do not show {words:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_long_row_is_cut_between_words_and_marked() {
+        let mut view = View { width: 30, ..view() };
+        view.overview.epochs[0].neurons[255].mined = 1_234.5;
+        assert!(view.lines().iter().any(|line| line.text == "›m255 …"), "{:#?}", view.lines());
+    }
+
+    #[test]
+    fn a_bar_shows_the_share_of_the_total() {
+        let mut view = view();
+        view.overview.epochs[0].neurons.truncate(5);
+
+        // The miners have earned 4, 3, 2 and 1, and a full bar has 20 characters.
+        let lengths = Vec::from_iter(view.body()[1..5].iter().map(|line| line.text.matches('━').count()));
+        assert_eq!(lengths, [8, 6, 4, 2]);
     }
 
     #[test]

@@ -17,9 +17,12 @@ use super::{
     frame::{HELP, Overview, Pager, Position, StoryProgress, TABS, View},
     read::{Live, MAX_BLOCKS},
 };
-use crate::cli::{
-    input::lookup::find,
-    output::{CliError, CommandResult, Output, Signals, block_on, system},
+use crate::{
+    cli::{
+        input::lookup::find,
+        output::{CliError, CommandResult, Output, Signals, block_on, system},
+    },
+    screen::{WIDTH, wrapping::stdout_width},
 };
 use clap::Args;
 use std::{
@@ -94,6 +97,7 @@ impl Top {
         }
 
         if global.json || !io::stdin().is_terminal() || !io::stdout().is_terminal() {
+            view.width = stdout_width().unwrap_or(WIDTH);
             Output::from(global).result(&view.overview, || view.text());
         } else {
             interact(&Arc::new(live), view).map_err(|error| system("cannot use the terminal", &error))?;
