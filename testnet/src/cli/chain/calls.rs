@@ -6,11 +6,11 @@
 //! call that is in no block, such as one that a node refused. Only that node knows of it, which is why all are asked.
 //! `is_cut` means that the list has left out older calls. `taonet explain neuron` uses `first_refusal`.
 
-use super::session::Session;
+use super::{screens, session::Session};
 use crate::{
     cli::{
         input::{lookup, names::Names},
-        output::table::Table,
+        output::{rounded, table::Table},
     },
     network::{
         calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
@@ -159,7 +159,7 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
         .text("ACCOUNT", |row| names.of(&row.account))
         .text("CALL", call)
         .text("RESULT", result)
-        .text("ARGUMENTS", |row| short_arguments(&row.arguments, names));
+        .text("ARGUMENTS", |row| short_arguments(&row.call, &row.arguments, names));
 
     let mut text = if calls.calls.is_empty() {
         format!("No calls of {whose}.\n")
@@ -200,13 +200,33 @@ fn explain_errors(rows: &[Row]) -> String {
 }
 
 /// The arguments of a call in one short line. `--json` has them whole.
-fn short_arguments(arguments: &Value, names: &Names) -> String {
+fn short_arguments(call: &str, arguments: &Value, names: &Names) -> String {
     const LONGEST_VALUE: usize = 24;
     let field = |(key, value): (&String, &Value)| {
+        if let Some((rao, unit)) = value.as_u64().zip(screens::argument_unit(call, arguments, key)) {
+            return format!("{key}={}{unit}", rounded(rao));
+        }
+
         let text = value.as_str().and_then(|address| names.get(address)).unwrap_or_else(|| value.to_string());
         let cut = if text.chars().count() > LONGEST_VALUE { "…" } else { "" };
         format!("{key}={}{cut}", String::from_iter(text.chars().take(LONGEST_VALUE)))
     };
 
     Vec::from_iter(arguments.as_object().into_iter().flatten().map(field)).join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_are_shown_in_tokens() {
+        let shown = |call, netuid: u16| {
+            short_arguments(call, &json!({ "amount": 1_234_500_001, "netuid": netuid }), &Names::new(&[]))
+        };
+
+        assert_eq!(shown("add_stake", 1), "amount=1.2345τ netuid=1");
+        assert_eq!(shown("remove_stake", 1), "amount=1.2345α netuid=1");
+        assert_eq!(shown("remove_stake", 0), "amount=1.2345τ netuid=0");
+    }
 }

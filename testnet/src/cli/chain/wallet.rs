@@ -34,10 +34,10 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
         .about("List the keys on this computer and the development accounts"),
         local("wallet create|new-coldkey|new-hotkey", |output: Output, new: NewKey, names| {
             let key = create(&new.name, new.seed.as_deref(), names)?;
-            output.note("Anyone who can read this file controls the key. There is no other copy.");
             output.result(&key, || {
                 format!("{}  {}\nfile  {}", key.name, key.account, key.file.as_deref().unwrap_or_default())
             });
+            output.note("Anyone who can read this file controls the key. There is no other copy.");
             Ok(())
         })
         .about("Create a key"),

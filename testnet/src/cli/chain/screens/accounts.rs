@@ -11,7 +11,7 @@ use crate::cli::{
     },
 };
 use serde_json::Value;
-use taonet_chain::ledger::stakes::DEFAULT_TAKE;
+use taonet_chain::{ledger::stakes::DEFAULT_TAKE, text::quoted};
 use taonet_node::proto;
 
 pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
@@ -27,14 +27,14 @@ pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
     }
 
     let text = lines.0;
-    if account.stakes.is_empty() { text } else { format!("{text}\n{}", stakes(&account.stakes, names)) }
+    if account.stakes.is_empty() { text } else { format!("{text}\n{}", stakes(account, names)) }
 }
 
 /// The stakes that an account owns. For a hotkey, it also says how to see the stakes with it.
 pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
     // Only a hotkey has an owner.
     if account.owner.is_empty() {
-        return stakes(&account.stakes, names);
+        return stakes(account, names);
     }
 
     let name = names.of(&account.account);
@@ -42,21 +42,23 @@ pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
     if account.stakes.is_empty() {
         format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
     } else {
-        stakes(&account.stakes, names) + &stakers
+        stakes(account, names) + &stakers
     }
 }
 
-fn stakes(stakes: &[proto::Stake], names: &Names) -> String {
-    if stakes.is_empty() {
+fn stakes(account: &proto::Account, names: &Names) -> String {
+    if account.stakes.is_empty() {
         return "no stake\n".into();
     }
 
-    let table = Table::new(stakes)
+    let table = Table::new(&account.stakes)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", names, |stake| &stake.hotkey)
         .number("STAKE(α)", |stake| amount(stake.alpha))
         .number("IF SOLD NOW(τ)", |stake| amount(stake.proceeds));
-    format!("{table}For the cost and history of these stakes: taonet explain stake ACCOUNT\n")
+
+    let name = names.get(&account.account).map_or_else(|| "ACCOUNT".to_owned(), |name| quoted(&name));
+    format!("{table}For the cost and history of these stakes: taonet explain stake {name}\n")
 }
 
 pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: &Names) -> String {

@@ -24,7 +24,8 @@ const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
 /// The sentence template for each event, with field names in braces. If an event has no template, or a required field
 /// is missing or null, the event is shown as a list of fields instead.
-const SENTENCES: [(&str, &str); 20] = [
+const SENTENCES: [(&str, &str); 22] = [
+    ("Funded", "{account} received {amount} of newly minted TAO"),
     ("Transfer", "{from} sent {amount} to {to}"),
     (
         "StakeAdded",
@@ -33,6 +34,11 @@ const SENTENCES: [(&str, &str); 20] = [
     (
         "StakeRemoved",
         "{coldkey} sold {alpha_in} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}; pool fee {fee}",
+    ),
+    (
+        "StakeMoved",
+        "{coldkey} moved stake worth {tao} from {origin_hotkey} on subnet {origin_netuid} to {destination_hotkey} on \
+         subnet {destination_netuid}",
     ),
     ("EthereumExecuted", "{from} called {to} and used {gas_used} gas. {reason}"),
     ("ContractCreated", "{address} has the account {account}"),
@@ -207,6 +213,15 @@ pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
         | (_, "deposit" | "free" | "voice" | "quorum" | "ayes" | "nays" | "daily") => Some('τ'),
         _ => None,
     }
+}
+
+/// The token symbol of a call's argument, if it is an amount. Calls declare stake as alpha, but stake on root is TAO.
+pub(crate) fn argument_unit(call: &str, arguments: &Value, key: &str) -> Option<char> {
+    // What a move receives is stake on its destination.
+    let other_netuid = if key == "min_received" { "destination_netuid" } else { "origin_netuid" };
+    let is_on_root = arguments["netuid"] == 0 || arguments[other_netuid] == 0;
+
+    unit(call, key).map(|unit| if is_on_root { 'τ' } else { unit })
 }
 
 /// A placeholder for a non-breaking space, such as the space between a number and its unit. Unicode assigns no

@@ -10,7 +10,7 @@ mod governance;
 mod subnets;
 
 pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes_of};
-pub(crate) use events::{add_hotkeys, event, fields, is_empty_claim, sentence, traded, unit};
+pub(crate) use events::{add_hotkeys, argument_unit, event, fields, is_empty_claim, sentence, traded, unit};
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use subnets::{
     incentive, is_withheld, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating,

@@ -251,7 +251,7 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
         0.0 => String::new(),
         _ => ", the best of all miners".to_owned(),
     };
-    let mut text = format!("Its average score from the validators is {own:.4}{rank}.");
+    let mut text = format!("Its average score from the validators is now {own:.4}{rank}.");
     if last.last_score == 0.0 {
         text += &format!(" Its last round scored 0: {}.", zero_score_reason(last));
     }

@@ -483,8 +483,8 @@ fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
     });
     for (uid, end) in [
         (1, "no better than those of the subnet's simplest method."),
-        (2, "is 0.1000, and the best miner's score is 0.3000. Its last round scored 0: no answer in time."),
-        (3, "is 0.3000, the best of all miners."),
+        (2, "now 0.1000, and the best miner's score is 0.3000. Its last round scored 0: no answer in time."),
+        (3, "now 0.3000, the best of all miners."),
     ] {
         let text = rating(&scores, uid).expect("the miner has a score");
         assert!(text.ends_with(end), "{text}");

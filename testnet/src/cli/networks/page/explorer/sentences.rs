@@ -119,10 +119,7 @@ impl ReportedCall<'_> {
     }
 
     fn number(&self, key: &str, number: u64) -> Text {
-        // Calls declare stake as alpha, but stake on root is TAO.
-        let is_on_root = self.arguments["netuid"] == 0 || self.arguments["origin_netuid"] == 0;
-        match screens::unit(self.name, key) {
-            Some(_) if is_on_root => tokens(number, 'τ'),
+        match screens::argument_unit(self.name, self.arguments, key) {
             Some(unit) => tokens(number, unit),
             None => text(number),
         }
