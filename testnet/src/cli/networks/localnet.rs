@@ -21,6 +21,7 @@ use serde_json::{Value, json};
 use std::{convert::Infallible, ffi::OsString, process::ExitCode};
 use taonet_chain::{CallError, drand::Due, params::runtimes::Runtime};
 use taonet_node::{ApiError, proto::Event};
+use taonet_simulator::layout;
 
 #[derive(Debug, Args)]
 pub(crate) struct Localnet {
@@ -104,9 +105,7 @@ async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible,
             while let Ok(Some(block)) = blocks.message().await {
                 let height = block.height;
                 let hash = block.hash;
-                output.line(&json!({ "imported": height, "hash": hash }), || {
-                    format!("Imported #{height} ({hash})")
-                });
+                output.line(&json!({ "imported": height, "hash": hash }), || imported_line(height, &hash));
 
                 for warning in block.events.iter().filter_map(|event| missing_shim_warning(event, height)) {
                     output.warn(warning);
@@ -117,6 +116,14 @@ async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible,
         // A revert to a checkpoint ends the stream too. If the node has ended instead, this fails.
         client = node::connect(&node.record).await?.client;
     }
+}
+
+/// In a terminal, the hash is abbreviated, so that each block takes one line.
+fn imported_line(height: u64, hash: &str) -> String {
+    const SHORT_HASH_WIDTH: usize = 9;
+
+    let width = if layout::terminal_width().is_some() { SHORT_HASH_WIDTH } else { hash.len() };
+    format!("Imported #{height} ({})", layout::shorten(hash, width, true))
 }
 
 /// A warning if the event shows that a program has encrypted something for the public drand beacon, which this chain

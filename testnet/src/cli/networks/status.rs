@@ -25,6 +25,7 @@ use crate::{
         record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord},
         time::{Productions, mode_name},
     },
+    screen::{with_colored_states, wrapping::wrap_fields},
 };
 use clap::Args;
 use members::Members;
@@ -36,6 +37,7 @@ use std::{
 };
 use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto};
+use taonet_simulator::layout;
 
 /// Lists every network that has a `network.json`.
 pub(crate) fn list(output: Output) -> CommandResult {
@@ -108,12 +110,14 @@ fn accounts_heading(record: &NetworkRecord) -> &'static str {
 impl Accounts {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
+
+        // People copy the addresses, so a narrow terminal gives them a line of their own instead of abbreviating them.
+        let width = layout::terminal_width().unwrap_or(usize::MAX);
+        let fits =
+            record.accounts.iter().all(|account| layout::display_width(&account_line(account)) <= width);
         let line = |account: &AccountRecord| {
-            if self.seeds {
-                format!("{}\n            seed 0x{}", account_line(account), account.seed)
-            } else {
-                account_line(account)
-            }
+            let text = if fits { account_line(account) } else { account_on_two_lines(account) };
+            if self.seeds { format!("{text}\n            seed 0x{}", account.seed) } else { text }
         };
 
         Output::from(global).result(&record.accounts, || {
@@ -127,13 +131,22 @@ impl Accounts {
 
 /// Formats an account as one line, with its balance and purpose.
 fn account_line(account: &AccountRecord) -> String {
-    format!("{}  {}", balance_line(account), account.purpose)
+    format!("  {:<9} {} {:>11} τ  {}", account.uri, account.address, whole_tao(account), account.purpose)
 }
 
-/// Formats an account as one line, with its balance.
-fn balance_line(account: &AccountRecord) -> String {
-    let tao = grouped(account.balance_rao / 1_000_000_000);
-    format!("  {:<9} {} {tao:>11} τ", account.uri, account.address)
+fn account_on_two_lines(account: &AccountRecord) -> String {
+    format!(
+        "  {:<9} {}\n{:12}{} τ  {}",
+        account.uri,
+        account.address,
+        "",
+        whole_tao(account),
+        account.purpose
+    )
+}
+
+fn whole_tao(account: &AccountRecord) -> String {
+    grouped(account.balance_rao / 1_000_000_000)
 }
 
 #[derive(Debug, Args)]
@@ -219,9 +232,11 @@ impl Status {
             let (revision, newer) = revision.map(about_revision).unwrap_or_default();
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let heading = format!("network {id}{runtime}{revision}{sdk}");
+            let heading = wrap_fields(&heading, layout::terminal_width().unwrap_or(usize::MAX)).join("\n");
 
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
-            let tables = crate::screen::with_colored_states(&format!("{nodes}\n{neurons}"));
+            let neurons = if record.neurons.is_empty() { String::new() } else { neurons.to_string() };
+            let tables = with_colored_states(&format!("{nodes}\n{neurons}"));
             let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
             let notes = members.notes(&record, &verdict, blocks);
 

@@ -271,5 +271,5 @@ fn table(whose: &str, rows: &[Row]) -> String {
         table = table.number(title, |row| format!("  {}", row.cells()[place]));
     }
 
-    table.to_string()
+    table.drop_first(&["PERCENT", "ROLE", "BEFORE"]).to_string()
 }

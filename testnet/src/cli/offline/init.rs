@@ -116,7 +116,7 @@ impl Init {
         output.verbatim(&value, || folder.to_string());
 
         let (install, scoring) = if self.sdk {
-            ("pip install -r requirements.txt && ", "scoring.py")
+            ("pip install -r requirements.txt\n       ", "scoring.py")
         } else {
             ("", "validator.py")
         };

@@ -6,12 +6,16 @@ use crate::{
 };
 use serde::Serialize;
 use std::collections::BTreeSet;
+use taonet_simulator::layout;
 
 const NOT_COVERED: &str =
     "not covered: lying miners, resource leaks, a switch to commit-reveal, outages of your own services";
 
 /// The column of the table in which a check's sentence begins.
 const INDENT: usize = 37;
+
+/// In a terminal that is narrower than this, a check's sentence goes below its name.
+const MIN_TABLE_WIDTH: usize = 72;
 
 /// The names of the fields are public, as keys of the JSON.
 #[derive(Serialize)]
@@ -38,12 +42,12 @@ impl Report {
 
     /// The table, the details of each check that has not passed, and a summary. `command` repeats the drill.
     pub(super) fn text(&self, command: &str) -> String {
-        let mut text =
-            format!("{:<17}{:<10}{:>8}  what {} did\n", "check", "result", "blocks", self.validator);
+        let titles = format!("{:<17}{:<10}{:>8}  ", "check", "result", "blocks");
+        let mut text = row(&titles, &format!("what {} did", self.validator));
         for finding in &self.findings {
             let blocks = finding.blocks.map_or("-".into(), |blocks| blocks.to_string());
             let start = format!("{:<17}{:<10}{blocks:>8}  ", finding.name, label(finding));
-            text += &wrap(&start, INDENT, headline(finding));
+            text += &row(&start, headline(finding));
         }
 
         for finding in self.findings.iter().filter(|finding| finding.remedy.is_some()) {
@@ -84,8 +88,17 @@ impl Report {
 /// The full result of a check that has just ended, `seconds` after the start of the drill.
 pub(super) fn result(finding: &Finding, seconds: f64) -> String {
     let start = format!(" {seconds:>4.0}s  {:<16} {:<12}", finding.name, label(finding));
-    let text = wrap(&start, INDENT, headline(finding)) + &details(finding);
+    let text = row(&start, headline(finding)) + &details(finding);
     text.trim_end().to_owned()
+}
+
+/// The short cells of a row, followed by its sentence.
+fn row(cells: &str, sentence: &str) -> String {
+    if layout::terminal_width().is_some_and(|width| width < MIN_TABLE_WIDTH) {
+        format!("{}\n{}", cells.trim_end(), wrap("    ", 4, sentence))
+    } else {
+        wrap(cells, INDENT, sentence)
+    }
 }
 
 fn label(finding: &Finding) -> &'static str {
