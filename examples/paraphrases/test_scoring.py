@@ -19,5 +19,5 @@ def test_the_audit_has_no_finding(taonet: Taonet):
     miners = [overlap.forward, embedding.forward]
     audit = taonet.audit("subnet.toml", scoring=Scoring, miners=miners, cost=0.00001, market=True, neurons=24)
     audit.report("audit.html")
-    print(audit)
+    audit.show()
     assert not audit.findings

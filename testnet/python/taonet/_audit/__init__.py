@@ -8,6 +8,7 @@ Read the modules in this order. Each imports only earlier ones, and `thresholds`
 | module | subject |
 |---|---|
 | `design` | what the author hands in: attacks, a scoring function and miners |
+| `terminal` | text that fits the window |
 | `result` | what the author gets back: rows, cards and a page |
 | `world` | the subnet, on a `Sim` or approximated off-chain |
 | `commitments` | how a commitment follows from the file that a miner serves |

@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 import os
 import re
+import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -21,6 +22,7 @@ from .._description import invalid
 from .._program import TaonetError
 from .._sim import Sim
 from .design import Attack
+from .terminal import print_fitted
 from .thresholds import MARGIN, SHRINKING
 
 __tracebackhide__ = True
@@ -327,6 +329,11 @@ class Audit:
                 lines += ["", f"{title}:", *(f"  {item}" for item in items)]
 
         return "\n".join([*lines, "", *self.notes])
+
+    def show(self) -> None:
+        """Prints `str(audit)`, wrapped to fit the terminal."""
+        # Users' tests search `str(audit)` for phrases, so that must not depend on the window.
+        print_fitted(str(self), sys.stdout, code=[card.for_a_test for card in cards(self.rows)])
 
     def report(self, file: str | os.PathLike[str]) -> Path:
         """Writes one HTML page with all results and their plots."""

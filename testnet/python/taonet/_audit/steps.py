@@ -29,6 +29,7 @@ from .referee import Referee, with_commit_reveal
 from .result import Audit, AuditRow, attribute_to_root_causes, current_name, tao
 from .run import random_state_kept
 from .search import Evaluator, Search, Space
+from .terminal import print_fitted, terminal_width
 from .thresholds import EPOCHS_OF_WEIGHTS, MIN_SEEDS, WARM_UP
 from .world import Worlds
 
@@ -208,11 +209,11 @@ class Progress:
         duration = f"{max(seconds, 1):.0f} s" if seconds < 100 else f"{seconds / 60:.0f} minutes"
         search = f", with a search of {budget:,} attacks" if budget else ""
         processes = f"{len(self._workers)} processes" if len(self._workers) > 1 else "one process"
-        print(f"audit: about {duration} in {processes}{search}", file=sys.stderr, flush=True)
+        print_fitted(f"audit: about {duration} in {processes}{search}", sys.stderr)
 
         if forgone := self._workers.forgone:
             hint = f"If your scoring function and your miners do not need them, pass workers={forgone}."
-            print(f"audit: it uses one process because this program has threads. {hint}", file=sys.stderr, flush=True)
+            print_fitted(f"audit: it uses one process because this program has threads. {hint}", sys.stderr)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:
         results = self._workers.map(jobs, partial(self._show, what, jobs))
@@ -226,7 +227,9 @@ class Progress:
     def _show(self, what: str, jobs: Sequence[Job], at: int) -> None:
         line = f"{what} {at + 1}/{len(jobs)}: {jobs[at].label}"
         if self._is_terminal:
-            print(f"\r\x1b[K{line:.78}", end="", file=sys.stderr, flush=True)
+            # A line that reaches the edge would wrap, and the next one could not replace it.
+            length = (terminal_width(sys.stderr) or 80) - 1
+            print(f"\r\x1b[K{line[:length]}", end="", file=sys.stderr, flush=True)
         elif what == "audit" or at % 100 == 0:
             print(line, file=sys.stderr, flush=True)
 
