@@ -12,7 +12,8 @@
 //!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
 //!    because these differ from run to run. `…` matches any text. An *exact* page's numbers must match too.
 //! 5. `TAONET_INSTALLED` names a program to run instead of the one that was just built, such as that of the wheel.
-//! 6. Each quick query also runs in terminals of several widths, and must fit them (`widths.rs`).
+//!
+//! `widths/guide.rs` runs the same commands in terminals of several widths.
 
 use crate::home::{Home, TAONET, interrupt, require_python};
 use rustix::process::Signal;
@@ -85,6 +86,15 @@ fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
+/// The commands of a page that a test runs, without their expected output.
+pub(crate) fn commands(page: &str) -> Vec<String> {
+    steps(page).into_iter().flat_map(|step| step.lines).filter(|line| !is_build_command(line)).collect()
+}
+
+fn is_build_command(line: &str) -> bool {
+    BUILDERS.iter().any(|builder| line.starts_with(builder))
+}
+
 /// Finds the commands in the inline code of sentences and tables. Inline code may continue on the next line.
 fn in_sentences(prose: &str) -> Vec<Step> {
     let code = prose.split('`').skip(1).step_by(2).map(|code| code.replace('\n', " "));
@@ -93,7 +103,7 @@ fn in_sentences(prose: &str) -> Vec<Step> {
 }
 
 /// Whether a command keeps running until Ctrl-C.
-fn is_endless(line: &str) -> bool {
+pub(crate) fn is_endless(line: &str) -> bool {
     let has = |option: &str| line.split(' ').any(|word| word == option);
     let up = line.starts_with("taonet up") && !has("-d") && !has("--until-epoch") && !has("--help");
     let events = line.starts_with("taonet query events") && !has("--to") && !has("|");
@@ -190,7 +200,7 @@ impl<'s> Expected<'s> {
 }
 
 /// Runs the commands of a page.
-struct Reader {
+pub(crate) struct Reader {
     home: Home,
     here: TempDir,
     path: OsString,
@@ -208,7 +218,7 @@ impl Drop for Reader {
 }
 
 impl Reader {
-    fn new() -> Reader {
+    pub(crate) fn new() -> Reader {
         let program = env::var_os("TAONET_INSTALLED").unwrap_or_else(|| TAONET.into());
         let program = Path::new(&program).parent().expect("a folder").to_path_buf();
         let others = env::var_os("PATH").unwrap_or_default();
@@ -224,7 +234,7 @@ impl Reader {
     }
 
     /// Runs a line and merges its stdout and stderr.
-    fn shell(&self, line: &str) -> Command {
+    pub(crate) fn shell(&self, line: &str) -> Command {
         let exec = if is_endless(line) { "exec " } else { "" };
         let mut shell = Command::new("sh");
         shell.args(["-c", &format!("exec 2>&1; {exec}{line}")]).current_dir(self.here.path());
@@ -237,7 +247,7 @@ impl Reader {
         let mut expected = Expected::new(&step.shown);
         let mut printed = String::new();
         for line in &step.lines {
-            if BUILDERS.iter().any(|builder| line.starts_with(builder)) {
+            if is_build_command(line) {
                 continue;
             }
             if line.contains("python3") {
@@ -251,7 +261,6 @@ impl Reader {
             let text = String::from_utf8_lossy(&done.stdout).into_owned();
             assert_eq!(done.status.success(), !line.contains("# refused"), "{line}: {}\n{text}", done.status);
             printed.push_str(&text);
-            crate::widths::check_query(line, || self.shell(line));
         }
         as_on_the_page(&printed).lines().for_each(|line| expected.sees(line, self.fits));
         assert_eq!(
@@ -288,20 +297,25 @@ impl Reader {
         assert!(ended.success() || is_stopped, "{line}: {ended}");
     }
 
-    fn reads(&self, page: &str) {
+    /// Returns the text of a page, and prepares the working directory for its commands.
+    pub(crate) fn open(&self, page: &str) -> String {
         let page = fs::read_to_string(root().join(page)).expect("a page");
         if asks_for_a_clone(&page) {
             for entry in fs::read_dir(root()).expect("the repository").flatten() {
                 symlink(entry.path(), self.here.path().join(entry.file_name())).expect("a link");
             }
         }
-        for step in &steps(&page) {
+        page
+    }
+
+    fn reads(&self, page: &str) {
+        for step in &steps(&self.open(page)) {
             self.takes(step);
         }
     }
 }
 
-fn root() -> &'static Path {
+pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository")
 }
 

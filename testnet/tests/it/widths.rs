@@ -1,89 +1,31 @@
 //! Runs commands in real pseudo-terminals of several widths, and checks that their screens fit.
 //!
-//! `printed.rs` passes every quick query of the guide to [`check_query`]. The tests here cover the other kinds of
-//! screens, which are slow or cannot be repeated.
+//! [`guide`] runs the pages of the guide as they are written. The tests here cover the other screens, including those
+//! of pages that need the SDK or several computers.
 
-use crate::home::{Home, TAONET, interrupt, run, text};
-use rustix::{
-    fs::{Mode, OFlags},
-    io::{Errno, FdFlags, fcntl_setfd},
-    pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt},
-};
-use std::{
-    env,
-    fs::{self, File},
-    io::Read,
-    path::Path,
-    process::{Child, Command, Stdio},
-};
+mod guide;
+#[cfg(target_os = "linux")]
+mod hosts;
+mod terminal;
+
+use crate::home::{Home, TAONET, run, text};
+use std::{env, fs, net::TcpListener, path::Path, process::Command};
+use terminal::{Terminal, assert_fits};
 
 const WIDTHS: [usize; 3] = [60, 80, 120];
 
-/// How the guide's commands begin if they are quick and change nothing.
-const QUERIES: &str = "accounts,calls,explain,history,ls,net show,query block,query economy,scenario list,stake list,\
-                       subnets burn-cost,subnets list,subnets metagraph,subnets show,wallet balance";
+/// A network whose validator needs no SDK.
+const SUBNET: &str = "
+[network]
+authorities = 1
+[[subnet]]
+name = 's'
+tempo = 10
+miners = [{ name = 'one', command = false }]
+validators = [{ name = 'judge', stake = 10000, sdk = false, command = 'sh judge.sh' }]
+";
 
-const CLEAR_LINE: &str = "\x1b[2K";
-const CURSOR_UP: &str = "\x1b[A";
-
-/// A command whose stdout and stderr are a terminal.
-struct Terminal {
-    child: Child,
-    master: File,
-    received: Vec<u8>,
-}
-
-impl Terminal {
-    fn start(mut command: Command, width: usize) -> Terminal {
-        let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
-        fcntl_setfd(&master, FdFlags::CLOEXEC).expect("no child inherits it");
-        grantpt(&master).and_then(|()| unlockpt(&master)).expect("unlocked");
-
-        let name = ptsname(&master, Vec::new()).expect("its name");
-        let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
-        let device = rustix::fs::open(&name, flags, Mode::empty()).expect("it opens");
-        let stream = || device.try_clone().expect("a copy");
-
-        let resized =
-            Command::new("stty").args(["rows", "24", "cols", &width.to_string()]).stdin(stream()).status();
-        assert!(resized.expect("stty runs").success());
-
-        command.env("NO_COLOR", "1").stdin(Stdio::null()).stdout(stream()).stderr(stream());
-        Terminal { child: command.spawn().expect("it starts"), master: master.into(), received: Vec::new() }
-    }
-
-    /// Waits for more output. Returns `false` at its end, which Linux reports as an error.
-    fn read(&mut self) -> bool {
-        let mut buffer = [0; 4096];
-        let count = match self.master.read(&mut buffer) {
-            Err(error) if Errno::from_io_error(&error) == Some(Errno::IO) => 0,
-            result => result.expect("the terminal can be read"),
-        };
-        self.received.extend(&buffer[..count]);
-        count > 0
-    }
-
-    /// The text that a user would see now, without the lines that were overwritten.
-    fn screen(&self) -> String {
-        let mut received = String::from_utf8_lossy(&self.received).into_owned();
-        for ignored in ["\r", "\x1b[?7l", "\x1b[?7h"] {
-            received = received.replace(ignored, "");
-        }
-
-        let mut lines = Vec::new();
-        for line in received.split('\n') {
-            lines.truncate(lines.len() - line.matches(CURSOR_UP).count());
-            lines.extend(line.rsplit(CLEAR_LINE).next());
-        }
-        lines.join("\n")
-    }
-
-    /// Returns the last screen, and whether the command has succeeded.
-    fn finish(mut self) -> (String, bool) {
-        while self.read() {}
-        (self.screen(), self.child.wait().expect("it ends").success())
-    }
-}
+const WORKING_VALIDATOR: &str = "while true; do taonet weights set -u 1 --uids 1 --weights 1; sleep 1; done";
 
 fn taonet(home: &Home, line: &str) -> Command {
     // With the program on the path, its hints say `taonet` instead of its whole path.
@@ -94,16 +36,6 @@ fn taonet(home: &Home, line: &str) -> Command {
     command.args(line.split(' ')).current_dir(home.0.path());
     command.env("TAONET_HOME", home.0.path()).env("PATH", path);
     command
-}
-
-/// Only a single word or a command may be too wide, because these must stay whole for copying.
-fn assert_fits(screen: &str, width: usize) {
-    for line in screen.lines() {
-        let is_command =
-            ["taonet ", "cd "].iter().any(|start| line.trim_start_matches(['`', '(']).starts_with(start));
-        let must_stay_whole = is_command || !line.contains(' ');
-        assert!(line.chars().count() <= width || must_stay_whole, "wider than {width}: {line}\n\n{screen}");
-    }
 }
 
 /// Runs a command that must succeed and fit, and returns its screen.
@@ -122,17 +54,25 @@ fn words(text: &str) -> Vec<&str> {
     text.split_whitespace().collect()
 }
 
-/// If a line of the guide is a quick query, runs it again at every width.
-pub(crate) fn check_query(line: &str, command: impl Fn() -> Command) {
-    let is_query = QUERIES.split(',').any(|query| line.starts_with(&format!("taonet {query}")));
-    let prints_data = ["--json", "--csv", "|", ">", "&&", ";"].iter().any(|sign| line.contains(sign));
+/// Runs a command that must fail and fit, and returns its screen.
+fn show_failure(home: &Home, line: &str, width: usize) -> String {
+    let (screen, has_succeeded) = Terminal::start(taonet(home, line), width).finish();
+    assert!(!has_succeeded, "taonet {line}:\n{screen}");
+    assert_fits(&screen, width);
+    screen
+}
 
-    if is_query && !prints_data {
-        for width in WIDTHS {
-            let (screen, _) = Terminal::start(command(), width).finish();
-            assert_fits(&screen, width);
-        }
-    }
+/// Starts a command that runs until Ctrl-C, and waits until it has printed these words.
+fn start(home: &Home, line: &str, width: usize, words: &str) -> Terminal {
+    let mut terminal = Terminal::start(taonet(home, line), width);
+    terminal.wait_for(words);
+    terminal
+}
+
+fn write(home: &Home, file: &str, text: &str) {
+    let path = home.0.path().join(file);
+    fs::create_dir_all(path.with_file_name("")).expect("a folder");
+    fs::write(path, text).expect("written");
 }
 
 #[test]
@@ -148,6 +88,7 @@ fn the_commands_that_change_a_network_fit() {
             "subnets register -k me -u text -H //new -y",
             "weights set -u text -k val-a --uids text-2,text-3 --weights 1,3",
             "dev warp --epochs 1",
+            "shim",
             "dev set-param kappa 60% -u text",
             "stake move -k me -u text --origin-hotkey val-a --dest-hotkey val-b --amount 1 -y",
             "stake remove -k me -u text -H val-a --all -y",
@@ -164,6 +105,7 @@ fn the_commands_that_change_a_network_fit() {
             "net kill n1",
             "net restart n1",
             "net remove n1",
+            "load --seconds 1 --tps 10 --accounts 2",
             "logs n0",
             "status",
             "save lab.taonet",
@@ -175,52 +117,89 @@ fn the_commands_that_change_a_network_fit() {
 }
 
 #[test]
-fn commands_that_run_until_ctrl_c_fit() {
+fn a_localnet_prints_one_line_for_each_block() {
+    // Neither the kernel nor other networks choose ports in this range, so they stay free until the node starts.
+    let are_free =
+        |first: &u16| (*first..first + 3).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+
     for width in WIDTHS {
         let home = Home::new();
-        home.up(&["--bare"]);
+        let port = (7_000..8_000).step_by(3).find(are_free).expect("three free ports");
+        let localnet = start(&home, &format!("localnet --port {port}"), width, "Imported #2");
 
-        for (line, last_words) in [("miner -k m1 -u 1", "published"), ("playground", "http://")] {
-            let mut terminal = Terminal::start(taonet(&home, line), width);
-            while !terminal.screen().contains(last_words) {
-                assert!(terminal.read(), "{}", terminal.screen());
-            }
-
-            interrupt(&terminal.child);
-            assert_fits(&terminal.finish().0, width);
-        }
+        let (screen, _) = localnet.interrupt();
+        assert_fits(&screen, width);
+        let mut blocks = screen.lines().skip_while(|line| !line.starts_with("Imported"));
+        assert!(blocks.all(|line| line.starts_with("Imported #")), "{screen}");
     }
 }
 
 #[test]
-fn a_fork_and_a_drill_fit() {
+fn a_wait_for_weights_fits() {
     let home = Home::new();
-    home.up(&["--bare"]);
-    run(&home, "dev warp --epochs 1");
-    let status = piped(&home, "status");
-    let url = words(&status).into_iter().find(|word| word.starts_with("ws://")).expect("an endpoint");
-
-    let subnet = "[[subnet]]\nname = 's'\nminers = [{ name = 'one', command = false }]\n\
-                  validators = [{ name = 'judge', stake = 10000, sdk = false, command = 'exit 1' }]";
-    fs::write(home.0.path().join("subnet.toml"), subnet).expect("written");
+    home.up_in_real_time(&["--subnets", "text"]);
 
     for width in WIDTHS {
-        let mut fork = Command::new("sh");
-        fork.args(["-c", "\"$0\" fork \"$1\" --netuid 1 > /dev/null", TAONET, url]);
-        fork.env("TAONET_HOME", home.0.path());
-        let (screen, has_succeeded) = Terminal::start(fork, width).finish();
-        assert!(has_succeeded, "{screen}");
-        assert_fits(&screen, width);
-
-        let drill = taonet(&home, "drill --setup subnet.toml --only slow-rpc");
-        let (screen, _) = Terminal::start(drill, width).finish();
-        assert!(screen.contains("0 passed"), "{screen}");
-        assert_fits(&screen, width);
+        show(&home, "wait weights val-a", width);
     }
 }
 
 #[test]
-fn help_errors_and_experiments_fit() {
+fn the_log_of_a_node_fits() {
+    let home = Home::new();
+    home.up(&["--bare", "--name", "lab", "--blocks", "250ms"]);
+    run(&home, "down --keep lab");
+
+    for width in WIDTHS {
+        let node = start(&home, "node --dir lab/n0", width, "INFO");
+        assert_fits(&node.interrupt().0, width);
+    }
+}
+
+#[test]
+fn a_drill_fits_whether_it_passes_or_not() {
+    let home = Home::new();
+    let drill = "drill --setup subnet/subnet.toml --only refused-weights";
+    write(&home, "subnet/subnet.toml", SUBNET);
+
+    for width in WIDTHS {
+        write(&home, "subnet/judge.sh", WORKING_VALIDATOR);
+        let screen = show(&home, drill, width);
+        assert!(screen.contains("it recovered after the node refused"), "{screen}");
+
+        write(&home, "subnet/judge.sh", "exit 1");
+        assert!(show_failure(&home, drill, width).contains("0 passed"));
+    }
+}
+
+#[test]
+fn the_log_and_the_reasons_below_an_error_fit() {
+    let home = Home::new();
+    let up = "up --setup subnet/subnet.toml --no-sync --until-epoch 1";
+    write(&home, "subnet/subnet.toml", SUBNET);
+
+    for width in WIDTHS {
+        write(&home, "subnet/judge.sh", &format!("echo {}; exit 1", "a long log line ".repeat(10)));
+        assert!(show_failure(&home, up, width).contains("a long log line"));
+
+        // The validator gives all its weight to itself, so no miner is paid.
+        write(&home, "subnet/judge.sh", &WORKING_VALIDATOR.replace("--uids 1", "--uids 0"));
+        assert!(show_failure(&home, up, width).contains("why:"));
+    }
+}
+
+#[test]
+fn the_joined_result_of_shards_fits() {
+    let home = Home::new();
+    write(&home, "shard", &piped(&home, "sim storm --seeds 0..1 --nodes 4 --short --shard 0/1"));
+
+    for width in WIDTHS {
+        show(&home, "join shard", width);
+    }
+}
+
+#[test]
+fn help_and_errors_fit() {
     let home = Home::new();
     for width in WIDTHS {
         for line in ["--help", "help", "up --help", "stake add --help"] {
@@ -228,14 +207,9 @@ fn help_errors_and_experiments_fit() {
         }
 
         for line in ["status", "faucet", "up --blocks sometimes", "stake add"] {
-            let (screen, has_succeeded) = Terminal::start(taonet(&home, line), width).finish();
-            assert!(!has_succeeded && screen.starts_with("error: "), "{screen}");
-            assert_fits(&screen, width);
+            assert!(show_failure(&home, line, width).starts_with("error: "));
         }
 
-        show(&home, "scenario run clipping --broken", width);
-        show(&home, "compare clipping --set kappa=30%", width);
-        show(&home, "lab consensus-map --kappa 0.5 --trials 1 --epochs 1", width);
         show(&home, &format!("init --python --sdk subnet-{width}"), width);
     }
 }
@@ -263,7 +237,7 @@ fn a_table_names_its_hidden_columns_and_data_is_never_wrapped() {
         }
     }
 
-    fs::write(home.0.path().join("lab.toml"), "[network]\nauthorities = 4\n").expect("written");
+    write(&home, "lab.toml", "[network]\nauthorities = 4\n");
     let export = "export kubernetes --setup lab.toml";
     for line in ["completions fish", "query genesis", export, "run", "explain epoch --json"] {
         let (screen, _) = Terminal::start(taonet(&home, line), 40).finish();
@@ -274,11 +248,12 @@ fn a_table_names_its_hidden_columns_and_data_is_never_wrapped() {
 
 #[test]
 fn the_address_of_the_page_stays_below_the_feed_of_up() {
+    WIDTHS.into_iter().for_each(check_feed);
+}
+
+fn check_feed(width: usize) {
     let home = Home::new();
-    let mut up = Terminal::start(taonet(&home, "up --nodes 1 --subnets text --blocks instant"), 60);
-    while !up.screen().contains("Ctrl-C") {
-        assert!(up.read(), "{}", up.screen());
-    }
+    let mut up = start(&home, "up --nodes 1 --subnets text --blocks instant", width, "Ctrl-C");
 
     let page = run(&home, "page");
     let url = text(&page, "url");
@@ -293,15 +268,10 @@ fn the_address_of_the_page_stays_below_the_feed_of_up() {
     }
     let screen = up.screen();
 
-    // These screens need running miners, which only this test has.
-    for width in WIDTHS {
-        show(&home, "ask text", width);
-        show(&home, "status", width);
-    }
+    show(&home, "explain scores", width);
 
-    interrupt(&up.child);
-    let (last_screen, has_succeeded) = up.finish();
-    assert_fits(&screen, 60);
+    let (last_screen, has_succeeded) = up.interrupt();
+    assert_fits(&screen, width);
     assert!(screen.lines().nth_back(1).is_some_and(|line| line.ends_with(url)), "{screen}");
     assert!(has_succeeded && last_screen.matches(url).count() == 1, "{last_screen}");
 }
