@@ -74,7 +74,7 @@ pub use programs::wrapper::wrap;
 pub use remote::{hosts, kubernetes};
 pub use stored::{record, state};
 
-use crate::{screen::Screen, screen::wrapping::print_stderr};
+use crate::screen::{Screen, wrapping::print_stderr};
 use blocks::{pace, time::TimeControl};
 use faults::neuron_links;
 use links::Faults;

@@ -111,7 +111,7 @@ impl Accounts {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
 
-        // People copy the addresses, so a narrow terminal gives them a line of their own instead of abbreviating them.
+        // People copy the addresses, so they stay whole. In a narrow terminal, the balance moves to a second line.
         let width = layout::terminal_width().unwrap_or(usize::MAX);
         let fits =
             record.accounts.iter().all(|account| layout::display_width(&account_line(account)) <= width);

@@ -350,7 +350,7 @@ impl View {
     }
 }
 
-/// Cuts a line that is too wide after a whole word, because half of a number would look like another number.
+/// Shortens a line that is too wide. It cuts between words, because half of a number would look like another number.
 fn cut_to(line: &str, width: usize) -> String {
     let line = line.trim_end();
     if layout::display_width(line) <= width {
