@@ -22,6 +22,7 @@ mod fake_miner;
 mod folder;
 mod long_sleep;
 mod miners;
+mod newcomers;
 mod scoring;
 mod slow_rpc;
 mod trial;

@@ -6,12 +6,13 @@
 use serde_json::{Value, json};
 use std::{
     io,
-    net::SocketAddr,
+    net::{Ipv4Addr, SocketAddr},
     sync::{
         Arc,
         atomic::{AtomicUsize, Ordering},
     },
 };
+use taonet_chain::AxonInfo;
 use taonet_node::ApiError;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, copy, sink},
@@ -57,7 +58,7 @@ struct Counts {
 
 /// A running fake miner. It serves until it is dropped.
 pub(super) struct FakeMiner {
-    pub(super) address: SocketAddr,
+    address: SocketAddr,
     counts: Arc<Counts>,
     task: JoinHandle<()>,
 }
@@ -79,6 +80,15 @@ impl FakeMiner {
         let address = listener.local_addr().map_err(taken)?;
         let counts = Arc::<Counts>::default();
         Ok(FakeMiner { address, task: tokio::spawn(serve(listener, behavior, counts.clone())), counts })
+    }
+
+    /// Starts a server on a free port that never answers. Also returns the axon to publish for it.
+    pub(super) async fn dead_axon() -> Result<(FakeMiner, AxonInfo), ApiError> {
+        let server = FakeMiner::listen((Ipv4Addr::LOCALHOST, 0).into(), Behavior::HangsUp).await?;
+
+        let ip = Ipv4Addr::LOCALHOST.to_bits().into();
+        let axon = AxonInfo { version: 0, ip, port: server.address.port(), ip_type: 4, protocol: 4 };
+        Ok((server, axon))
     }
 
     /// The connections that were opened.

@@ -15,20 +15,19 @@
 
 use super::{
     fake_miner::{Behavior, FakeMiner, KINDS},
+    newcomers::Newcomers,
     scoring::{CLEAR_LEAD, Miner, Subnet, end_others, percent, sound_weights, take_place},
     trial::{Stop, Trial},
 };
 use crate::network::{
-    calls::Row as Sent, faults::neuron_links::position, members::NewNeuron, neurons, node::failure,
-    plan::Options, stored::names::hotkey_uri,
+    calls::Row as Sent, faults::neuron_links::position, neurons, node::failure, plan::Options,
+    stored::names::hotkey_uri,
 };
-use std::net::Ipv4Addr;
-use taonet_chain::{AxonInfo, Call, params::ParamId};
+use taonet_chain::Call;
 use taonet_node::{ApiError, config::parse_secret};
 use taonet_simulator::harness::MinerSpec;
 
 const CONTROL: &str = "drill-control";
-const NEWCOMER: &str = "drill-newcomer";
 
 /// The smallest lead that is no rounding error.
 const LEAST_LEAD: f64 = 0.001;
@@ -87,15 +86,12 @@ async fn answering(trial: &Trial<'_>) -> Result<Vec<(Miner, f64)>, ApiError> {
 
 /// Gives a miner without a program an axon that never answers.
 async fn publish_dead_axon(trial: &mut Trial<'_>, name: &str) -> Result<FakeMiner, ApiError> {
-    let server = FakeMiner::listen((Ipv4Addr::LOCALHOST, 0).into(), Behavior::HangsUp).await?;
+    let (server, axon) = FakeMiner::dead_axon().await?;
     let neuron = trial.network.neuron(name)?;
     let key = parse_secret(&hotkey_uri(neuron)).map_err(|error| failure(name, error))?;
 
-    let ip = Ipv4Addr::LOCALHOST.to_bits().into();
-    let port = server.address.port();
-    let axon = AxonInfo { version: 0, ip, port, ip_type: 4, protocol: 4 };
     let call = Call::ServeAxon { netuid: neuron.netuid, axon };
-    trial.send(key, call).await.map(|()| server)
+    trial.send(vec![(key, call)]).await.map(|()| server)
 }
 
 /// Waits until the validator has asked a fake miner so often. Returns whether it has.
@@ -139,44 +135,22 @@ async fn bring_back(trial: &mut Trial<'_>, miners: &[&Miner]) -> Result<(), ApiE
 /// if the newcomer inherits the old miner's weight.
 pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let before = Subnet::of(trial).await?;
-    let netuid = trial.validator().netuid;
     let mut all = by_share(trial, &before, before.miners().cloned().collect())?;
     let (old, usual) = all.swap_remove(all.len() - 1);
 
-    // The control needs a free UID.
-    let size = trial.client().metagraph(netuid).await?.neurons.len() as u64;
-    if trial.parameter("max_allowed_uids").await? <= size {
-        trial.set_parameter(ParamId::max_allowed_uids, size + 1).await?;
-    }
-
     end_others(trial, None)?;
-    let mut servers = Vec::new();
-    for (name, replaces) in [(NEWCOMER, Some(old.name.clone())), (CONTROL, None)] {
-        let netuid = Some(netuid);
-        let program = Some((String::new(), ".".into()));
-        trial
-            .network
-            .record
-            .add_neuron(&NewNeuron { replaces, program, netuid, ..NewNeuron::miner(name) })
-            .await?;
-    }
-    if old.axon.is_some() {
-        for name in [NEWCOMER, CONTROL] {
-            servers.push(publish_dead_axon(trial, name).await?);
-        }
-    }
+    let Newcomers { successor, control } = Newcomers::register(trial, &old).await?;
 
     let subnet = Subnet::of(trial).await?;
     let changed = trial.mine(1).await?;
-    let control = subnet.named(CONTROL)?.uid;
-    let lead = |weights: &Sent| subnet.share(weights, old.uid) - subnet.share(weights, control);
+    let lead = |weights: &Sent| subnet.share(weights, successor.uid) - subnet.share(weights, control.uid);
 
     // Its first weights may have been computed before the change.
     let first = trial.recovery(changed).await?;
     let mut last = trial.counted_after(first.block).await?;
     if lead(&last) > CLEAR_LEAD {
         // It may read the subnet by the clock. A request to the newcomer shows that it has, and so does a lost weight.
-        let has_asked = || servers.first().is_some_and(|newcomer| newcomer.asked() > 0);
+        let has_asked = || successor.server.as_ref().is_some_and(|server| server.asked() > 0);
         let has_read = async |trial: &Trial| {
             let is_lost = trial.counted(changed).await?.last().is_some_and(|last| lead(last) <= CLEAR_LEAD);
             Ok((has_asked() || is_lost).then_some(()))
@@ -191,7 +165,7 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
         let all = trial.counted(changed).await?;
         // A lead that had already shrunk to a small part was not reset, but has faded. The earlier weights then count.
         let inherited = all.iter().rfind(|weights| lead(weights) > CLEAR_LEAD).unwrap_or(&last);
-        let has_faded = lead(inherited) < usual * KEPT_PART && (had_asked || servers.is_empty());
+        let has_faded = lead(inherited) < usual * KEPT_PART && (had_asked || successor.server.is_none());
         if !has_faded {
             last = newest;
         }
@@ -204,7 +178,7 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
         ));
     }
 
-    let [inherited, other] = [old.uid, control].map(|uid| percent(subnet.share(&last, uid)));
+    let [inherited, other] = [successor.uid, control.uid].map(|uid| percent(subnet.share(&last, uid)));
     Err(Stop::Flawed(format!(
         "the newcomer at the UID of {} has never answered, but got {inherited} of the weight in block {}; another \
          silent miner got {other}",

@@ -339,11 +339,10 @@ impl<'d> Trial<'d> {
         parameter(self.client(), self.validator().netuid, name).await
     }
 
-    /// Changes a parameter of the validator's subnet, with a call that only development networks have.
+    /// Changes a parameter of the validator's subnet.
     pub(super) async fn set_parameter(&mut self, param: ParamId, value: u64) -> Result<(), ApiError> {
-        let key = parse_secret(DEV_ACCOUNTS[0]).map_err(|error| ApiError::invalid(error, "Report this."))?;
         let netuid = Some(self.validator().netuid);
-        self.send(key, Call::DevSetParam { netuid, param, value: value.into() }).await
+        self.send_dev_call(Call::DevSetParam { netuid, param, value: value.into() }).await
     }
 
     /// What the nodes have counted on the validator's connections.
@@ -399,12 +398,24 @@ impl<'d> Trial<'d> {
         Ok(self.height)
     }
 
-    /// Executes a call of the drill's own.
-    pub(super) async fn send(&mut self, key: SigningKey, call: Call) -> Result<(), ApiError> {
-        let sent = self.client().signer(key).submit(call).await?;
+    /// Executes the drill's own calls in one block. The calls of each key run in the given order.
+    pub(super) async fn send(&mut self, calls: Vec<(SigningKey, Call)>) -> Result<(), ApiError> {
+        let mut submitted = Vec::new();
+        for (key, call) in calls {
+            submitted.push(self.client().signer(key).submit(call).await?);
+        }
+
         self.mine(1).await?;
-        self.client().wait_for_transaction(&sent.id, sent.wait_until).await?.into_result()?;
+        for sent in submitted {
+            self.client().wait_for_transaction(&sent.id, sent.wait_until).await?.into_result()?;
+        }
         Ok(())
+    }
+
+    /// Executes a call that only development networks have.
+    pub(super) async fn send_dev_call(&mut self, call: Call) -> Result<(), ApiError> {
+        let key = parse_secret(DEV_ACCOUNTS[0]).map_err(|error| ApiError::invalid(error, "Report this."))?;
+        self.send(vec![(key, call)]).await
     }
 
     /// Waits until restarted miners serve. Each is an index with its nonce.

@@ -21,6 +21,7 @@ CASES = {
     "lets-nan-in": ("garbage-answers", "failed", "no longer favour good miners"),
     "scores-in-a-thread": ("dropped-rpc", "failed", "has queried no miner"),
     "keeps-its-size": ("reused-uid", "failed", "weights"),
+    "scores-by-uid": ("reused-uid", "failed", "has never answered, but got"),
     "divides-by-the-sum": ("silent-miner", "failed", "no miner had answered for a while"),
 }
 

@@ -65,8 +65,25 @@ def checked_reward(text):
     return value if math.isfinite(value) or "lets-nan-in" in HABITS else 0
 
 
+def pass_scores_to_newcomers(miners):
+    """Acts like a validator that keeps scores by UID, and forgets the UIDs without an axon in each round.
+
+    One of its rounds falls into the very block in which a newcomer registers.
+    """
+    holders = last.setdefault("holders", {})
+    for miner in miners:
+        uid = miner["uid"]
+        if uid in holders and holders[uid] != miner["hotkey"]:
+            at_registration = taonet("query", "metagraph", 1, "--block", miner["registered_at"])["neurons"]
+            if at_registration[uid]["axon"]:
+                scores[miner["hotkey"]] = scores[holders[uid]]
+        holders[uid] = miner["hotkey"]
+
+
 def score():
     miners = [one for one in read() if one["axon"]]
+    if "scores-by-uid" in HABITS:
+        pass_scores_to_newcomers(miners)
     rewards = {one["hotkey"]: checked_reward(ask(one["axon"])) for one in miners}
     if "keeps-its-size" in HABITS:
         counts = last.setdefault("counts", [0] * len(read()))
