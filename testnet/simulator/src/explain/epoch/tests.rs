@@ -412,6 +412,42 @@ fn a_lower_reward_is_not_blamed_on_a_higher_weight() {
 }
 
 #[test]
+fn a_higher_reward_is_not_credited_to_stake_that_rates_nobody() {
+    // The largest change is the new stake of m3, but m3 sets no weights.
+    let change = change_after(false, 1, |net| {
+        for (uri, tao) in [("//val-b", 200), ("//m3", 20_000)] {
+            let call = Call::AddStake { hotkey: account(uri), netuid: NETUID, amount: Tao::whole(tao) };
+            assert!(net.call(account("//Bob"), &call));
+        }
+    });
+
+    let cause = change.causes.iter().find(|cause| cause.kind == Kind::Stakes).expect("stakes have an effect");
+    assert!(cause.effect > 0 && cause.because.contains("val-b has"), "{change:?}");
+}
+
+#[test]
+fn a_miner_loses_when_the_validator_that_rates_it_lower_gains_stake() {
+    let mut net = Net::new(Runtime::LATEST, false);
+    let hotkey = account("//val-c");
+    net.all_vote([9, 9]);
+    assert!(net.call(
+        hotkey,
+        &Call::SetWeights { netuid: NETUID, uids: vec![3, 4], values: vec![1, 4], version_key: 0 }
+    ));
+    let [_, earlier] = [(); 2].map(|()| net.epoch());
+
+    assert!(
+        net.call(account("//Bob"), &Call::AddStake { hotkey, netuid: NETUID, amount: Tao::whole(20_000) })
+    );
+    let later = net.epoch();
+
+    for (uid, is_gain) in [(3, false), (4, true)] {
+        let cause = &change(&earlier.inputs(), &later.inputs(), uid, &net.names).causes[0];
+        assert!((cause.effect > 0) == is_gain && cause.because.contains("val-c has"), "{cause:?}");
+    }
+}
+
+#[test]
 fn a_single_change_is_the_largest_cause() {
     let first = |change: Change| change.causes.first().map(|cause| cause.because.clone()).unwrap_or_default();
     let by_alice = |call: Call| move |net: &mut Net| assert!(net.call(account("//Alice"), &call));

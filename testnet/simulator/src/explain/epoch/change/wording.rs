@@ -51,7 +51,7 @@ impl Pair<'_> {
                 with_detail("the weights that count have changed", self.weights(neuron, is_gain))
             }
             Kind::Bonds => "the bonds have changed: they follow the weights with a delay".into(),
-            Kind::Stakes => with_detail("stakes or permits have changed", self.stakes(neuron, old)),
+            Kind::Stakes => with_detail("stakes or permits have changed", self.stakes(neuron, old, is_gain)),
             Kind::Parameters => self.parameters(),
             Kind::Neurons if self.has_same_neurons() => "the epochs differ for an unknown reason".into(),
             Kind::Neurons => "neurons have joined or left the subnet".into(),
@@ -158,8 +158,9 @@ impl Pair<'_> {
         largest.map(|change| change.text)
     }
 
-    /// The largest change of a stake or a permit. `old` is `neuron` as it was in the earlier epoch.
-    fn stakes(&self, neuron: &Neuron, old: &Neuron) -> Option<String> {
+    /// The largest change of a stake or a permit that points the same way as the reward. `old` is `neuron` as it was in
+    /// the earlier epoch.
+    fn stakes(&self, neuron: &Neuron, old: &Neuron, is_gain: bool) -> Option<String> {
         // A hotkey swap may have left most of the stake behind.
         if neuron.hotkey != old.hotkey && neuron.stake < old.stake / 2 {
             let old_name = self.names.of(&self.earlier.hotkey(old.uid));
@@ -170,21 +171,48 @@ impl Pair<'_> {
             ));
         }
 
+        // Only the stake that votes matters. If none does, the rewards follow all stake.
+        let has_votes = self.both().any(|(now, was)| now.vote > 0.0 || was.vote > 0.0);
+        let share_of = |neuron: &Neuron| if has_votes { neuron.vote } else { neuron.stake_share };
+        let total = if has_votes { "the voting stake" } else { "the stake" };
+
+        // How far a share has moved in the direction that explains the reward.
         let moved = |(now, was): &(&Neuron, &Neuron)| {
-            (now.vote - was.vote).abs().max((now.stake_share - was.stake_share).abs())
+            let growth = share_of(now) - share_of(was);
+            if self.gains_from_stake_of(neuron, old, now) == is_gain { growth } else { -growth }
         };
+        // A vote also changes with a validator's activity, but that counts as a change of the weights.
+        let candidates =
+            self.both().filter(|(now, was)| now.active == was.active || now.permit != was.permit);
         let (now, was) =
-            self.both().filter(|pair| moved(pair) >= NOTABLE).max_by(|a, b| moved(a).total_cmp(&moved(b)))?;
+            candidates.filter(|pair| moved(pair) >= NOTABLE).max_by(|a, b| moved(a).total_cmp(&moved(b)))?;
 
         let name = &now.name;
-        let share = percent(now.stake_share);
-        let old_share = percent(was.stake_share);
+        let share = percent(share_of(now));
+        let old_share = percent(share_of(was));
         Some(match (was.permit, now.permit) {
             (false, true) => format!("{name} has gained a permit"),
             (true, false) => format!("{name} has lost its permit"),
             _ if share == old_share => return None,
-            _ => format!("{name} has {share} of the stake instead of {old_share}"),
+            _ => format!("{name} has {share} of {total} instead of {old_share}"),
         })
+    }
+
+    /// Whether `neuron` earns more when `voter` has more stake. A validator gains from its own stake, and a miner from
+    /// the stake of validators that rate it above the average.
+    fn gains_from_stake_of(&self, neuron: &Neuron, old: &Neuron, voter: &Neuron) -> bool {
+        if neuron.validated.max(old.validated) >= neuron.mined.max(old.mined) {
+            return voter.uid == neuron.uid;
+        }
+
+        // The effect of the stakes is measured with the earlier epoch's weights. That epoch lists none for a validator
+        // without a permit.
+        let rating = |now: &Neuron| match self.before(now.uid) {
+            Some(was) if was.permit => was.weight_for(old.uid).weight,
+            _ => now.weight_for(neuron.uid).weight,
+        };
+        let average: f64 = self.both().map(|(now, was)| rating(now) * now.vote.midpoint(was.vote)).sum();
+        rating(voter) > average
     }
 
     /// The parameters that have changed, with their values.
