@@ -82,7 +82,7 @@ impl FakeMiner {
         Ok(FakeMiner { address, task: tokio::spawn(serve(listener, behavior, counts.clone())), counts })
     }
 
-    /// Starts a server on a free port that never answers. Also returns the axon to publish for it.
+    /// Starts a server that never answers, on a free port. Also returns the axon to publish for it.
     pub(super) async fn dead_axon() -> Result<(FakeMiner, AxonInfo), ApiError> {
         let server = FakeMiner::listen((Ipv4Addr::LOCALHOST, 0).into(), Behavior::HangsUp).await?;
 

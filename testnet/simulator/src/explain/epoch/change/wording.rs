@@ -176,16 +176,18 @@ impl Pair<'_> {
         let share_of = |neuron: &Neuron| if has_votes { neuron.vote } else { neuron.stake_share };
         let total = if has_votes { "the voting stake" } else { "the stake" };
 
-        // How far a share has moved in the direction that explains the reward.
-        let moved = |(now, was): &(&Neuron, &Neuron)| {
-            let growth = share_of(now) - share_of(was);
-            if self.gains_from_stake_of(neuron, old, now) == is_gain { growth } else { -growth }
+        let growth = |(now, was): &(&Neuron, &Neuron)| share_of(now) - share_of(was);
+        let explains_reward = |pair: &(&Neuron, &Neuron)| {
+            let has_helped = self.gains_from_stake_of(neuron, old, pair.0) == (growth(pair) > 0.0);
+            has_helped == is_gain
         };
-        // A vote also changes with a validator's activity, but that counts as a change of the weights.
-        let candidates =
-            self.both().filter(|(now, was)| now.active == was.active || now.permit != was.permit);
-        let (now, was) =
-            candidates.filter(|pair| moved(pair) >= NOTABLE).max_by(|a, b| moved(a).total_cmp(&moved(b)))?;
+        let (now, was) = self
+            .both()
+            .filter(|pair| growth(pair).abs() >= NOTABLE)
+            // A vote also changes with a validator's activity, but that counts as a change of the weights.
+            .filter(|(now, was)| now.active == was.active || now.permit != was.permit)
+            .filter(explains_reward)
+            .max_by(|a, b| growth(a).abs().total_cmp(&growth(b).abs()))?;
 
         let name = &now.name;
         let share = percent(share_of(now));
