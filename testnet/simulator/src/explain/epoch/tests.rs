@@ -426,6 +426,20 @@ fn a_higher_reward_is_not_credited_to_stake_that_rates_nobody() {
 }
 
 #[test]
+fn a_lower_reward_is_not_blamed_on_a_miner_with_a_permit() {
+    let change = change_after(false, 1, |net| {
+        // Its rewards have given m1 a permit, but it sets no weights.
+        for (uri, tao) in [("//val-a", 200), ("//m1", 2_000)] {
+            let call = Call::AddStake { hotkey: account(uri), netuid: NETUID, amount: Tao::whole(tao) };
+            assert!(net.call(account("//Bob"), &call));
+        }
+    });
+
+    let cause = change.causes.iter().find(|cause| cause.kind == Kind::Stakes).expect("stakes have an effect");
+    assert!(cause.effect < 0 && cause.because.contains("val-a has"), "{change:?}");
+}
+
+#[test]
 fn a_miner_loses_when_the_validator_that_rates_it_lower_gains_stake() {
     let mut net = Net::new(Runtime::LATEST, false);
     let hotkey = account("//val-c");

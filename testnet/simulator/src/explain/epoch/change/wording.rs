@@ -24,6 +24,39 @@ struct WeightChange {
     text: String,
 }
 
+/// The neurons whose stakes are compared.
+#[derive(Clone, Copy)]
+enum StakeBasis {
+    /// Those whose weights count.
+    Validators,
+    /// All active neurons with a permit. One that sets no weights can still lower the consensus.
+    Voters,
+    /// All neurons. If nobody votes, the rewards follow their stakes.
+    All,
+}
+
+impl StakeBasis {
+    fn name(self) -> &'static str {
+        match self {
+            StakeBasis::Validators => "the validators' stake",
+            StakeBasis::Voters => "the voting stake",
+            StakeBasis::All => "the stake",
+        }
+    }
+
+    /// Each neuron's share of this stake, by UID.
+    fn shares(self, epoch: &Epoch) -> Vec<f64> {
+        let stake = |neuron: &Neuron| match self {
+            StakeBasis::Validators if !neuron.rates_anybody() => 0.0,
+            StakeBasis::Validators | StakeBasis::Voters => neuron.vote,
+            StakeBasis::All => neuron.stake_share,
+        };
+
+        let total: f64 = epoch.neurons.iter().map(stake).sum();
+        epoch.neurons.iter().map(|neuron| if total > 0.0 { stake(neuron) / total } else { 0.0 }).collect()
+    }
+}
+
 impl Pair<'_> {
     /// The cause of this kind for the neuron that has the UID `uid` now. `is_gain` says whether it raised the reward.
     pub(super) fn because(&self, kind: Kind, uid: usize, is_gain: bool) -> String {
@@ -171,12 +204,11 @@ impl Pair<'_> {
             ));
         }
 
-        // Only the stake that votes matters. If none does, the rewards follow all stake.
-        let has_votes = self.both().any(|(now, was)| now.vote > 0.0 || was.vote > 0.0);
-        let share_of = |neuron: &Neuron| if has_votes { neuron.vote } else { neuron.stake_share };
-        let total = if has_votes { "the voting stake" } else { "the stake" };
+        let basis = self.stake_basis(neuron, old);
+        let shares = basis.shares(&self.later.epoch);
+        let old_shares = basis.shares(&self.earlier.epoch);
 
-        let growth = |(now, was): &(&Neuron, &Neuron)| share_of(now) - share_of(was);
+        let growth = |(now, was): &(&Neuron, &Neuron)| shares[now.uid] - old_shares[was.uid];
         let explains_reward = |pair: &(&Neuron, &Neuron)| {
             let has_helped = self.gains_from_stake_of(neuron, old, pair.0) == (growth(pair) > 0.0);
             has_helped == is_gain
@@ -190,14 +222,30 @@ impl Pair<'_> {
             .max_by(|a, b| growth(a).abs().total_cmp(&growth(b).abs()))?;
 
         let name = &now.name;
-        let share = percent(share_of(now));
-        let old_share = percent(share_of(was));
+        let share = percent(shares[now.uid]);
+        let old_share = percent(old_shares[was.uid]);
         Some(match (was.permit, now.permit) {
             (false, true) => format!("{name} has gained a permit"),
             (true, false) => format!("{name} has lost its permit"),
             _ if share == old_share => return None,
-            _ => format!("{name} has {share} of {total} instead of {old_share}"),
+            _ => format!("{name} has {share} of {} instead of {old_share}", basis.name()),
         })
+    }
+
+    /// Which stake can have changed the rewards of `neuron`.
+    fn stake_basis(&self, neuron: &Neuron, old: &Neuron) -> StakeBasis {
+        let has_consensus_moved = (neuron.consensus - old.consensus).abs() >= NOTABLE
+            || (neuron.validator_trust - old.validator_trust).abs() >= NOTABLE;
+        let has_weights = self.both().any(|(now, _)| now.vote > 0.0 && now.rates_anybody());
+        let has_votes = self.both().any(|(now, was)| now.vote > 0.0 || was.vote > 0.0);
+
+        if has_weights && !has_consensus_moved {
+            StakeBasis::Validators
+        } else if has_votes {
+            StakeBasis::Voters
+        } else {
+            StakeBasis::All
+        }
     }
 
     /// Whether `neuron` earns more when `voter` has more stake. A validator gains from its own stake, and a miner from
