@@ -168,10 +168,18 @@ async fn poll(
         let mut look = Look::new(client);
         let mut late = Vec::new();
         for mut entry in pending {
-            if let Some(neuron) = record.neurons.iter().find(|neuron| neuron.name == entry.name)
-                && wait.must_keep_waiting(&mut look, neuron, &mut entry).await?
-            {
-                late.push(entry);
+            let Some(neuron) = record.neurons.iter().find(|neuron| neuron.name == entry.name) else {
+                continue;
+            };
+
+            match wait.must_keep_waiting(&mut look, neuron, &mut entry).await {
+                Ok(true) => late.push(entry),
+                Ok(false) => {}
+                // A program that is only late must not hide the crash of another.
+                Err(failure) if failure.blames_program => {
+                    return Err(first_crash(record, counts).unwrap_or(failure));
+                }
+                Err(failure) => return Err(failure),
             }
         }
 

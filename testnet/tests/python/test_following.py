@@ -240,6 +240,11 @@ def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
     status = eventually(reported)
     assert sorted(net.crashed()) == sorted(DEAD) and not status["well"]
     assert sorted(one["sentence"].split()[2] for one in status["problems"]) == sorted([*DEAD, "plain"])
+    # Just before an epoch, the weights of backs-off are missing too. In every block, the crash must be reported first.
+    for _ in range(22):
+        net.blocks(1, wait=False)
+        with pytest.raises(TaonetError, match="^caught: "):
+            net.epochs(1)
     for wait in (net.check, lambda: net.epochs(1), lambda: net.until(lambda: False)):
         with pytest.raises(TaonetError, match=r"(?s)caught: .*has ended with a traceback.*the node is gone"):
             wait()
