@@ -1,7 +1,7 @@
 # make up          install what is missing, build, and start a network with subnets, miners and validators
 # make test        the main tests; ARGS=WORD runs those with that word in their name
 #                  SUITE=NAME runs another suite instead. CONTRIBUTING.md says what each checks and needs:
-#                    in .ci/run  alone page python lessons launch model localnet sdk contracts hosts
+#                    in .ci/run  alone widths page python lessons launch model localnet sdk contracts hosts
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations
 # make check       only check that the code compiles; ARGS=--all-targets includes the tests
@@ -41,7 +41,7 @@ bench-%:
 	@sh scripts/test/bench.sh $* $(ARGS)
 
 # What each suite and each benchmark needs.
-test-main test-alone: setup-tests
+test-main test-alone test-widths: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: build
 test-python test-lessons test-launch test-model bench-main bench-instant bench-python bench-audit: wheel

@@ -1,7 +1,8 @@
 """Runs the Rust tests of all crates, each in a process of its own and with a time limit (limit.py).
 
-A test whose name begins with `alone_` loads the computer, or depends on timing. Only `--alone` runs those, one after
-the other. The others run side by side, beginning with those that took longest the last time. Nothing is tried twice.
+A test whose name begins with `alone_` loads the computer, or depends on timing. It is marked `#[ignore]`, so that a
+plain `cargo test` leaves it out. Only `--alone` runs those, one after the other. The others run side by side, beginning
+with those that took longest the last time. Nothing is tried twice.
 """
 
 from __future__ import annotations
@@ -34,6 +35,12 @@ class Test(NamedTuple):
     name: str
     command: list[str]
     folder: Path
+    is_ignored: bool = False
+
+
+def listed(program: str, *flags: str) -> list[str]:
+    lines = subprocess.check_output([program, "--list", "--format=terse", *flags], text=True).splitlines()
+    return [line.removesuffix(": test") for line in lines]
 
 
 def compiled() -> Iterator[Test]:
@@ -46,10 +53,23 @@ def compiled() -> Iterator[Test]:
         if built.get("executable") and built["profile"]["test"]:
             program, folder = built["executable"], Path(built["manifest_path"]).parent
             place = folder.relative_to(ROOT) / ("src" if "lib" in built["target"]["kind"] else built["target"]["name"])
-            for line in subprocess.check_output([program, "--list", "--format=terse"], text=True).splitlines():
-                name = line.removesuffix(": test")
-                yield Test(f"{place} {name}", [program, "--exact", name], folder)
+            ignored = listed(program, "--ignored")
+            for name in listed(program):
+                yield Test(f"{place} {name}", [program, "--include-ignored", "--exact", name], folder, name in ignored)
     yield Test("doc tests", [*CARGO, "--doc"], ROOT)
+
+
+def select(tests: list[Test], alone: bool, parts: list[str]) -> list[Test]:
+    """The tests of one suite that have one of `parts` in their name. Exits if there are none."""
+    for test in tests:
+        if test.is_ignored != ("::alone_" in test.name):
+            sys.exit(f"error: {test.name} must have both #[ignore] and a name that begins with alone_, or neither")
+
+    suite = [test for test in tests if test.is_ignored == alone]
+    selected = [test for test in suite if any(part in test.name for part in parts or [""])]
+    if not selected:
+        sys.exit("error: found no test to run; SUITE=alone has those that begin with alone_, and only those")
+    return selected
 
 
 def run(test: Test) -> tuple[Test, float, str | None]:
@@ -87,10 +107,7 @@ def main() -> None:
     limit.stop_on_signals()
     # Without this, each test of a snapshot would ask Cargo.
     os.environ["INSTA_WORKSPACE_ROOT"] = str(ROOT)
-    tests = [test for test in compiled() if ("::alone_" in test.name) == options.alone]
-    tests = [test for test in tests if any(part in test.name for part in options.parts or [""])]
-    if not tests:
-        sys.exit("no test has such a name; those that begin with alone_ need SUITE=alone")
+    tests = select(list(compiled()), options.alone, options.parts)
     times: dict[str, float] = {}
     with suppress(FileNotFoundError, ValueError):
         times = json.loads(TIMES.read_text("utf-8"))

@@ -16,6 +16,17 @@ within() {
 }
 cargo_test() { within 720 "$cargo" test --release --locked --workspace "$@"; }
 
+# Runs the integration tests that have $1 in their name, even ignored ones. Cargo alone would pass if there were none.
+tests_named() {
+    listed=$(cargo_test --test it -- --list "$1")
+    case $listed in
+    *': test'*) cargo_test --test it -- --include-ignored "$@" ;;
+    *)
+        echo "error: no test has $1 in its name; correct the suite $suite in $0" >&2
+        exit 1 ;;
+    esac
+}
+
 case $suite in
 main)
     echo "test: compiling the tests (some minutes the first time)" >&2
@@ -23,6 +34,11 @@ main)
     echo "passed${1:+ those named $*}. Skipped: the page in a browser, the tests that run alone, and the other suites \
 of \`make help\`; .ci/run runs them." ;;
 alone) python3 -B scripts/test/rust_tests.py --alone "$@" ;;
+widths)
+    for columns in 60 120; do
+        echo "widths: the guide in $columns columns" >&2
+        TAONET_GUIDE_COLUMNS=$columns python3 -B scripts/test/rust_tests.py the_guide_fits_the_terminal
+    done ;;
 page)
     sh scripts/test/page.sh install
     within 10 sh scripts/test/page.sh "$@" ;;
@@ -51,21 +67,21 @@ storm)
     within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..1000 --hours 1 "$@"
     within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake "$@"
     export TAONET_LOSSES=20
-    cargo_test --test it any_nodes
+    tests_named any_nodes
     sh scripts/test/suite.sh storm-operators ;;
 storm-operators)
     export TAONET_OPERATOR_SEEDS="${SEEDS:-0..200}"
-    cargo_test --test it storm_of_operators -- --nocapture ;;
+    tests_named storm_of_operators --nocapture ;;
 mutations) within 720 sh scripts/test/mutations.sh "$@" ;;
 fuzz)
     export TAONET_FUZZ_TIMES="${TIMES:-100}" TAONET_FUZZ_SEED="${SEED:-$(date +%s)000}"
     echo "fuzz: seeds from $TAONET_FUZZ_SEED on; a seed that fails is printed with the command that runs it again" >&2
     cargo_test --test fuzz
     cargo_test --lib fuzz
-    cargo_test --test it fuzz_ ;;
+    tests_named fuzz_ ;;
 soak)
     export TAONET_SOAK_BLOCKS="${BLOCKS:-100000}"
-    cargo_test --test it memory_and_disk -- --nocapture ;;
+    tests_named memory_and_disk --nocapture ;;
 *)
     printf 'error: there is no suite %s\ntry:   make help\n' "$suite" >&2
     exit 2 ;;

@@ -158,6 +158,7 @@ fn run(storm: &Storm) -> Report {
 
 /// A *storm* is a simulation with random faults. This test runs 84 storms, each with four to ten nodes.
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_storms_break_neither_agreement_nor_progress() {
     let mut all = Report::default();
     for seed in 0..84 {
@@ -171,6 +172,7 @@ fn alone_storms_break_neither_agreement_nor_progress() {
 
 /// Storms in stake mode, where an election by stake takes place every few blocks.
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_storms_of_elections_break_neither_agreement_nor_progress() {
     let mut all = Report::default();
     for seed in 0..42 {

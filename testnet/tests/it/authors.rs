@@ -662,6 +662,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_a_new_subnet_passes_its_tests_and_its_scenario_holds() {
     let subnet = Subnet::written("checkout", &["--path", checkout()]);
     subnet.passes_its_tests();

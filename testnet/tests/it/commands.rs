@@ -322,6 +322,7 @@ fn collected(home: &Home, netuid: u16, miner: &str) -> u64 {
 
 /// Uses two networks. Each has its own genesis, and therefore its own random seeds.
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_incentive_follows_skill_on_every_subnet() {
     let homes = [Home::new(), Home::new()];
     for home in &homes {

@@ -58,6 +58,7 @@ fn the_recorded_interfaces_of_all_releases_hold() {
 
 /// This starts the program thousands of times.
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_the_recorded_commands_of_all_releases_hold() {
     interfaces_hold(&["commands"]);
 }
@@ -68,6 +69,7 @@ fn the_recorded_outputs_of_all_releases_hold() {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_the_subnet_that_the_first_release_wrote_passes_its_tests() {
     let written = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/first-subnet");
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/first-subnet");
@@ -91,6 +93,7 @@ fn alone_the_subnet_that_the_first_release_wrote_passes_its_tests() {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_init_offline_writes_a_crate_that_needs_no_checkout() {
     let home = Home::new();
     // A fixed path, so that each run replaces the builds of the last one.

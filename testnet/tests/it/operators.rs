@@ -117,6 +117,7 @@ fn mining_and_saving_respect_a_stopped_node_that_is_ahead() {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
     let home = network("--nodes 4");
     // The others hear of the mined blocks much later than their next slot comes.

@@ -137,6 +137,7 @@ fn every_policy_acts_the_same_at_every_tempo_on_the_cluster() {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_every_policy_acts_the_same_at_every_tempo_on_processes() {
     for tempo in [3, 4, 7, 12] {
         check("processes", tempo);

@@ -365,6 +365,7 @@ fn decide_ahead(net: &Net, ahead_ms: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_a_block_that_is_ahead_of_the_clock_is_named() {
     let net = Net::up("--preset mainnet --nodes 1");
     // The remedy is to wait. A slow computer may have waited long enough before it asks, and needs a greater lead.
@@ -516,6 +517,7 @@ fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_blocks_of_twelve_seconds_are_well() {
     let net = Net::up("--preset mainnet --nodes 2");
     net.has(&[]);

@@ -326,6 +326,7 @@ struct Sample {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
     let blocks: u64 = env::var(BLOCKS).map_or(FEW, |text| text.parse().expect("a number of blocks"));
     let history = DEFAULT_HISTORY.min(blocks / BLOCKS_PER_HISTORY);
@@ -457,6 +458,7 @@ fn load(home: &Home, words: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_a_mixed_load_arrives_at_the_requested_rate() {
     let home = Home::new();
     home.up_in_real_time(&["--nodes", "4"]);
@@ -475,6 +477,7 @@ fn alone_a_mixed_load_arrives_at_the_requested_rate() {
 
 /// A small flood. `make bench WHAT=load` sends a hundred thousand transactions.
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_a_flood_arrives_whole_and_the_chain_goes_on() {
     let home = Home::new();
     home.up_in_real_time(&["--nodes", "4"]);

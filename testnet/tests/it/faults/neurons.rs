@@ -155,6 +155,7 @@ fn a_built_in_validator_gets_an_address_with_its_first_fault() {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_no_epoch_waits_for_a_validator_that_a_fault_keeps_from_its_weights() {
     // It tries once for each epoch, and then waits for blocks.
     let once =

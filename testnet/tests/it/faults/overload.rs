@@ -32,6 +32,7 @@ fn a_core() -> String {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_nodes_on_a_part_of_one_core_go_on_and_status_says_why_they_are_slow() {
     let (home, core) = (Home::new(), a_core());
     // No core can serve twelve nodes at a block every 5 ms.

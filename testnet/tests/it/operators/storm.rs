@@ -424,6 +424,7 @@ fn seeds() -> Range<u64> {
 }
 
 #[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_a_network_survives_a_storm_of_operators() {
     let (left, failed) = (Mutex::new(seeds()), Mutex::new(Vec::new()));
     let next = || left.lock().expect("no thread panics with it").next();

@@ -6,7 +6,7 @@ use crate::{
     home::{TAONET, require_python},
     printed::{Reader, commands, is_endless, root},
 };
-use std::{fs, process::Command};
+use std::{env, fs, process::Command};
 
 /// These pages cannot run here as they are written: they need the SDK or other computers, or have placeholders.
 const NOT_RUN: [&str; 11] = [
@@ -91,26 +91,16 @@ fn run_page(page: &str, width: usize) {
     }
 }
 
-fn run_guide(width: usize) {
+/// This takes minutes, so `make test` tries one width, and the suite `widths` tries two more.
+#[test]
+fn the_guide_fits_the_terminal() {
     require_python();
+    let width =
+        env::var("TAONET_GUIDE_COLUMNS").map_or(80, |text| text.parse().expect("a number of columns"));
+
     for page in pages().iter().filter(|page| is_run(page)) {
         run_page(page, width);
     }
-}
-
-#[test]
-fn the_guide_fits_60_columns() {
-    run_guide(60);
-}
-
-#[test]
-fn the_guide_fits_80_columns() {
-    run_guide(80);
-}
-
-#[test]
-fn the_guide_fits_120_columns() {
-    run_guide(120);
 }
 
 #[test]
