@@ -20,6 +20,7 @@ from typing import Any, TypeVar
 
 from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._description import Function
+from ._error_names import ErrorName
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
@@ -365,7 +366,7 @@ class AnyNetwork(ABC):
             try:
                 self._pipe.ask("get.state.subnet", netuid=netuid)
             except TaonetError as error:
-                if error.name != "SubnetNotExists":
+                if error.name != ErrorName.SUBNET_NOT_EXISTS:
                     raise
                 return min(self._netuids)
         return netuid

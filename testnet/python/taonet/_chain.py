@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ._commands import Commands
+from ._error_names import ErrorName
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError
@@ -22,12 +23,16 @@ from ._rows import Commitment
 __tracebackhide__ = True
 
 # The errors of a node that restarts or has lost a transaction, and for how many seconds a neuron tries again.
-INTERRUPTIONS = {"Dropped", "Reverted", "Stopping", "Unexpected", "Unreachable"}
+INTERRUPTIONS = {ErrorName.DROPPED, ErrorName.REVERTED, ErrorName.STOPPING, ErrorName.UNEXPECTED, ErrorName.UNREACHABLE}
 RESTART_SECONDS = 60
 # The errors of weights that the chain would accept later.
-TOO_EARLY = {"SettingWeightsTooFast", "CommittingWeightsTooFast", "TooManyUnrevealedCommits"}
+TOO_EARLY = {
+    ErrorName.SETTING_WEIGHTS_TOO_FAST,
+    ErrorName.COMMITTING_WEIGHTS_TOO_FAST,
+    ErrorName.TOO_MANY_UNREVEALED_COMMITS,
+}
 # The errors of weights for a UID that does not exist.
-NO_SUCH_UID = {"UidVecContainInvalidOne", "UidsLengthExceedUidsInSubNet"}
+NO_SUCH_UID = {ErrorName.UID_VEC_CONTAIN_INVALID_ONE, ErrorName.UIDS_LENGTH_EXCEED_UIDS_IN_SUB_NET}
 
 
 @dataclass(frozen=True)
@@ -175,7 +180,7 @@ class Chain(GovernanceQueries):
             self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
         except TaonetError as error:
             is_outdated = error.name in NO_SUCH_UID and self._last and all(uid in self._last for uid in scores)
-            is_new = error.name == "NeuronNoValidatorPermit" and self._is_new()
+            is_new = error.name == ErrorName.NEURON_NO_VALIDATOR_PERMIT and self._is_new()
             if not (error.name in TOO_EARLY or is_outdated or is_new):
                 raise
             return False
@@ -234,7 +239,7 @@ def repeat(request: Callable[[], Any]) -> Any:
         try:
             return request()
         except TaonetError as error:
-            if deadline is None or error.name in ("Dropped", "Reverted"):
+            if deadline is None or error.name in (ErrorName.DROPPED, ErrorName.REVERTED):
                 deadline = time.monotonic() + RESTART_SECONDS
             if error.name not in INTERRUPTIONS or time.monotonic() > deadline:
                 raise

@@ -24,6 +24,7 @@ from ._chain import Neuron, commit_command, from_rows
 from ._committers import Committer, SentCommitment, SupportsCommit, commit_method, committing
 from ._coroutines import Loop
 from ._description import Function, Market, Source, describe, entries, invalid, names_of, with_market
+from ._error_names import ErrorName
 from ._late import patient, within
 from ._pipe import Pipe
 from ._program import TaonetError
@@ -379,7 +380,7 @@ class Sim(AnyNetwork):
             try:
                 subnets.append(self.subnet(netuid))
             except TaonetError as error:
-                if error.name != "SubnetNotExists":
+                if error.name != ErrorName.SUBNET_NOT_EXISTS:
                     raise
         return subnets
 

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
 from .._description import invalid
+from .._error_names import ErrorName
 from .._program import TaonetError
 from .._sim import Sim
 from .design import Attack
@@ -295,7 +296,7 @@ class Audit:
                     rows[row.name] = replace(replay([row.attack])[0], attack=row.attack)
                 except TaonetError as error:
                     # The changed answers lack a field that the attack names. It then counts as not run again.
-                    if error.name != "InvalidArgument":
+                    if error.name != ErrorName.INVALID_ARGUMENT:
                         raise
 
         return compared(self.rows, list(rows.values()))

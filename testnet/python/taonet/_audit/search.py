@@ -17,6 +17,7 @@ from dataclasses import dataclass, fields, replace
 from itertools import product
 from typing import Any, NamedTuple, Protocol, TypeVar
 
+from .._error_names import ErrorName
 from .._program import TaonetError
 from .catalog import Vocabulary
 from .contest import GAINS, MAX_SEEDS, Contest, Setting, effects_of, freezes_the_scores
@@ -295,7 +296,7 @@ class Evaluator:
             return Trial(candidate, CRASHED, Flaw.CRASH)
         except TaonetError as error:
             # A trick may not fit these answers, or make the scoring return what no validator could use.
-            if error.name not in ("FunctionFailed", "InvalidArgument"):
+            if error.name not in (ErrorName.FUNCTION_FAILED, ErrorName.INVALID_ARGUMENT):
                 raise
             return Trial(candidate, 0, None, error.sentence)
 

@@ -20,6 +20,7 @@ from typing import Any, NamedTuple, Optional
 from .._chain import Neuron, from_rows
 from .._coroutines import Loop
 from .._description import entries, invalid, names_of, plain
+from .._error_names import ErrorName
 from .._program import TaonetError
 from .._rows import Commitment
 from .._sim import Sim, Stakes, no_answer
@@ -284,7 +285,7 @@ def refusals() -> Iterator[None]:
     try:
         yield
     except TaonetError as error:
-        if error.name in ("CommandFailed", "NetworkDown"):
+        if error.name in (ErrorName.COMMAND_FAILED, ErrorName.NETWORK_DOWN):
             raise
         raise Refused(error.name, error.sentence, error.remedy) from None
 

@@ -1,0 +1,32 @@
+"""The names of the errors that this package raises or handles.
+
+`testnet/tests/it/tidy/error_names.rs` checks them against the program's names.
+"""
+
+
+class ErrorName:
+    """Values of `TaonetError.name`. They are plain strings, because users print and compare them."""
+
+    # Errors of the program.
+    COMMAND_FAILED = "CommandFailed"
+    DROPPED = "Dropped"
+    NETWORK_DOWN = "NetworkDown"
+    NOT_FOUND = "NotFound"
+    REVERTED = "Reverted"
+    STOPPING = "Stopping"
+    UNEXPECTED = "Unexpected"
+    UNREACHABLE = "Unreachable"
+
+    # Errors of calls.
+    COMMITTING_WEIGHTS_TOO_FAST = "CommittingWeightsTooFast"
+    NEURON_NO_VALIDATOR_PERMIT = "NeuronNoValidatorPermit"
+    SETTING_WEIGHTS_TOO_FAST = "SettingWeightsTooFast"
+    SUBNET_NOT_EXISTS = "SubnetNotExists"
+    TOO_MANY_UNREVEALED_COMMITS = "TooManyUnrevealedCommits"
+    UIDS_LENGTH_EXCEED_UIDS_IN_SUB_NET = "UidsLengthExceedUidsInSubNet"
+    UID_VEC_CONTAIN_INVALID_ONE = "UidVecContainInvalidOne"
+
+    # Errors that only this package raises.
+    FUNCTION_FAILED = "FunctionFailed"
+    INVALID_ARGUMENT = "InvalidArgument"
+    NO_NETWORK = "NoNetwork"
