@@ -8,6 +8,11 @@
 //! 3. A status without that detail, such as a status from a proxy, is still converted into an error with a sentence and
 //!    a remedy.
 
+mod name;
+
+#[doc(hidden)]
+pub use name::ErrorName;
+
 use crate::proto;
 use prost::Message;
 use std::{error::Error, fmt, io};
@@ -59,9 +64,27 @@ impl ApiError {
         ApiError { number: 0, name, code, sentence, remedy, paid: None }
     }
 
+    /// Like [`ApiError::new`], with a name that the compiler checks. taonet's own code uses this one.
+    #[doc(hidden)]
+    pub fn named(code: Kind, name: ErrorName, sentence: impl fmt::Display, remedy: &str) -> ApiError {
+        ApiError::new(code, name.as_str(), sentence, remedy)
+    }
+
+    /// Whether the error has this name.
+    #[doc(hidden)]
+    pub fn is(&self, name: ErrorName) -> bool {
+        self.name == name.as_str()
+    }
+
+    /// The name of the error, if this release knows it.
+    #[doc(hidden)]
+    pub fn known_name(&self) -> Option<ErrorName> {
+        ErrorName::parse(&self.name)
+    }
+
     /// The request is invalid.
     pub fn invalid(sentence: impl fmt::Display, remedy: &str) -> ApiError {
-        ApiError::new(Kind::InvalidArgument, "InvalidRequest", sentence, remedy)
+        ApiError::named(Kind::InvalidArgument, ErrorName::InvalidRequest, sentence, remedy)
     }
 
     /// The genesis is invalid, so the initial state cannot be built.
@@ -74,19 +97,24 @@ impl ApiError {
 
     /// The requested thing does not exist.
     pub fn not_found(sentence: impl fmt::Display, remedy: &str) -> ApiError {
-        ApiError::new(Kind::NotFound, "NotFound", sentence, remedy)
+        ApiError::named(Kind::NotFound, ErrorName::NotFound, sentence, remedy)
     }
 
     /// The node is at its limit for `what`.
     pub fn busy(what: &str) -> ApiError {
         let sentence = format!("the node serves no more {what} at the moment");
-        ApiError::new(Kind::LimitExceeded, "Busy", sentence, "Try again later, or ask another node.")
+        ApiError::named(
+            Kind::LimitExceeded,
+            ErrorName::Busy,
+            sentence,
+            "Try again later, or ask another node.",
+        )
     }
 
     /// The node is stopping.
     pub fn stopping() -> ApiError {
         let remedy = "Ask another node, or restart this one.";
-        ApiError::new(Kind::Internal, "Stopping", "the node is stopping", remedy)
+        ApiError::named(Kind::Internal, ErrorName::Stopping, "the node is stopping", remedy)
     }
 
     /// The network was reverted to a checkpoint while a transaction was pending.
@@ -94,7 +122,7 @@ impl ApiError {
     pub fn reverted() -> ApiError {
         let sentence = "the network went back to a checkpoint while the transaction was pending";
         let remedy = "Check the current state, and send the transaction again if it is still needed.";
-        ApiError::new(Kind::Expired, "Reverted", sentence, remedy)
+        ApiError::named(Kind::Expired, ErrorName::Reverted, sentence, remedy)
     }
 
     /// The error as a protobuf message.
@@ -200,21 +228,31 @@ fn without_detail(status: &Status) -> ApiError {
         Code::Unavailable => connect_error(status, "its address"),
         Code::Unimplemented => {
             let remedy = "Check that the address belongs to a taonet node of the same version.";
-            ApiError::new(Kind::Unknown, "Unimplemented", "the server does not know this request", remedy)
+            ApiError::named(
+                Kind::Unknown,
+                ErrorName::Unimplemented,
+                "the server does not know this request",
+                remedy,
+            )
         }
         Code::OutOfRange | Code::ResourceExhausted => {
             let sentence = format!("the request or its answer is too long: {text}");
-            ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send or request less data at a time.")
+            ApiError::named(
+                Kind::LimitExceeded,
+                ErrorName::TooLarge,
+                sentence,
+                "Send or request less data at a time.",
+            )
         }
         // Only a status that this process has made of a failed connection has a source.
         _ if status.source().is_some() => {
             let sentence = format!("the connection to the node was lost ({text})");
             let remedy = "`taonet status` says whether the node has ended, and why.";
-            ApiError::new(Kind::Unknown, "Unexpected", sentence, remedy)
+            ApiError::named(Kind::Unknown, ErrorName::Unexpected, sentence, remedy)
         }
         code => {
             let remedy = "See the node's log (`taonet logs`).";
-            ApiError::new(Kind::Unknown, "Unexpected", format!("{code}: {text}"), remedy)
+            ApiError::named(Kind::Unknown, ErrorName::Unexpected, format!("{code}: {text}"), remedy)
         }
     }
 }
@@ -241,20 +279,20 @@ pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> Api
             (Some(rustls::Error::InvalidMessage(_)), _) => {
                 let sentence = format!("the server at {address} does not use TLS");
                 let remedy = "Use http:// if the node serves clients without TLS, as local nodes usually do.";
-                return ApiError::new(Kind::Unknown, "NoTls", sentence, remedy);
+                return ApiError::named(Kind::Unknown, ErrorName::NoTls, sentence, remedy);
             }
             (Some(reason), _) => {
                 let sentence = format!("the certificate of {address} is not trusted: {reason}");
                 let remedy = "Pass the node's certificate or its issuer's certificate with --ca or in TAONET_CA. The \
                               node's certificate must be valid today, and must match the host name in the address.";
-                return ApiError::new(Kind::NotAuthorized, "Untrusted", sentence, remedy);
+                return ApiError::named(Kind::NotAuthorized, ErrorName::Untrusted, sentence, remedy);
             }
             (None, Some(source)) => cause = source,
             (None, None) => {
                 let sentence = format!("no node answers at {address}: {cause}");
                 let remedy =
                     "Check that the network is up (`taonet ls`) and that the address (--rpc) is right.";
-                return ApiError::new(Kind::Unknown, "Unreachable", sentence, remedy);
+                return ApiError::named(Kind::Unknown, ErrorName::Unreachable, sentence, remedy);
             }
         }
     }

@@ -26,7 +26,7 @@ pub use signer::{Signer, Submitted, VALIDITY_BLOCKS};
 
 use crate::{
     Error,
-    api_error::{ApiError, Paid, connect_error},
+    api_error::{ApiError, ErrorName, Paid, connect_error},
     config::NodeFile,
     operations::links,
     proto::{
@@ -360,7 +360,12 @@ fn decoded<T: borsh::BorshDeserialize>(bytes: &[u8]) -> Result<T, ApiError> {
 }
 
 fn other_version(sentence: &str) -> ApiError {
-    ApiError::new(Code::Unknown, "OtherVersion", sentence, "Use the same version of taonet as the node.")
+    ApiError::named(
+        Code::Unknown,
+        ErrorName::OtherVersion,
+        sentence,
+        "Use the same version of taonet as the node.",
+    )
 }
 
 fn encoded(transaction: &Transaction) -> proto::SubmitTransactionRequest {
@@ -497,7 +502,12 @@ impl Access {
             let sentence = format!("the token would be sent to {address} unencrypted");
             let remedy = "Use https:// and pass the node's certificate with --ca. Alternatively, use an SSH tunnel, or \
                           pass --insecure to send the token unencrypted.";
-            return Err(ApiError::new(Code::PolicyViolation, "TokenUnencrypted", sentence, remedy));
+            return Err(ApiError::named(
+                Code::PolicyViolation,
+                ErrorName::TokenUnencrypted,
+                sentence,
+                remedy,
+            ));
         }
 
         Ok((endpoint, address))

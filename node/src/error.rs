@@ -1,6 +1,9 @@
 //! Errors that end a process. Each error has a message, a suggestion of what to try, and an exit code.
 
-use crate::api_error::ApiError;
+use crate::{
+    api_error::{ApiError, ErrorName},
+    log_marks,
+};
 use std::{
     io,
     net::SocketAddr,
@@ -26,7 +29,7 @@ const WIDTH: usize = 100;
 
 /// An error message for people: what is wrong, then what to try, wrapped at `WIDTH` characters.
 pub fn report(what: &str, remedy: &str) -> String {
-    wrap("error: ", 7, what) + &wrap("try:   ", 7, remedy)
+    wrap(log_marks::ERROR, 7, what) + &wrap(log_marks::HINT, 7, remedy)
 }
 
 /// What to try if the disk is full.
@@ -250,15 +253,15 @@ impl From<Error> for ApiError {
             | Error::InUse { .. }
             | Error::Corrupt { .. }
             | Error::NoSpace { .. }
-            | Error::Storage { .. } => "Storage",
+            | Error::Storage { .. } => ErrorName::Storage,
             Error::Listen { .. }
             | Error::Peers(_)
             | Error::System { .. }
             | Error::Invariant { .. }
             | Error::Halted { .. }
-            | Error::Internal(_) => "Internal",
+            | Error::Internal(_) => ErrorName::Internal,
         };
-        ApiError::new(Code::Internal, name, &error, &error.remedy())
+        ApiError::named(Code::Internal, name, &error, &error.remedy())
     }
 }
 

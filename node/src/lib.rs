@@ -45,7 +45,7 @@ pub use operations::{calls::inner::find_call, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
 #[doc(hidden)]
-pub use system::{pid_note, ports};
+pub use system::{log_marks, pid_note, ports};
 
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
 pub mod proto {
@@ -80,6 +80,8 @@ fn the_generated_code_is_up_to_date() {
 mod fuzzing;
 
 pub use api_error::ApiError;
+#[doc(hidden)]
+pub use api_error::ErrorName;
 pub use client::{Client, Signer};
 pub use config::{Config, NodeFile};
 pub use error::Error;

@@ -21,6 +21,7 @@ use crate::{
         substrate::{self, Options, Runtime},
     },
     error::Error,
+    log_marks,
     operations::{
         follower::{self, Follower},
         health::{self, monitor::Monitor, observer::Observer},
@@ -109,7 +110,7 @@ pub(crate) async fn run_with(
             Some(outdated) = OptionFuture::from(following) => Some(outdated),
         };
 
-        tracing::info!("stopping");
+        tracing::info!("{}", log_marks::STOPPING);
         node.stop().await?;
 
         let Some(team) = outdated.transpose()? else { return Ok(()) };
@@ -200,7 +201,7 @@ pub(crate) async fn start(
         follow,
     };
     let driver_thread = start_driver(&config, &context, inputs, syncs).await?;
-    tracing::info!("node {} serves clients on {address}", context.name);
+    tracing::info!("node {} {} {address}", context.name, log_marks::STARTED);
 
     // One task runs the servers, the moves between branches, and the health log.
     let to_driver = context.requests.clone();

@@ -46,7 +46,7 @@ use taonet_chain::{
     genesis::extras::SOURCE_HASH,
 };
 use taonet_node::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     substrate::{Progress, Reader},
 };
 
@@ -218,9 +218,6 @@ async fn go_to_named(node: &mut Reader<'_>, url: &str, height: u64) -> Result<()
     go_to(node, height).await.map_err(|error| naming_block(error, url, height, LATER_BLOCK))
 }
 
-/// The name of the error for a state that the node does not have.
-const DISCARDED: &str = "StateDiscarded";
-
 /// What a user can do instead of naming an archive node, if `--block` names a pruned state.
 const LATER_BLOCK: &str = "Or name a later block.";
 
@@ -230,13 +227,13 @@ async fn go_to(node: &mut Reader<'_>, height: u64) -> Result<(), ApiError> {
     if node.go_to(height).await? && number(node).await? == height {
         Ok(())
     } else {
-        Err(ApiError::new(Code::Unknown, DISCARDED, "", ""))
+        Err(ApiError::named(Code::Unknown, ErrorName::StateDiscarded, "", ""))
     }
 }
 
 /// If the error is about a pruned state, adds the block to its message. `otherwise` is a second hint on what to do.
 fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> ApiError {
-    if error.name != DISCARDED {
+    if !error.is(ErrorName::StateDiscarded) {
         return error;
     }
     let sentence = format!("{url} has pruned the state after block {height}, or has never had it");

@@ -8,7 +8,10 @@
 //!    error and fetches nothing more. Call [`PastState::finish`] before you trust the result.
 
 use super::{Access, Client, RawBlock};
-use crate::{api_error::ApiError, proto};
+use crate::{
+    api_error::{ApiError, ErrorName},
+    proto,
+};
 use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
 use taonet_chain::{Code, state::StateRead};
 use tokio::runtime::{Builder, Runtime};
@@ -29,7 +32,12 @@ impl BlockingClient {
     pub fn connect(address: &str, access: &Access) -> Result<BlockingClient, ApiError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(|error| {
             let remedy = "Check the limits of this user (`ulimit -a`).";
-            ApiError::new(Code::Internal, "System", format!("cannot start the runtime: {error}"), remedy)
+            ApiError::named(
+                Code::Internal,
+                ErrorName::System,
+                format!("cannot start the runtime: {error}"),
+                remedy,
+            )
         })?;
         let client = runtime.block_on(access.connect(address))?;
         Ok(BlockingClient { runtime, client })

@@ -17,7 +17,11 @@
 //! it has learnt, so that it can also verify older blocks.
 
 use super::{Client, decoded, other_version};
-use crate::{api_error::ApiError, config::TrustedBlock, proto};
+use crate::{
+    api_error::{ApiError, ErrorName},
+    config::TrustedBlock,
+    proto,
+};
 use taonet_chain::{
     AccountId, AuthoritySetChange, CertifiedHeader, Code, Error, Genesis, Hash, Header, LightChain, Network,
     ledger::accounts, light::check_value, state::tree::Proof,
@@ -32,7 +36,7 @@ const MAX_PAGES: usize = 10_000;
 fn unverified(error: Error) -> ApiError {
     let sentence = format!("the node's answer cannot be verified: {error}");
     let remedy = "Check that the genesis belongs to this network, then ask another node.";
-    ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
+    ApiError::named(Code::PolicyViolation, ErrorName::NotBelieved, sentence, remedy)
 }
 
 /// The error `TakenBack`: either the network has been reverted since the trusted block was made, or the node is
@@ -42,7 +46,7 @@ fn reverted(branch: u32) -> ApiError {
         "the network was reverted to a checkpoint, and signatures from before the revert are invalid on branch {branch}"
     );
     let remedy = "Trust a block that was made after the revert: --trust HEIGHT:HASH.";
-    ApiError::new(Code::PolicyViolation, "TakenBack", sentence, remedy)
+    ApiError::named(Code::PolicyViolation, ErrorName::TakenBack, sentence, remedy)
 }
 
 /// A value of the state, or its absence, with a valid proof.

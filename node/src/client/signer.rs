@@ -15,7 +15,10 @@
 //! the state that the call was made for is gone, so a refusal has the name `Reverted`.
 
 use super::{Client, other_version};
-use crate::{api_error::ApiError, proto};
+use crate::{
+    api_error::{ApiError, ErrorName},
+    proto,
+};
 use taonet_chain::{AccountId, Body, Call, Code, Hash, SigningKey, Transaction};
 use taonet_subnets::amount::Tao;
 use tokio::sync::Mutex;
@@ -114,7 +117,7 @@ impl Signer {
             }
 
             // If blocks were mined in between, the transaction has expired, and is signed again.
-            if error.name != "Expired" || signatures == MAX_SIGNATURES {
+            if !error.is(ErrorName::Expired) || signatures == MAX_SIGNATURES {
                 return Err(error);
             }
         }

@@ -15,7 +15,7 @@
 
 use super::{Driver, Origin, last_signed::LastSigned, mining::DEVELOPMENT_KEYS};
 use crate::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     error::Error,
     store::Syncs,
@@ -119,20 +119,23 @@ impl Driver {
     pub(super) fn check_may_mine(&self) -> Result<(), ApiError> {
         let may_sign = self.replica.may_sign_mined_blocks();
         let (name, why) = if self.replica.is_blank() && !may_sign {
-            ("ChainIsGone", "the node has lost its chain, and would begin another one")
+            (ErrorName::ChainIsGone, "the node has lost its chain, and would begin another one")
         } else if self.replica.has_lost_quorum() {
             (
-                "QuorumLost",
+                ErrorName::QuorumLost,
                 "too many authorities have lost their databases, so another node may have more blocks",
             )
         } else if !may_sign {
-            ("Observing", "the node has lost its database, and does not know yet what its key has signed")
+            (
+                ErrorName::Observing,
+                "the node has lost its database, and does not know yet what its key has signed",
+            )
         } else {
             return Ok(());
         };
 
         let remedy = "`taonet status` says what the network needs.";
-        Err(ApiError::new(Code::PolicyViolation, name, format!("nothing was mined: {why}"), remedy))
+        Err(ApiError::named(Code::PolicyViolation, name, format!("nothing was mined: {why}"), remedy))
     }
 
     /// Records how far the node has come. This must happen before anything that it has signed leaves the node.

@@ -11,7 +11,7 @@
 
 use super::{Driver, Origin, Timers, open_replica};
 use crate::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     error::Error,
     store::{Difference, Revert},
 };
@@ -61,11 +61,16 @@ impl Driver {
         if self.replica.hears_voting_quorum() {
             let sentence = "a quorum of the authorities votes, so the chain needs no recovery";
             let remedy = "`taonet status` says whether anything else is wrong.";
-            return Err(ApiError::new(Code::PolicyViolation, "QuorumVotes", sentence, remedy));
+            return Err(ApiError::named(Code::PolicyViolation, ErrorName::QuorumVotes, sentence, remedy));
         }
         if self.replica.head().id != block {
             let sentence = format!("the node has moved on to block {}", self.replica.head().height);
-            return Err(ApiError::new(Code::PolicyViolation, "OtherBlock", sentence, "Try again."));
+            return Err(ApiError::named(
+                Code::PolicyViolation,
+                ErrorName::OtherBlock,
+                sentence,
+                "Try again.",
+            ));
         }
 
         let last_signed = self.replica.last_signed().map_or(0, |last| last.branch);

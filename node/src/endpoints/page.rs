@@ -10,7 +10,7 @@
 //! 4. The limits on connections, headers and bodies are the same as in the HTTP server of a miner.
 
 use crate::{
-    ApiError,
+    ApiError, ErrorName,
     roles::protocol::{self, HttpRequest, protect},
     rpc::Guard,
 };
@@ -84,11 +84,12 @@ fn check(request: &HttpRequest, token: Option<&str>) -> Result<(), ApiError> {
     let is_own = |origin: &[u8]| origin == [b"http://", header(HOST).unwrap_or_default()].concat();
     if !header(ORIGIN).is_none_or(is_own) || Guard::new(None, true).check_upgrade(request).is_err() {
         let sentence = "a page of another site cannot use this network";
-        return Err(ApiError::new(Code::PolicyViolation, "ForeignName", sentence, remedy));
+        return Err(ApiError::named(Code::PolicyViolation, ErrorName::ForeignName, sentence, remedy));
     }
 
-    let no_token =
-        |_| ApiError::new(Code::NotAuthorized, "TokenNeeded", "the token is wrong or missing", remedy);
+    let no_token = |_| {
+        ApiError::named(Code::NotAuthorized, ErrorName::TokenNeeded, "the token is wrong or missing", remedy)
+    };
     Guard::new(token, true).check_upgrade(request).map_err(no_token)
 }
 

@@ -22,7 +22,7 @@ mod tests;
 pub use absences::describe_quorum;
 pub use facts::Facts;
 pub use lost_quorum::Copies;
-pub use problem::{Kind, NO_QUORUM, Problem, Verdict};
+pub use problem::{Kind, Problem, Verdict};
 pub use snapshot::{HealthSnapshot, Member, Process, Recorded};
 
 use crate::{Error, config::DATABASE_NAME, system::files};

@@ -20,7 +20,7 @@ pub(crate) mod shaped;
 
 use crate::{
     Error,
-    api_error::{ApiError, quoted},
+    api_error::{ApiError, ErrorName, quoted},
     operations::telemetry::Progress,
     proto::{self, FaultHits, LinkStatus, NeuronFaults, NeuronLinkList},
     system::{connections::locked, files},
@@ -312,7 +312,7 @@ impl NeuronLink {
 
         let sentence =
             format!("rate limit exceeded: {limit} requests in {period:?}; retry after {retry_after}s");
-        let error = ApiError::new(Code::RateLimited, "RateLimited", sentence, &self.remedy());
+        let error = ApiError::named(Code::RateLimited, ErrorName::RateLimited, sentence, &self.remedy());
         Err(Limited { retry_after, error })
     }
 
@@ -341,7 +341,12 @@ impl NeuronLink {
         if locked(&self.counts).call() {
             self.refuse(|hits| &mut hits.failed);
             let sentence = "the node was told to refuse this call";
-            return Err(ApiError::new(Code::PolicyViolation, "FailedOnRequest", sentence, &self.remedy()));
+            return Err(ApiError::named(
+                Code::PolicyViolation,
+                ErrorName::FailedOnRequest,
+                sentence,
+                &self.remedy(),
+            ));
         }
 
         // After a simulated upgrade, a bad signature may come from a client that still signs for an older version.
@@ -360,7 +365,7 @@ impl NeuronLink {
                 self.refuse(|hits| &mut hits.outdated);
                 let sentence = format!("it is signed for the runtime version {old}, but the node has {now}");
                 let remedy = "Read the runtime version again before signing.";
-                Err(ApiError::new(Code::InvalidArgument, "BadSignature", sentence, remedy))
+                Err(ApiError::named(Code::InvalidArgument, ErrorName::BadSignature, sentence, remedy))
             }
         }
     }

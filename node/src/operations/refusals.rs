@@ -11,7 +11,7 @@
 //! step, `log_block` for each block, and `restart` after a revert. `rpc/calls.rs` reads the entries with `list`, to
 //! show them among the calls of an account.
 
-use crate::{ApiError, rpc::convert::arguments, system::connections::locked};
+use crate::{ApiError, ErrorName, rpc::convert::arguments, system::connections::locked};
 use std::{
     collections::VecDeque,
     fmt::Display,
@@ -25,6 +25,10 @@ use taonet_consensus::{
 
 /// The words before the signer's address in a line of the log.
 pub const MARK: &str = "refused transaction of ";
+
+/// The words between the name of a call and its netuid.
+#[doc(hidden)]
+pub const ON_SUBNET: &str = " on subnet ";
 
 /// What stands for the signer of a transaction that cannot be decoded.
 pub const UNKNOWN: &str = "an unknown signer";
@@ -225,14 +229,14 @@ fn error_of(cause: Cause) -> ApiError {
             let remedy =
                 "Let only one program sign with a key, and give each transaction a nonce of its own.";
             let sentence = "another transaction of the signer has taken its place";
-            ApiError::new(Code::AlreadyExists, "Replaced", sentence, remedy)
+            ApiError::named(Code::AlreadyExists, ErrorName::Replaced, sentence, remedy)
         }
         Cause::Evicted => taonet_consensus::Error::MempoolFull.into(),
         Cause::LeftOut => {
             let sentence =
                 "the transactions before it in the block made it invalid, or too many free calls failed";
             let remedy = "Wait for the result of the signer's earlier transactions, and send it again.";
-            ApiError::new(Code::PolicyViolation, "LeftOut", sentence, remedy)
+            ApiError::named(Code::PolicyViolation, ErrorName::LeftOut, sentence, remedy)
         }
     }
 }
@@ -241,7 +245,7 @@ fn log(when: &str, body: &Body, error: &ApiError) {
     let arguments = arguments(&body.call);
     // The netuid comes first, because a wrong one is the usual cause, and the other arguments may be cut.
     let subnet = arguments.get("netuid").filter(|netuid| netuid.is_u64());
-    let subnet = subnet.map(|netuid| format!(" on subnet {netuid}")).unwrap_or_default();
+    let subnet = subnet.map(|netuid| format!("{ON_SUBNET}{netuid}")).unwrap_or_default();
     let arguments: String = arguments.to_string().chars().take(SHOWN_ARGUMENTS).collect();
 
     let signer = body.signer;

@@ -24,7 +24,7 @@ use super::{
     },
 };
 use crate::{
-    ApiError, Client,
+    ApiError, Client, ErrorName,
     api_error::{escaped, quoted},
 };
 use futures::future::{join_all, try_join_all};
@@ -161,14 +161,14 @@ impl<'c, C: Chain> Customer<'c, C> {
             let sentence = format!("no miner runs on `{}`, or none can be asked yet", quoted(&name));
             let remedy =
                 "Check the miners with `taonet status`. A network that was started with --bare runs none.";
-            return Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, remedy));
+            return Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, remedy));
         };
 
         let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!(
             "Check that the miners run, the payer's balance, --max-price, and `taonet subnets show {netuid}`."
         );
-        Err(ApiError::new(Code::NotFound, "NoAnswer", sentence, &remedy))
+        Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, &remedy))
     }
 
     /// Buys the answer of one miner, if its price is at most `limit`.

@@ -14,7 +14,7 @@ use super::{
     customer::Market,
     protocol::{self, HttpRequest, protect},
 };
-use crate::{ApiError, btauth::now_ns, rpc::Guard, system::connections::listen};
+use crate::{ApiError, ErrorName, btauth::now_ns, rpc::Guard, system::connections::listen};
 use axum::{
     Json,
     http::{StatusCode, header::CONTENT_TYPE},
@@ -79,7 +79,8 @@ impl Gateway {
         self.guard.check_upgrade(&request).map_err(|error| {
             let remedy = "Call the gateway from a program, not from a web page. If the gateway has an API key, send \
                           that key; otherwise use an IP address or localhost in the URL.";
-            ApiError::new(error.code, &error.name, "the API key is wrong, or a web page sent the request", remedy)
+            let sentence = "the API key is wrong, or a web page sent the request";
+            ApiError { sentence: sentence.into(), remedy: remedy.into(), ..error }
         })?;
 
         let _protected = protect(&request);
@@ -134,9 +135,9 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
     // The error must be a 4xx: clients repeat a request after a status of 500 or more, and would pay again.
     let best = beliefs[0].best().ok_or_else(|| {
         let remedy = format!("`taonet ask {model} --json` shows a valid input.");
-        ApiError::new(
+        ApiError::named(
             Code::InvalidArgument,
-            "NoGuess",
+            ErrorName::NoGuess,
             "the miners were paid, but have no guess for this input",
             &remedy,
         )

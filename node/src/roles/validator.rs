@@ -25,7 +25,7 @@ use super::{
     questions::Questions,
 };
 use crate::{
-    api_error::{ApiError, escaped},
+    api_error::{ApiError, ErrorName, escaped},
     btauth::{Request, now_ns},
     client::Access,
     error::Error,
@@ -377,7 +377,7 @@ async fn weights_call<C: Chain>(
     let mut entropy = [0; 32];
     getrandom::fill(&mut entropy).map_err(|error| {
         let sentence = format!("cannot get random numbers from the system: {error}");
-        ApiError::new(Code::Internal, "NoEntropy", sentence, "Try again.")
+        ApiError::named(Code::Internal, ErrorName::NoEntropy, sentence, "Try again.")
     })?;
 
     Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))

@@ -17,7 +17,7 @@ use super::{
     history, state, visitors,
 };
 use crate::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     driver::Request,
     operations::{neuron_links, telemetry},
     proto::{self, chain_server::Chain},
@@ -125,7 +125,7 @@ grpc_service! {
     async fn submit_transactions(service, request: SubmitTransactionsRequest) -> proto::SubmitTransactionsReply {
         if request.transactions.len() > MAX_PER_ACCOUNT {
             let sentence = format!("a request may have at most {MAX_PER_ACCOUNT} transactions");
-            return Err(ApiError::new(Code::LimitExceeded, "TooLarge", sentence, "Send smaller batches."));
+            return Err(ApiError::named(Code::LimitExceeded, ErrorName::TooLarge, sentence, "Send smaller batches."));
         }
 
         let _permits = service.batch_room.acquire_many(request.transactions.len() as u32).await;
@@ -222,7 +222,7 @@ impl Service {
                 (None, _) => {
                     let sentence = format!("the transaction was not executed up to block {until}");
                     let remedy = "Sign it again with a new validity period, and submit it.";
-                    return Err(ApiError::new(Code::Expired, "NotExecuted", sentence, remedy));
+                    return Err(ApiError::named(Code::Expired, ErrorName::NotExecuted, sentence, remedy));
                 }
             }
         }

@@ -16,7 +16,7 @@
 
 use super::{history::History, server};
 use crate::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     driver,
     operations::{
         calls::index::Index,
@@ -350,7 +350,12 @@ impl StateReader {
 
         done.await.map_err(|error| {
             let remedy = "This is a bug: report it with the node's log. The request has changed nothing.";
-            ApiError::new(Code::Internal, "Broken", format!("the state cannot be read: {error}"), remedy)
+            ApiError::named(
+                Code::Internal,
+                ErrorName::Broken,
+                format!("the state cannot be read: {error}"),
+                remedy,
+            )
         })
     }
 

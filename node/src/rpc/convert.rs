@@ -8,7 +8,7 @@
 //! alone, so a rule applies to the fields of that name in all calls. To treat one call differently, add a rule to
 //! `object!`; it gets the fields in the order of their declaration.
 
-use crate::api_error::{ApiError, quoted};
+use crate::api_error::{ApiError, ErrorName, quoted};
 use serde_json::{Map, Value, json};
 use std::net::Ipv6Addr;
 use taonet_chain::{
@@ -72,7 +72,12 @@ pub(super) fn transaction(bytes: &[u8]) -> Result<Transaction, ApiError> {
     }
     borsh::from_slice(bytes).map_err(|error| {
         let remedy = "Send a borsh-encoded signed transaction, in the format of this node's version.";
-        ApiError::new(Code::InvalidArgument, "Undecodable", format!("not a transaction: {error}"), remedy)
+        ApiError::named(
+            Code::InvalidArgument,
+            ErrorName::Undecodable,
+            format!("not a transaction: {error}"),
+            remedy,
+        )
     })
 }
 

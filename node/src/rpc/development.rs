@@ -18,7 +18,7 @@ use super::{
     convert,
 };
 use crate::{
-    api_error::{ApiError, quoted},
+    api_error::{ApiError, ErrorName, quoted},
     driver::{ControlStatus, Request},
     operations::links::{from_proto, to_proto},
     proto::{
@@ -117,9 +117,9 @@ impl Service {
 
         let network = self.context.genesis.id();
         let sentence = format!("time cannot be controlled on {network}: it is not a development network");
-        Err(ApiError::new(
+        Err(ApiError::named(
             Code::PolicyViolation,
-            "NotADevelopmentNetwork",
+            ErrorName::Call(taonet_chain::CallError::NotADevelopmentNetwork),
             sentence,
             Error::NotDevelopment.remedy(),
         ))
@@ -132,7 +132,7 @@ impl Service {
 
         let sentence = "link faults exist only on development networks";
         let remedy = "Start a network with: taonet up --preset dev";
-        Err(ApiError::new(Code::NotAuthorized, "NotDev", sentence, remedy))
+        Err(ApiError::named(Code::NotAuthorized, ErrorName::NotDev, sentence, remedy))
     }
 
     /// The state of block production, after applying `change` if it is given.
@@ -218,7 +218,7 @@ pub(crate) fn broken_checkpoint(error: &crate::Error) -> ApiError {
         crate::Error::NoSpace { .. } => "Free some space on the disk, and revert again.",
         _ => "Revert to another checkpoint; `taonet dev checkpoints` lists them.",
     };
-    ApiError::new(Code::Internal, "BrokenCheckpoint", error, remedy)
+    ApiError::named(Code::Internal, ErrorName::BrokenCheckpoint, error, remedy)
 }
 
 fn control(status: &ControlStatus) -> proto::Control {
@@ -254,12 +254,12 @@ fn check_new(all: &[CheckpointInfo], name: &str) -> Result<(), ApiError> {
     if all.iter().any(|info| info.name == name) {
         let remedy = "Choose another name, or revert to that checkpoint with `taonet dev revert`.";
         let sentence = format!("there is already a checkpoint `{name}`");
-        return Err(ApiError::new(Code::AlreadyExists, "CheckpointExists", sentence, remedy));
+        return Err(ApiError::named(Code::AlreadyExists, ErrorName::CheckpointExists, sentence, remedy));
     }
     if all.len() >= MAX_CHECKPOINTS {
         let sentence = format!("a node keeps at most {MAX_CHECKPOINTS} checkpoints");
         let remedy = "Remove a checkpoint from the folder `checkpoints` in the directory of every node.";
-        return Err(ApiError::new(Code::LimitExceeded, "TooManyCheckpoints", sentence, remedy));
+        return Err(ApiError::named(Code::LimitExceeded, ErrorName::TooManyCheckpoints, sentence, remedy));
     }
     Ok(())
 }

@@ -18,7 +18,10 @@
 //! browser extensions. The last two accept the token in the path of the URL too. Whoever creates the guard decides
 //! whether it checks the `Host` header.
 
-use crate::{api_error::ApiError, system::connections::locked};
+use crate::{
+    api_error::{ApiError, ErrorName},
+    system::connections::locked,
+};
 use axum::{
     extract::{Request, State},
     http::{
@@ -96,7 +99,7 @@ impl Guard {
             let sentence = "this node answers only requests that carry its token";
             let remedy =
                 "Pass the node's token with --token, in TAONET_TOKEN, or as `Authorization: Bearer ...`.";
-            let error = ApiError::new(Code::NotAuthorized, "TokenNeeded", sentence, remedy);
+            let error = ApiError::named(Code::NotAuthorized, ErrorName::TokenNeeded, sentence, remedy);
             return Err((StatusCode::UNAUTHORIZED, error));
         }
 
@@ -105,8 +108,12 @@ impl Guard {
         // Requests to the path `/` need not be gRPC. That path serves Ethereum's JSON-RPC and a help text.
         if !is_grpc && !only_reads && request.uri().path() != "/" {
             let remedy = "Send `content-type: application/grpc`, as every gRPC library does.";
-            let error =
-                ApiError::new(Code::InvalidArgument, "NotGrpc", "this node accepts only gRPC", remedy);
+            let error = ApiError::named(
+                Code::InvalidArgument,
+                ErrorName::NotGrpc,
+                "this node accepts only gRPC",
+                remedy,
+            );
             return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, error));
         }
 
@@ -114,7 +121,7 @@ impl Guard {
             let sentence =
                 "this node has no token, so the host in the URL must be an IP address or localhost";
             let remedy = "Use 127.0.0.1 or localhost in the URL, or give the node a token ([rpc] token).";
-            let error = ApiError::new(Code::NotAuthorized, "ForeignName", sentence, remedy);
+            let error = ApiError::named(Code::NotAuthorized, ErrorName::ForeignName, sentence, remedy);
             return Err((StatusCode::FORBIDDEN, error));
         }
 
@@ -155,9 +162,9 @@ impl Guard {
         let in_path = format!("{SCHEME}{}", request.uri().path().trim_start_matches('/'));
         if !self.accepts_token(header) && !self.accepts_token(Some(&in_path)) {
             let remedy = "Write the node's token after the port: ws://127.0.0.1:9944/TOKEN.";
-            return Err(ApiError::new(
+            return Err(ApiError::named(
                 Code::NotAuthorized,
-                "TokenNeeded",
+                ErrorName::TokenNeeded,
                 "this node requires a token",
                 remedy,
             ));
@@ -201,7 +208,12 @@ fn log_refusal(origin: Option<&str>, error: &ApiError) {
 
 fn foreign_page() -> ApiError {
     let remedy = "Connect from a program, and write 127.0.0.1 or localhost in the address.";
-    ApiError::new(Code::NotAuthorized, "ForeignName", "a page of another site cannot use this node", remedy)
+    ApiError::named(
+        Code::NotAuthorized,
+        ErrorName::ForeignName,
+        "a page of another site cannot use this node",
+        remedy,
+    )
 }
 
 fn hashed(token: &str) -> Hash {

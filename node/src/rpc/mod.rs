@@ -45,7 +45,13 @@ mod fuzz;
 #[cfg(test)]
 pub(crate) use context::without_driver;
 
-use crate::{api_error::ApiError, config::ApiCredentials, driver, operations::neuron_links::Port, proto};
+use crate::{
+    api_error::{ApiError, ErrorName},
+    config::ApiCredentials,
+    driver,
+    operations::neuron_links::Port,
+    proto,
+};
 use axum::{
     Router,
     body::Body,
@@ -173,7 +179,7 @@ async fn with_detail(response: Response) -> Response {
         }
         Code::OutOfRange => {
             let sentence = format!("a request may have at most {MAX_REQUEST_BYTES} bytes");
-            ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send less data at a time.")
+            ApiError::named(Kind::LimitExceeded, ErrorName::TooLarge, sentence, "Send less data at a time.")
         }
         _ => return response,
     };

@@ -17,7 +17,7 @@ pub(crate) mod neurons;
 
 use super::guard::Protocol;
 use crate::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     system::connections::{
         CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, ipv6_listener,
     },
@@ -241,7 +241,7 @@ impl Server {
 async fn tls_needed(request: Request) -> Response<Body> {
     let remedy = "Use https://, and pass the node's certificate with --ca or in TAONET_CA.";
     let sentence = "this node requires TLS";
-    let error = ApiError::new(Code::NotAuthorized, "TlsNeeded", sentence, remedy);
+    let error = ApiError::named(Code::NotAuthorized, ErrorName::TlsNeeded, sentence, remedy);
     Protocol::of(request.headers()).reject(error, StatusCode::BAD_REQUEST)
 }
 
@@ -284,7 +284,7 @@ async fn handle_request(
 }
 
 fn late(sentence: String, remedy: &str) -> ApiError {
-    ApiError::new(Code::LimitExceeded, "Late", sentence, remedy)
+    ApiError::named(Code::LimitExceeded, ErrorName::Late, sentence, remedy)
 }
 
 /// The body of a request, which must arrive within `time`.

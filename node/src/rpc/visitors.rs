@@ -2,7 +2,7 @@
 
 use super::{context::Context, convert, guard::Protocol};
 use crate::{
-    api_error::ApiError,
+    api_error::{ApiError, ErrorName},
     operations::team::Team,
     proto,
     system::connections::{CLIENT, locked},
@@ -24,7 +24,7 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
 
     let sentence = "only the owner of a shared network controls its time and its links";
     let remedy = "Ask the owner to run the command, on the computer of `taonet up`.";
-    let error = ApiError::new(Code::NotAuthorized, "OwnerOnly", sentence, remedy);
+    let error = ApiError::named(Code::NotAuthorized, ErrorName::OwnerOnly, sentence, remedy);
     Protocol::of(request.headers()).reject(error, StatusCode::FORBIDDEN)
 }
 
@@ -32,7 +32,7 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
 pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result<proto::Team, ApiError> {
     let team = Team::load(&context.team.dir)?.ok_or_else(|| {
         let remedy = "Its owner can share it: taonet up --listen ADDRESS --insecure";
-        ApiError::new(Code::PolicyViolation, "NotShared", "this network is not shared", remedy)
+        ApiError::named(Code::PolicyViolation, ErrorName::NotShared, "this network is not shared", remedy)
     })?;
 
     // Forget the guests that have disconnected.

@@ -3,6 +3,8 @@
 pub(crate) mod connections;
 pub mod files;
 #[doc(hidden)]
+pub mod log_marks;
+#[doc(hidden)]
 pub mod pid_note;
 #[doc(hidden)]
 pub mod ports;

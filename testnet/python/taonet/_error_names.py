@@ -14,6 +14,7 @@ class ErrorName:
     NOT_FOUND = "NotFound"
     REVERTED = "Reverted"
     STOPPING = "Stopping"
+    TIMEOUT = "Timeout"
     UNEXPECTED = "Unexpected"
     UNREACHABLE = "Unreachable"
 

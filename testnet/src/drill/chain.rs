@@ -15,7 +15,7 @@ use super::{
 use crate::network::{calls::Row as Sent, faults::neuron_links::NeuronChange, neurons};
 use std::time::Duration;
 use taonet_chain::{CallError, params::ParamId};
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 use tokio::time::Instant;
 
 /// For how long calls are refused after the first one. Libraries repeat a call some times before the program hears of
@@ -57,7 +57,7 @@ pub(super) fn refusals(calls: &[Sent], name: Option<&str>) -> u32 {
 /// The node refuses the validator's calls for a few seconds.
 pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // The drill causes this error itself, so it is no news to the user.
-    trial.known_refusals.insert("FailedOnRequest".into());
+    trial.known_refusals.insert(ErrorName::FailedOnRequest.as_str().into());
 
     let began = trial.height;
     trial.inject(NeuronChange { fail_next: Some(MAX_REFUSALS), ..NeuronChange::default() }).await?;

@@ -26,7 +26,6 @@ pub(crate) mod forecast;
 mod recorded;
 
 pub(crate) use recorded::closed_links;
-pub(crate) use taonet_node::health::NO_QUORUM;
 
 use super::{
     blocks::held::{Held, mode_name},
@@ -42,7 +41,7 @@ use asking::in_time;
 use std::{path::Path, time::Duration};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{
-    ApiError, Client,
+    ApiError, Client, ErrorName,
     health::{Facts, HealthSnapshot, Problem, Verdict},
     proto::{Control, Production, Status},
 };
@@ -90,7 +89,7 @@ fn missed_revert_error(snapshot: &HealthSnapshot) -> Option<ApiError> {
 
     let remedy = "That reunites the nodes, and keeps the newest branch.";
     let sentence = format!("{}; {}", problem.sentence, problem.remedy);
-    Some(ApiError::new(Code::Internal, problem.name, sentence, remedy))
+    Some(ApiError::named(Code::Internal, problem.name, sentence, remedy))
 }
 
 impl Quorum {
@@ -212,7 +211,7 @@ impl Health {
         {
             let sentence = "no node runs".to_owned();
             let remedy = self.record.how_to_resume();
-            verdict.problems = vec![Problem::lasting("NetworkDown", sentence, remedy)];
+            verdict.problems = vec![Problem::lasting(ErrorName::NetworkDown, sentence, remedy)];
             return verdict;
         }
 
@@ -220,7 +219,7 @@ impl Health {
         if self.missed_revert.is_none()
             && let Some(left_held) = self.left_held()
         {
-            verdict.problems.retain(|problem| problem.name != "ModesDiffer");
+            verdict.problems.retain(|problem| problem.name != ErrorName::ModesDiffer);
             verdict.problems.push(left_held);
         }
 
@@ -229,8 +228,7 @@ impl Health {
 
         if let Some(lost_address) = self.record.lost_address() {
             // No node can restart until the network has an address again.
-            verdict.problems.retain(|problem| !problem.remedy.contains("net restart"));
-            verdict.problems.insert(0, lost_address);
+            verdict.rule_out_restarts(lost_address);
         }
 
         for neuron in &self.record.neurons {
@@ -269,7 +267,7 @@ impl Health {
         if !self.snapshot.has_lost_quorum() {
             return None;
         }
-        Some(ApiError::new(Code::PolicyViolation, "QuorumLost", sentence, &remedy))
+        Some(ApiError::named(Code::PolicyViolation, ErrorName::QuorumLost, sentence, &remedy))
     }
 
     /// Why the node at this address will get no block, although one is due.
@@ -330,7 +328,7 @@ impl Health {
         let sentence = format!("a command was killed, and has left the blocks {now} instead of {wanted}");
         let remedy =
             format!("Run that command again, or {}.", self.snapshot.command(&format!("dev blocks {wanted}")));
-        Some(Problem::lasting("StillHeld", sentence, remedy))
+        Some(Problem::lasting(ErrorName::StillHeld, sentence, remedy))
     }
 
     /// The lines that tell a user of the problem, or else of vacant seats.
@@ -343,7 +341,12 @@ impl Health {
 }
 
 pub(crate) fn no_quorum(quorum: Quorum, remedies: &[String]) -> ApiError {
-    ApiError::new(Code::PolicyViolation, NO_QUORUM, format!("no quorum: {quorum}"), &remedies.join("; "))
+    ApiError::named(
+        Code::PolicyViolation,
+        ErrorName::NoQuorum,
+        format!("no quorum: {quorum}"),
+        &remedies.join("; "),
+    )
 }
 
 /// Checks the network repeatedly, and returns once `cause` has found a problem [`CHECKS_BEFORE_FAILING`] times in a row

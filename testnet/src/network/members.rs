@@ -36,7 +36,7 @@ use std::{
 };
 use taonet_chain::{AccountId, Call, Code, SigningKey, keys::DEV_ACCOUNTS};
 use taonet_node::{
-    ApiError, Client,
+    ApiError, Client, ErrorName,
     config::parse_secret,
     proto::{Production, mine_request::Until},
 };
@@ -207,7 +207,12 @@ impl Chain {
         let Some(node) = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running)
         else {
             let sentence = format!("no node of {} is running", record.id);
-            return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, &record.how_to_resume()));
+            return Err(ApiError::named(
+                Code::NotFound,
+                ErrorName::NetworkDown,
+                sentence,
+                &record.how_to_resume(),
+            ));
         };
 
         if let Some(error) = Health::of(record).await.missed_revert {

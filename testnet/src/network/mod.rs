@@ -93,7 +93,7 @@ use stored::{
 };
 use taonet_chain::params::runtimes::Runtime;
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     proto::{Block, Production},
     store::Syncs,
 };
@@ -266,7 +266,7 @@ impl Running {
                     }
                     return Ok(network);
                 }
-                Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {
+                Err(error) if error.is(ErrorName::OpenedWallet) && attempt.has_learned() => {
                     screen.line(format!(
                         " {}; starting again with sr25519 keys (`sdk = true` avoids this)\n",
                         error.sentence

@@ -31,7 +31,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     client::Client,
     error::{EXIT_CONFIG, EXIT_IN_USE, remedy_for_full_disk, remedy_for_open_files},
     files,
@@ -71,7 +71,7 @@ pub(crate) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
     let specific = last_lines.find_map(|line| remedy_for_full_disk(line).or(remedy_for_open_files(line)));
     let remedy = specific.unwrap_or(remedy);
 
-    ApiError::new(Code::Unknown, "CommandFailed", sentence, remedy)
+    ApiError::named(Code::Unknown, ErrorName::CommandFailed, sentence, remedy)
 }
 
 /// Like [`failure`], but appends the last lines of a process's log to the message.
@@ -348,13 +348,13 @@ pub(super) async fn pause_since(begun: Instant) {
 pub(super) fn disagreement(sentence: impl fmt::Display) -> ApiError {
     let remedy = "`taonet status` says what the nodes need. Unless a node failed earlier, this is a bug: keep the \
                   network's folder for a bug report.";
-    ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
+    ApiError::named(Code::Internal, ErrorName::Disagreement, sentence, remedy)
 }
 
 /// The error for a node that is still at block `at` when it should have reached `height`.
 pub(super) fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
     let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
-    ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
+    ApiError::named(Code::Internal, ErrorName::NodeLate, sentence, "See `taonet status` and `taonet logs`.")
 }
 
 /// The error for a node or a neuron that is not running.

@@ -7,7 +7,9 @@
 //! 4. No work is marked as unfinished.
 //! 5. Links in the documents are valid.
 //! 6. `docs/constants.md` lists each limit with the same value and doc comment as the code.
+//! 7. No code depends on the spelling of an error's name, or on the words of a message (`error_names.rs`).
 
+mod error_names;
 mod sizes;
 
 use std::{

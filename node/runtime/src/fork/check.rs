@@ -28,7 +28,7 @@ use taonet_chain::{
     state::{MemoryState, Overlay, tree::Tree},
 };
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     substrate::{Progress, Reader},
 };
 
@@ -222,7 +222,7 @@ fn epochs(source: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> 
             format!("Check after its first epoch, in block {next}.")
         });
         let sentence = format!("subnet {netuid} has run no epoch, so there is nothing to compare");
-        return Err(ApiError::new(Code::NotFound, "NoEpoch", sentence, &remedy));
+        return Err(ApiError::named(Code::NotFound, ErrorName::NoEpoch, sentence, &remedy));
     }
 
     Ok((last, next))

@@ -35,6 +35,7 @@ use taonet_chain::{
     extrinsic::codec::{Decode, DecodeAll, Encode},
     params::{ROOT, runtimes::Runtime},
 };
+use taonet_node::ErrorName;
 
 /// Mainnet's first runtime with the emission gate.
 const FIRST_WITH_GATE: u32 = 440;
@@ -90,7 +91,7 @@ fn full_name(name: &str) -> String {
 
 fn incompatible(sentence: String) -> ApiError {
     let remedy = "That network is older or newer than taonet; update taonet, or fork a compatible network.";
-    ApiError::new(Code::Unknown, "OtherForm", sentence, remedy)
+    ApiError::named(Code::Unknown, ErrorName::OtherForm, sentence, remedy)
 }
 
 impl Source {

@@ -18,7 +18,11 @@ use super::{
     hex_text, shield,
 };
 use crate::{
-    api_error::ApiError, driver::Request, endpoints::json_rpc::Answer, operations::refusals, store::View,
+    api_error::{ApiError, ErrorName},
+    driver::Request,
+    endpoints::json_rpc::Answer,
+    operations::refusals,
+    store::View,
 };
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -163,11 +167,11 @@ impl Endpoint {
             Err(error) => {
                 // A bad signature has two common causes that the client cannot see, so the error names them.
                 let mut error = ApiError::from(error);
-                if error.name == "BadSignature" && !self.context.genesis.has_substrate_hashes() {
+                if error.is(ErrorName::BadSignature) && !self.context.genesis.has_substrate_hashes() {
                     error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
                                      sign with { era: 0 }.";
                 }
-                if error.name == "BadSignature"
+                if error.is(ErrorName::BadSignature)
                     && transaction.extrinsic().is_some_and(Extrinsic::checks_metadata)
                 {
                     error.remedy +=
@@ -199,7 +203,7 @@ impl Endpoint {
         let validity = self.at(block, move |at| {
             if let Err(error) = admit(at.state.state, at.next_height(), &transaction) {
                 // `Err(TransactionValidityError::Invalid(..))`
-                return [vec![1, 0], errors::encoded_refusal(error.name())].concat();
+                return [vec![1, 0], errors::encoded_refusal(&error.into())].concat();
             }
 
             let body = &transaction.body;

@@ -7,7 +7,7 @@
 
 use super::hex_text;
 use crate::{
-    api_error::{ApiError, escaped},
+    api_error::{ApiError, ErrorName, escaped},
     system::connections::{Stream, connect},
 };
 use futures::{SinkExt, StreamExt};
@@ -79,7 +79,7 @@ pub(super) fn unreachable(url: &str, reason: impl Display) -> ApiError {
     let sentence = format!("cannot read from {url}: {}", quoted(reason));
     let remedy = "Name a node that speaks JSON-RPC over WebSocket, such as ws://127.0.0.1:9944 or \
                   wss://entrypoint-finney.opentensor.ai:443.";
-    ApiError::new(Code::Unknown, "Unreachable", sentence, remedy)
+    ApiError::named(Code::Unknown, ErrorName::Unreachable, sentence, remedy)
 }
 
 impl Client {

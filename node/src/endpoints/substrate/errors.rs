@@ -2,92 +2,93 @@
 //! cause and the fix goes into `data`.
 //!
 //! `refused` builds the error for a submitted extrinsic, and `encoded_refusal` the answer of the runtime API that
-//! validates one. Both look up a refusal by `ApiError::name`, which is the name of a `CallError`, an
-//! `InvalidTransaction` or another error of the node. The names here are plain strings, so a renamed error silently
-//! gets the generic answer.
+//! validates one.
 
 use crate::{
-    api_error::{ApiError, quoted},
+    api_error::{ApiError, ErrorName, quoted},
     endpoints::json_rpc::{REFUSED, RpcError, describe, hex_text},
 };
-use taonet_chain::{Code, Hash};
+use taonet_chain::{CallError, Code, Hash};
 
 /// The code of all errors that come from reading a block, its state or a runtime API.
 const CLIENT_ERROR: i32 = 4003;
 
 /// Subtensor's numbers for the calls that it refuses before they reach a block.
-const CUSTOM_ERRORS: &[(&str, u8)] = &[
-    ("ColdkeySwapAnnounced", 0),
-    ("AmountTooLow", 1),
-    ("NotEnoughStakeToSetWeights", 1),
-    ("NotEnoughBalanceToStake", 2),
-    ("SubnetNotExists", 3),
-    ("HotKeyAccountNotExists", 4),
-    ("NotEnoughStakeToWithdraw", 5),
-    ("CommittingWeightsTooFast", 6),
-    ("NetworkTxRateLimitExceeded", 6),
-    ("SettingWeightsTooFast", 6),
-    ("TxRateLimitExceeded", 6),
-    ("InsufficientLiquidity", 7),
-    ("SlippageTooHigh", 8),
-    ("TransferDisallowed", 9),
-    ("HotKeyNotRegisteredInNetwork", 10),
-    ("InvalidIpAddress", 11),
-    ("ServingRateLimitExceeded", 12),
-    ("InvalidPort", 13),
-    ("InvalidRevealRound", 15),
-    ("NoWeightsCommitFound", 16),
-    ("RevealTooEarly", 17),
-    ("InputLengthsUnequal", 18),
-    ("HotKeyNotRegisteredInSubNet", 19),
-    ("EvmKeyAssociateRateLimitExceeded", 20),
-    ("ColdkeySwapDisputed", 21),
-    ("NotProxy", 22),
-    ("ProxyFiltered", 22),
-    ("Unannounced", 22),
-    ("NonAssociatedColdKey", 25),
-    ("DelegateTakeTooLow", 26),
-    ("DelegateTakeTooHigh", 27),
-    ("CommitRevealEnabled", 255),
-    ("HotKeyAlreadyRegisteredInSubNet", 255),
-    ("InvalidBatchLength", 255),
-    ("InvalidDifficulty", 255),
-    ("InvalidIpType", 255),
-    ("InvalidSeal", 255),
-    ("InvalidWorkBlock", 255),
-    ("NeuronNoValidatorPermit", 255),
-    ("RegistrationNotPermittedOnRootSubnet", 255),
-    ("SubNetRegistrationDisabled", 255),
-    ("TooManyRegistrationsThisBlock", 255),
+const CUSTOM_ERRORS: &[(CallError, u8)] = &[
+    (CallError::ColdkeySwapAnnounced, 0),
+    (CallError::AmountTooLow, 1),
+    (CallError::NotEnoughStakeToSetWeights, 1),
+    (CallError::NotEnoughBalanceToStake, 2),
+    (CallError::SubnetNotExists, 3),
+    (CallError::HotKeyAccountNotExists, 4),
+    (CallError::NotEnoughStakeToWithdraw, 5),
+    (CallError::CommittingWeightsTooFast, 6),
+    (CallError::NetworkTxRateLimitExceeded, 6),
+    (CallError::SettingWeightsTooFast, 6),
+    (CallError::TxRateLimitExceeded, 6),
+    (CallError::InsufficientLiquidity, 7),
+    (CallError::SlippageTooHigh, 8),
+    (CallError::TransferDisallowed, 9),
+    (CallError::HotKeyNotRegisteredInNetwork, 10),
+    (CallError::InvalidIpAddress, 11),
+    (CallError::ServingRateLimitExceeded, 12),
+    (CallError::InvalidPort, 13),
+    (CallError::InvalidRevealRound, 15),
+    (CallError::NoWeightsCommitFound, 16),
+    (CallError::RevealTooEarly, 17),
+    (CallError::InputLengthsUnequal, 18),
+    (CallError::HotKeyNotRegisteredInSubNet, 19),
+    (CallError::EvmKeyAssociateRateLimitExceeded, 20),
+    (CallError::ColdkeySwapDisputed, 21),
+    (CallError::NotProxy, 22),
+    (CallError::ProxyFiltered, 22),
+    (CallError::Unannounced, 22),
+    (CallError::NonAssociatedColdKey, 25),
+    (CallError::DelegateTakeTooLow, 26),
+    (CallError::DelegateTakeTooHigh, 27),
+    (CallError::CommitRevealEnabled, 255),
+    (CallError::HotKeyAlreadyRegisteredInSubNet, 255),
+    (CallError::InvalidBatchLength, 255),
+    (CallError::InvalidDifficulty, 255),
+    (CallError::InvalidIpType, 255),
+    (CallError::InvalidSeal, 255),
+    (CallError::InvalidWorkBlock, 255),
+    (CallError::NeuronNoValidatorPermit, 255),
+    (CallError::RegistrationNotPermittedOnRootSubnet, 255),
+    (CallError::SubNetRegistrationDisabled, 255),
+    (CallError::TooManyRegistrationsThisBlock, 255),
 ];
 
 /// The other refusals, with the index and the words of their variant of Substrate's `InvalidTransaction`.
-const STANDARD_ERRORS: &[(&str, u8, &str)] = &[
-    ("CannotPayFee", 1, "Inability to pay some fees (e.g. account balance too low)"),
-    ("NonceAhead", 2, "Transaction will be valid in the future"),
-    ("NotYetValid", 2, "Transaction will be valid in the future"),
-    ("NonceUsed", 3, "Transaction is outdated"),
-    ("ShieldEraTooLong", 3, "Transaction is outdated"),
-    ("BadSignature", 4, "Transaction has a bad signature"),
-    ("Expired", 5, "Transaction has an ancient birth block"),
-    ("UnknownBlock", 5, "Transaction has an ancient birth block"),
-    ("TooLarge", 6, "Transaction would exhaust the block limits"),
-    ("TooMuchForABlock", 6, "Transaction would exhaust the block limits"),
-    ("RequireSudo", 10, "Invalid signing address"),
+const STANDARD_ERRORS: &[(ErrorName, u8, &str)] = &[
+    (ErrorName::CannotPayFee, 1, "Inability to pay some fees (e.g. account balance too low)"),
+    (ErrorName::NonceAhead, 2, "Transaction will be valid in the future"),
+    (ErrorName::NotYetValid, 2, "Transaction will be valid in the future"),
+    (ErrorName::NonceUsed, 3, "Transaction is outdated"),
+    (ErrorName::ShieldEraTooLong, 3, "Transaction is outdated"),
+    (ErrorName::BadSignature, 4, "Transaction has a bad signature"),
+    (ErrorName::Expired, 5, "Transaction has an ancient birth block"),
+    (ErrorName::UnknownBlock, 5, "Transaction has an ancient birth block"),
+    (ErrorName::TooLarge, 6, "Transaction would exhaust the block limits"),
+    (ErrorName::Call(CallError::TooMuchForABlock), 6, "Transaction would exhaust the block limits"),
+    (ErrorName::Call(CallError::RequireSudo), 10, "Invalid signing address"),
 ];
 
-/// Encodes the refusal with this name as Substrate's `InvalidTransaction`, in SCALE.
-pub(super) fn encoded_refusal(name: &str) -> Vec<u8> {
+fn custom_number(error: &ApiError) -> Option<u8> {
+    CUSTOM_ERRORS.iter().find(|(known, _)| error.is(ErrorName::Call(*known))).map(|(_, number)| *number)
+}
+
+/// Encodes a refusal as Substrate's `InvalidTransaction`, in SCALE.
+pub(super) fn encoded_refusal(error: &ApiError) -> Vec<u8> {
     /// The index of the variant `InvalidTransaction::Custom`.
     const CUSTOM: u8 = 7;
 
-    if let Some((_, index, _)) = STANDARD_ERRORS.iter().find(|(known, ..)| *known == name) {
+    if let Some((_, index, _)) = STANDARD_ERRORS.iter().find(|(name, ..)| error.is(*name)) {
         return vec![*index];
     }
 
     // Subtensor uses 255 for every error without a number of its own.
-    let number = CUSTOM_ERRORS.iter().find(|(known, _)| *known == name).map_or(255, |(_, number)| *number);
-    vec![CUSTOM, number]
+    vec![CUSTOM, custom_number(error).unwrap_or(255)]
 }
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
@@ -140,22 +141,28 @@ pub(super) fn failed_call(method: &str, error: &ApiError) -> RpcError {
 pub(super) fn refused(error: &ApiError) -> RpcError {
     // The signature covers a recent block hash. If a development network was reverted to a checkpoint, the client may
     // still use the hash of a discarded block, which makes the signature invalid.
-    let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
-    let words = STANDARD_ERRORS.iter().find(|(name, ..)| *name == error.name);
+    let revert = if error.is(ErrorName::BadSignature) { " After a revert, connect again." } else { "" };
+    let words = STANDARD_ERRORS.iter().find(|(name, ..)| error.is(*name));
     let reason = format!(
         "{}{}{revert}",
         words.map_or(String::new(), |(.., words)| format!("{words}. ")),
         describe(error)
     );
 
-    match (error.name.as_str(), CUSTOM_ERRORS.iter().find(|(name, _)| *name == error.name)) {
-        (_, Some((_, number))) => {
-            RpcError::new(1010, format!("{REFUSED}: {reason}")).with_data(format!("Custom error: {number}"))
-        }
+    if let Some(number) = custom_number(error) {
+        return RpcError::new(1010, format!("{REFUSED}: {reason}"))
+            .with_data(format!("Custom error: {number}"));
+    }
+
+    match error.known_name() {
         // Only this network has this error, and turbobt shows nothing but the message.
-        ("TimelockNeedsShim", _) => RpcError::new(1010, format!("{REFUSED}: {reason}")).with_data(reason),
-        ("AccountFull" | "Conflict", _) => RpcError::new(1014, "Priority is too low").with_data(reason),
-        ("Full", _) => RpcError::new(1016, "Immediately Dropped").with_data(reason),
+        Some(ErrorName::Call(CallError::TimelockNeedsShim)) => {
+            RpcError::new(1010, format!("{REFUSED}: {reason}")).with_data(reason)
+        }
+        Some(ErrorName::AccountFull | ErrorName::Conflict) => {
+            RpcError::new(1014, "Priority is too low").with_data(reason)
+        }
+        Some(ErrorName::Full) => RpcError::new(1016, "Immediately Dropped").with_data(reason),
         _ => RpcError::refusal(reason),
     }
 }
@@ -165,7 +172,7 @@ mod tests {
     use super::*;
     use crate::endpoints::json_rpc::response;
     use serde_json::{Value, json};
-    use taonet_chain::{CallError, InvalidTransaction};
+    use taonet_chain::InvalidTransaction;
     use taonet_consensus::Error;
 
     #[test]

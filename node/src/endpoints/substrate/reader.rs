@@ -16,7 +16,7 @@ use super::{
     client::{self, Cause, Client, Failure, Values, quoted, unreachable},
     pace::{PUBLIC_PAUSE, Pace},
 };
-use crate::api_error::ApiError;
+use crate::api_error::{ApiError, ErrorName};
 use serde_json::{Value, json};
 use std::{
     net::IpAddr,
@@ -200,20 +200,19 @@ impl<'a> Reader<'a> {
 
     fn final_error(&self, cause: Cause, reason: &str) -> ApiError {
         let error = |name, what: &str, remedy: &str| {
-            ApiError::new(Code::Unknown, name, format!("{} {what}: {}", self.url, quoted(reason)), remedy)
+            ApiError::named(Code::Unknown, name, format!("{} {what}: {}", self.url, quoted(reason)), remedy)
         };
         let with_remedy =
             |remedy: &str| ApiError { remedy: remedy.to_owned(), ..unreachable(self.url, reason) };
 
         match cause {
             Cause::Limited(_) => error(
-                "RateLimited",
+                ErrorName::RateLimited,
                 "keeps refusing requests from this address",
                 "Stop other programs that use this node and try again later, or name a node without a rate limit.",
             ),
             Cause::Discarded => error(
-                // The fork recognizes this error by its name.
-                "StateDiscarded",
+                ErrorName::StateDiscarded,
                 "dropped the state of the block before all of it was read",
                 "Try again, or name an archive node, which keeps every state.",
             ),

@@ -16,7 +16,7 @@
 
 use super::{Endpoint, finality, session::Session};
 use crate::{
-    api_error::ApiError,
+    api_error::ErrorName,
     operations::neuron_links::Port,
     rpc::{self, MAX_ANSWER_BYTES, neurons},
     system::connections::{CLIENT, Connection, Limits, Stream},
@@ -94,10 +94,10 @@ pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Req
         .get(header::UPGRADE)
         .is_some_and(|to| to.as_bytes().eq_ignore_ascii_case(b"websocket"));
 
-    if let Err(ApiError { name, sentence, remedy, .. }) = guard.check_json_rpc(&request) {
-        let needs_token = name == "TokenNeeded" && !is_upgrade;
+    if let Err(error) = guard.check_json_rpc(&request) {
+        let needs_token = error.is(ErrorName::TokenNeeded) && !is_upgrade;
         let code = if needs_token { StatusCode::UNAUTHORIZED } else { StatusCode::FORBIDDEN };
-        return (code, format!("{sentence}\n{remedy}\n")).into_response();
+        return (code, format!("{}\n{}\n", error.sentence, error.remedy)).into_response();
     }
 
     // The requests in the body of a message are counted one by one, unless the whole message is refused.

@@ -11,7 +11,7 @@
 //! Deviation: on mainnet the author of the block decrypts, so that an extrinsic is hidden until it is in a block. Here
 //! it is hidden only on its way to the node.
 
-use crate::api_error::ApiError;
+use crate::api_error::{ApiError, ErrorName};
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, aead::Aead};
 use fips203::{
     ml_kem_768::{CT_LEN, CipherText, DecapsKey, KG},
@@ -54,7 +54,7 @@ pub(super) fn check(era: Option<Era>, ciphertext: &[u8]) -> Result<(), ApiError>
     if era.is_none_or(|era| era.period > MAX_SHIELD_ERA) {
         let sentence = format!("an encrypted extrinsic must expire within {MAX_SHIELD_ERA} blocks");
         let mut error = ApiError::invalid(sentence, "Sign it with a shorter period.");
-        error.name = "ShieldEraTooLong".into();
+        error.name = ErrorName::ShieldEraTooLong.as_str().into();
         return Err(error);
     }
 

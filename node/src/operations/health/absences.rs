@@ -10,9 +10,10 @@
 
 use super::{
     facts::Facts,
-    problem::{Kind, NO_QUORUM, Problem},
+    problem::{Kind, Problem},
     snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, duration, power_of},
 };
+use crate::ErrorName;
 use taonet_chain::AccountId;
 
 /// Returns `2 of 4 authorities reachable, 3 needed`, with percentages if the authorities have different powers. Both
@@ -65,11 +66,12 @@ impl HealthSnapshot {
 
         let quorum = describe_quorum((heard.len(), power), (authorities.len(), authorities.total()));
         Some(Problem {
-            name: NO_QUORUM,
+            name: ErrorName::NoQuorum,
             sentence: format!("no quorum: {quorum}"),
             remedy: remedies.join("; "),
             // If one cause can go away by itself, the quorum may come back by itself too.
             kind: causes.iter().map(|cause| cause.kind).min().unwrap_or(Kind::Passing),
+            needs_restart: causes.iter().any(|cause| cause.needs_restart),
         })
     }
 
@@ -108,7 +110,11 @@ impl HealthSnapshot {
         let mut problems = self.process_problems();
         for (_, name) in &self.recorded.vacant {
             let sentence = format!("{name} has a seat as authority, but no node");
-            problems.push(Problem::lasting("VacantSeat", sentence, self.command(&format!("net add {name}"))));
+            problems.push(Problem::lasting(
+                ErrorName::VacantSeat,
+                sentence,
+                self.command(&format!("net add {name}")),
+            ));
         }
         problems.extend(self.connection_problems(node));
         problems
@@ -120,7 +126,12 @@ impl HealthSnapshot {
         let mut problems: Vec<Problem> = members.filter_map(|member| self.member_problem(member)).collect();
 
         let silent = |account: &AccountId, what: String| {
-            Problem::passing("NodeSilent", format!("{} {what}", self.name(account)), self.restart(account))
+            Problem::passing(
+                ErrorName::NodeSilent,
+                format!("{} {what}", self.name(account)),
+                self.restart(account),
+            )
+            .with_restart(self.is_member(account))
         };
         for account in self.silent.iter().filter(|account| self.is_trusted(account)) {
             problems.push(silent(account, "does not answer".into()));
@@ -142,13 +153,16 @@ impl HealthSnapshot {
         Some(match member.process {
             Process::Running => return None,
             Process::Paused => {
-                problem("NodePaused", "is paused", self.command(&format!("net resume {name}")))
+                problem(ErrorName::NodePaused, "is paused", self.command(&format!("net resume {name}")))
             }
             Process::NeedsSync if is_only_node => self.only_copy_is_lost(member),
             Process::NeedsSync if has_other_copy => {
-                problem("NodeDown", "cannot go on with its database", self.sync_again(account))
+                problem(ErrorName::NodeDown, "cannot go on with its database", self.sync_again(account))
+                    .with_restart(true)
             }
-            Process::Ended | Process::NeedsSync => problem("NodeDown", "does not run", self.restart(account)),
+            Process::Ended | Process::NeedsSync => {
+                problem(ErrorName::NodeDown, "does not run", self.restart(account)).with_restart(true)
+            }
         })
     }
 
@@ -192,14 +206,14 @@ impl HealthSnapshot {
             let sentence =
                 format!("the {who} {} {verb} connected to no node that answers", self.names_of(&absent));
             let remedy = format!("start each node that does not run. For one that runs, {CHECK_ADDRESSES}");
-            problems.push(Problem::passing("AuthorityAbsent", sentence, remedy));
+            problems.push(Problem::passing(ErrorName::AuthorityAbsent, sentence, remedy));
         }
 
         if !cut.is_empty() {
             let names = self.names_of(&cut);
             let name = self.name(&node.account);
             let sentence = format!("links are cut or muted, which parts {names} from {name}");
-            problems.push(Problem { name: "LinksCut", sentence, remedy: self.heal(), kind: Kind::Injected });
+            problems.push(Problem::injected(ErrorName::LinksCut, sentence, self.heal()));
         }
 
         problems
@@ -218,7 +232,7 @@ impl HealthSnapshot {
                 node.genesis.short()
             );
             return Problem::passing(
-                "OtherGenesis",
+                ErrorName::OtherGenesis,
                 format!("{name} has another genesis than {other}"),
                 remedy,
             );
@@ -226,6 +240,6 @@ impl HealthSnapshot {
 
         let sentence = format!("{name} is cut off from {other}, so blocks and transactions do not pass");
         let remedy = format!("{}; if that does not help, {CHECK_ADDRESSES}", self.restart(account));
-        Problem::passing("CutOff", sentence, remedy)
+        Problem::passing(ErrorName::CutOff, sentence, remedy).with_restart(self.is_member(account))
     }
 }

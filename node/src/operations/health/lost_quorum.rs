@@ -11,6 +11,7 @@ use super::{
     problem::Problem,
     snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, power_of},
 };
+use crate::ErrorName;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::AccountId;
 
@@ -124,12 +125,12 @@ impl HealthSnapshot {
 
         let (name, sentence, mut remedy) = match longest {
             Some(longest) => (
-                "QuorumLost",
+                ErrorName::QuorumLost,
                 format!("too many authorities have lost their databases, so no block comes: {copies}"),
                 format!("resume the chain after block {}: {}", longest.height, self.recover(!is_complete)),
             ),
             None => (
-                "ChainIsGone",
+                ErrorName::ChainIsGone,
                 format!(
                     "the authorities have lost their databases, and no node that answers has a block: {copies}"
                 ),

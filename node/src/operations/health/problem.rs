@@ -1,11 +1,8 @@
 //! The result of a health check: a verdict with its problems and notes.
 
-use crate::ApiError;
+use crate::{ApiError, ErrorName};
 use serde::Serialize;
 use taonet_chain::{AccountId, Code};
-
-/// The name of the problem, and of the error, for a missing quorum.
-pub const NO_QUORUM: &str = "NoQuorum";
 
 /// Whether a problem can go away without the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,7 +19,7 @@ pub enum Kind {
 #[derive(Clone, Debug, Serialize)]
 pub struct Problem {
     /// A stable name for programs.
-    pub name: &'static str,
+    pub name: ErrorName,
     /// What is wrong.
     pub sentence: String,
     /// What to do. Each text in backticks is a complete command, and the commands are in the order to run them.
@@ -30,29 +27,41 @@ pub struct Problem {
     /// Whether it can go away by itself.
     #[serde(skip)]
     pub kind: Kind,
+    /// Whether the fix restarts a node of this computer.
+    #[serde(skip)]
+    pub needs_restart: bool,
 }
 
 impl Problem {
     /// A problem that stays until somebody fixes it.
-    pub fn lasting(name: &'static str, sentence: String, remedy: String) -> Problem {
-        Problem { name, sentence, remedy, kind: Kind::Lasting }
+    pub fn lasting(name: ErrorName, sentence: String, remedy: String) -> Problem {
+        Problem { name, sentence, remedy, kind: Kind::Lasting, needs_restart: false }
     }
 
     /// A problem that may be over in a moment.
-    pub fn passing(name: &'static str, sentence: String, remedy: String) -> Problem {
-        Problem { name, sentence, remedy, kind: Kind::Passing }
+    pub fn passing(name: ErrorName, sentence: String, remedy: String) -> Problem {
+        Problem { name, sentence, remedy, kind: Kind::Passing, needs_restart: false }
+    }
+
+    /// A fault that somebody has injected.
+    pub(super) fn injected(name: ErrorName, sentence: String, remedy: String) -> Problem {
+        Problem { name, sentence, remedy, kind: Kind::Injected, needs_restart: false }
+    }
+
+    /// Records whether the fix restarts a node of this computer.
+    pub(super) fn with_restart(self, needs_restart: bool) -> Problem {
+        Problem { needs_restart, ..self }
     }
 
     /// Whether no node gets a block while it lasts.
     pub fn stops_blocks(&self) -> bool {
-        [NO_QUORUM, "NetworkDown", "ChainIsGone", "QuorumLost", "StillHeld", "BlockAhead", "NoBlocks"]
-            .contains(&self.name)
+        self.name.stops_blocks()
     }
 }
 
 impl From<Problem> for ApiError {
     fn from(problem: Problem) -> ApiError {
-        ApiError::new(Code::PolicyViolation, problem.name, problem.sentence, &problem.remedy)
+        ApiError::named(Code::PolicyViolation, problem.name, problem.sentence, &problem.remedy)
     }
 }
 
@@ -83,6 +92,12 @@ impl Verdict {
     /// Whether a problem may go away by itself, so that a later check has another result.
     pub fn may_pass(&self) -> bool {
         self.problems.iter().any(|problem| problem.kind == Kind::Passing)
+    }
+
+    /// Reports `cause`, which keeps this computer's nodes from starting, instead of the problems that need a restart.
+    pub fn rule_out_restarts(&mut self, cause: Problem) {
+        self.problems.retain(|problem| !problem.needs_restart);
+        self.problems.insert(0, cause);
     }
 
     /// The keys that `/health` and `taonet status --json` share.

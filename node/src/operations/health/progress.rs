@@ -11,9 +11,10 @@
 
 use super::{
     facts::Facts,
-    problem::{Kind, Problem, Verdict},
+    problem::{Problem, Verdict},
     snapshot::{HealthSnapshot, duration},
 };
+use crate::ErrorName;
 use taonet_consensus::Production;
 
 /// A block must be this late to get a note.
@@ -63,7 +64,7 @@ impl HealthSnapshot {
         let remedy = format!(
             "if that computer's clock is wrong, set it right. If not, blocks come again in {time}{wait}"
         );
-        Some(Problem::lasting("BlockAhead", sentence, remedy))
+        Some(Problem::lasting(ErrorName::BlockAhead, sentence, remedy))
     }
 
     /// The problem that an authority may not vote, because it has lost its record of what it signed.
@@ -79,12 +80,13 @@ impl HealthSnapshot {
         let has_closed_link =
             best.authorities.iter().any(|seat| self.is_closed_either_way(&node.account, &seat.id));
         let first_step = if has_closed_link { self.heal() } else { self.restart(&node.account) };
+        let needs_restart = !has_closed_link && self.is_member(&node.account);
 
         let mut remedy = format!("it votes again when every other authority has answered it; {first_step}");
         if self.waits_for_recovery() {
             remedy += &format!("; if no block comes after that, {}", self.recover(false));
         }
-        Some(Problem::passing("Observing", sentence, remedy))
+        Some(Problem::passing(ErrorName::Observing, sentence, remedy).with_restart(needs_restart))
     }
 
     /// Judges a node that has fewer blocks than `best`. That is a problem only if it has lasted too long.
@@ -104,9 +106,10 @@ impl HealthSnapshot {
                 "{name} has stayed at block {height} for {time}, and others have block {best_height}"
             );
             let problem = if self.is_cut(node, best) {
-                Problem { name: "LinksCut", sentence, remedy: self.heal(), kind: Kind::Injected }
+                Problem::injected(ErrorName::LinksCut, sentence, self.heal())
             } else {
-                Problem::passing("Behind", sentence, self.fix_for_lagging_node(node))
+                Problem::passing(ErrorName::Behind, sentence, self.fix_for_lagging_node(node))
+                    .with_restart(self.is_member(&node.account))
             };
             verdict.problems.push(problem);
             return;
@@ -194,7 +197,7 @@ impl HealthSnapshot {
             }
             _ => format!("look for warnings in {logs}; {restart}"),
         };
-        Problem::passing("NoBlocks", sentence, remedy)
+        Problem::passing(ErrorName::NoBlocks, sentence, remedy).with_restart(self.is_local())
     }
 
     /// The problem that a transaction waits at `node` and does not reach the authorities. Only an empty mempool proves
@@ -216,6 +219,9 @@ impl HealthSnapshot {
             format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
         let remedy =
             format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
-        Some(Problem::passing("TransactionStuck", sentence, remedy))
+        Some(
+            Problem::passing(ErrorName::TransactionStuck, sentence, remedy)
+                .with_restart(self.is_member(&node.account)),
+        )
     }
 }

@@ -12,7 +12,10 @@
 
 use super::facts::Facts;
 use super::problem::Problem;
-use crate::config::{DATABASE_NAME, NEVER_SIGNED};
+use crate::{
+    ErrorName,
+    config::{DATABASE_NAME, NEVER_SIGNED},
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{cmp::Reverse, collections::BTreeSet, path::PathBuf};
 use taonet_chain::{AccountId, text::quoted};
@@ -298,6 +301,11 @@ impl HealthSnapshot {
         !self.recorded.members.is_empty()
     }
 
+    /// Whether this node belongs to this computer.
+    pub(super) fn is_member(&self, account: &AccountId) -> bool {
+        self.member(account).is_some()
+    }
+
     /// Advice on how to restart a node.
     pub(super) fn restart(&self, account: &AccountId) -> String {
         match self.member(account) {
@@ -323,7 +331,7 @@ impl HealthSnapshot {
             self.start_empty(member, Some(NEVER_SIGNED))
         );
 
-        Problem::lasting("ChainIsGone", sentence, remedy)
+        Problem::lasting(ErrorName::ChainIsGone, sentence, remedy).with_restart(true)
     }
 
     /// Advice on how to open all links.

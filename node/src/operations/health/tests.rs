@@ -1,7 +1,8 @@
 //! Plants faults in the facts of four nodes, and checks that sound networks stay well. `testnet/tests/it/verdicts.rs`
 //! does the same with real nodes.
 
-use super::{Facts, HealthSnapshot, Member, Process, facts::Waiting};
+use super::{Facts, HealthSnapshot, Member, Problem, Process, facts::Waiting};
+use crate::ErrorName;
 use taonet_chain::{AccountId, AuthoritySet, Hash};
 use taonet_consensus::Production;
 
@@ -45,9 +46,9 @@ const LONG_WAIT: Option<Waiting> = Some(Waiting { id: Hash([7; 32]), ms: 60_000,
 
 type Change = fn(&mut HealthSnapshot);
 
-#[test]
-fn each_fault_has_its_name_and_no_other() {
-    let faults: [(&str, Change); 18] = [
+/// Each fault, with the name that users see.
+fn faults() -> Vec<(&'static str, Change)> {
+    vec![
         ("NoBlocks", |snapshot| all(snapshot, |node| node.due_ms = Some(31_000))),
         ("Fork", |snapshot| snapshot.nodes[2].hash = Hash([9; 32])),
         ("Fork", |snapshot| (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 31_000)),
@@ -81,12 +82,63 @@ fn each_fault_has_its_name_and_no_other() {
         ("NodeSilent", |snapshot| snapshot.nodes[2].stuck_ms = 31_000),
         ("ModesDiffer", |snapshot| snapshot.nodes[1].production = Production::Instant),
         ("Disagreement", |snapshot| snapshot.nodes[0].branch = 1),
-    ];
-    for (name, plant) in faults {
+    ]
+}
+
+/// The node with this index, as one that runs on this computer.
+fn member(index: u8) -> Member {
+    Member {
+        name: format!("n{index}"),
+        account: id(index),
+        process: Process::Running,
+        dir: "folder".into(),
+        aside: Some("db-old-1".into()),
+        kept_blocks: None,
+    }
+}
+
+#[test]
+fn rewording_a_hint_does_not_change_which_problems_are_reported() {
+    let address_gone = Problem::lasting(ErrorName::AddressGone, String::new(), String::new());
+    let processes = [Process::Running, Process::Paused, Process::Ended, Process::NeedsSync];
+
+    for (fault, plant) in faults() {
+        for (members, process) in [1, 5].into_iter().flat_map(|count| processes.map(|one| (count, one))) {
+            let mut snapshot = sound();
+            snapshot.recorded.members = (0..members).map(member).collect();
+            snapshot.recorded.members[0].process = process;
+            plant(&mut snapshot);
+            let verdict = snapshot.verdict();
+
+            let fixable = verdict.problems.iter().filter(|problem| !problem.remedy.contains("net restart"));
+            let mut expected = vec![ErrorName::AddressGone];
+            expected.extend(fixable.map(|problem| problem.name));
+
+            for hint in ["start it again", "`taonet net restart` does not help"] {
+                let mut reworded = verdict.clone();
+                for problem in &mut reworded.problems {
+                    problem.remedy = hint.into();
+                }
+                reworded.rule_out_restarts(address_gone.clone());
+
+                let reported = Vec::from_iter(reworded.problems.iter().map(|problem| problem.name));
+                assert_eq!(reported, expected, "{fault}: {verdict:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn each_fault_has_its_name_and_no_other() {
+    for (name, plant) in faults() {
         let mut snapshot = sound();
         plant(&mut snapshot);
         let problems = snapshot.verdict().problems;
-        assert_eq!(Vec::from_iter(problems.iter().map(|problem| problem.name)), [name], "{problems:?}");
+        assert_eq!(
+            Vec::from_iter(problems.iter().map(|problem| problem.name.as_str())),
+            [name],
+            "{problems:?}"
+        );
         let remedy = &problems[0].remedy;
         assert!(!remedy.is_empty() && !remedy.contains('`'), "no command here reaches these nodes: {remedy}");
     }
@@ -192,14 +244,10 @@ fn a_database_is_moved_aside_only_if_no_restart_can_help() {
     ] {
         let mut snapshot = sound();
         (snapshot.nodes[4].height, snapshot.nodes[4].behind_ms) = (3, 31_000);
-        snapshot.recorded.members = Vec::from_iter((0..5).map(|index| Member {
-            name: format!("n{index}"),
-            account: id(index),
-            process: Process::Running,
-            dir: "folder".into(),
-            aside: Some("db-old-1".into()),
-            kept_blocks: if index == 4 { own } else { others },
-        }));
+        snapshot.recorded.members = Vec::from_iter(
+            (0..5)
+                .map(|index| Member { kept_blocks: if index == 4 { own } else { others }, ..member(index) }),
+        );
         let remedy = &snapshot.verdict().problems[0].remedy;
         assert!(
             remedy.contains("`taonet net restart n4`") && remedy.contains("`mv ") == is_moved,

@@ -18,6 +18,7 @@ use super::{
     progress::{NOTE_AFTER_BLOCKS, NOTE_AFTER_MS},
     snapshot::{HealthSnapshot, power_of},
 };
+use crate::ErrorName;
 use std::collections::BTreeMap;
 use taonet_chain::{AccountId, Hash};
 use taonet_consensus::Production;
@@ -159,19 +160,29 @@ impl HealthSnapshot {
             return None;
         }
 
-        // Repeating the revert loses nothing while no block has followed the checkpoint.
-        let remedy = match &self.recorded.checkpoint {
-            Some(name) if others.iter().all(|account| self.member(account).is_some()) => {
-                format!("run {}", self.command(&format!("dev revert {name}")))
-            }
-            _ => self.sync_all_again(&others),
-        };
         let sentence = format!("{} missed a revert", self.names_of(&others));
-        Some(Problem::passing("Disagreement", sentence, remedy))
+
+        // Repeating the revert loses nothing while no block has followed the checkpoint.
+        if let Some(name) = &self.recorded.checkpoint
+            && others.iter().all(|account| self.is_member(account))
+        {
+            let remedy = format!("run {}", self.command(&format!("dev revert {name}")));
+            return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
+        }
+        Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &others))
     }
 
-    fn sync_all_again(&self, accounts: &[AccountId]) -> String {
-        Vec::from_iter(accounts.iter().map(|account| self.sync_again(account))).join("; ")
+    /// A problem whose fix is that the nodes of `accounts` fetch the chain again.
+    fn fixed_by_sync(
+        &self,
+        name: ErrorName,
+        kind: Kind,
+        sentence: String,
+        accounts: &[AccountId],
+    ) -> Problem {
+        let remedy = Vec::from_iter(accounts.iter().map(|account| self.sync_again(account))).join("; ");
+        let needs_restart = accounts.iter().any(|account| self.is_member(account));
+        Problem { name, sentence, remedy, kind, needs_restart }
     }
 
     /// A problem for each height at which nodes have different blocks, and for each follower that stays ahead.
@@ -192,7 +203,7 @@ impl HealthSnapshot {
             let name = self.name(&node.account);
             let height = node.height;
             let sentence = format!("{name} has block {height}, and the authorities go on without it");
-            problems.push(Problem::passing("Fork", sentence, self.sync_again(&node.account)));
+            problems.push(self.fixed_by_sync(ErrorName::Fork, Kind::Passing, sentence, &[node.account]));
         }
         problems
     }
@@ -209,7 +220,7 @@ impl HealthSnapshot {
         // The side with the most power keeps its block. All others must sync again.
         sides.pop();
         let others = Vec::from_iter(sides.into_iter().flat_map(|(_, side)| side));
-        Problem::lasting("Fork", sentence, self.sync_all_again(&others))
+        self.fixed_by_sync(ErrorName::Fork, Kind::Lasting, sentence, &others)
     }
 
     /// The problem that authorities or members use different modes of block production.
@@ -234,6 +245,6 @@ impl HealthSnapshot {
             format!("run taonet dev blocks {usual} on the computer of the network")
         };
         let sentence = format!("blocks are not made the same way on all nodes: {}", each.join(", "));
-        Some(Problem::passing("ModesDiffer", sentence, remedy))
+        Some(Problem::passing(ErrorName::ModesDiffer, sentence, remedy))
     }
 }

@@ -36,7 +36,7 @@ use taonet_chain::{
     params::{rules::Payout, runtimes::Runtime},
 };
 use taonet_node::{
-    ApiError, Client, Signer,
+    ApiError, Client, ErrorName, Signer,
     client::Submitted,
     proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
 };
@@ -48,17 +48,6 @@ const DEFAULT_KEY: &str = "//Alice";
 
 /// The user is warned if a trade loses more than this share of its value to price impact and the pool's fee.
 const NOTABLE_LOSS: f64 = 0.03;
-
-/// The errors that more TAO would fix.
-const LACK_OF_TAO: [&str; 7] = [
-    "CannotPayFee",
-    CallError::InsufficientBalance.name(),
-    CallError::InsufficientTaoBalance.name(),
-    CallError::NotEnoughBalanceToStake.name(),
-    CallError::CannotAffordLockCost.name(),
-    CallError::NotEnoughBalanceToPaySwapHotKey.name(),
-    CallError::NotEnoughBalanceToPaySwapColdKey.name(),
-];
 
 /// How a transaction is signed and sent.
 #[derive(Clone, Debug, Default, Args)]
@@ -148,7 +137,12 @@ fn missing_limit(call: &Call) -> Option<&'static str> {
 }
 
 fn not_confirmed(sentence: &str) -> ApiError {
-    ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, "Use --yes to sign without confirmation.")
+    ApiError::named(
+        Code::PolicyViolation,
+        ErrorName::NotConfirmed,
+        sentence,
+        "Use --yes to sign without confirmation.",
+    )
 }
 
 impl Session {
@@ -202,8 +196,8 @@ impl Session {
         let Err(error) = sent else { return Ok(()) };
         let mut error = self.with_advice(error, origin, call).await;
 
-        if status.dev && LACK_OF_TAO.contains(&error.name.as_str()) {
-            let payer = self.names.show(if error.name == "CannotPayFee" { &origin } else { &actor });
+        if status.dev && error.known_name().is_some_and(ErrorName::is_lack_of_tao) {
+            let payer = self.names.show(if error.is(ErrorName::CannotPayFee) { &origin } else { &actor });
             error.remedy += &format!(" On this network, `taonet dev fund {payer} AMOUNT` creates TAO.");
         }
         Err(error)

@@ -48,7 +48,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use std::{env, future::pending, pin::pin, process::ExitCode, time::Duration};
 use taonet_chain::{AccountId, Code};
-use taonet_node::{ApiError, Client, cli::Global, proto::Production};
+use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Production};
 use tokio::time::{Instant, sleep};
 
 /// How often the command checks the processes and the timeout while no new block arrives.
@@ -193,7 +193,7 @@ impl Wait {
             let address = address(global)?;
             let may_start = !global.rpc.is_empty() && screen.seconds() < self.timeout.as_secs_f64();
             match global.access.connect(&address).await {
-                Err(error) if may_start && error.name == "Unreachable" => sleep(POLL_INTERVAL).await,
+                Err(error) if may_start && error.is(ErrorName::Unreachable) => sleep(POLL_INTERVAL).await,
                 result => return result,
             }
             screen.long_progress(&format!(" waiting for a node at {address} · {:.0} s", screen.seconds()));
@@ -221,7 +221,7 @@ impl Wait {
             sentence = format!("{sentence}\n{diagnosis}\n  {}", keep_logs(record));
         }
 
-        ApiError::new(Code::LimitExceeded, "Timeout", sentence, remedy).into()
+        ApiError::named(Code::LimitExceeded, ErrorName::Timeout, sentence, remedy).into()
     }
 }
 

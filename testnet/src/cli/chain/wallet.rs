@@ -11,7 +11,7 @@ use crate::cli::{
 use clap::Args;
 use std::{fs, io, path::Path};
 use taonet_chain::{Code, Keypair, SigningKey};
-use taonet_node::{ApiError, files};
+use taonet_node::{ApiError, ErrorName, files};
 
 pub(crate) fn commands() -> Vec<ChainCommand> {
     vec![
@@ -94,7 +94,12 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
             } else {
                 "Choose another name. Keys are never overwritten.".to_owned()
             };
-            ApiError::new(Code::AlreadyExists, "KeyExists", format!("the key `{name}` already exists"), &hint)
+            ApiError::named(
+                Code::AlreadyExists,
+                ErrorName::KeyExists,
+                format!("the key `{name}` already exists"),
+                &hint,
+            )
         }
         _ => system(file.display(), &error),
     })?;

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_node::{ApiError, config};
+use taonet_node::{ApiError, ErrorName, config};
 
 /// The environment variable that holds the path of a neuron's key file. The variable is set when `taonet` starts a
 /// neuron's program.
@@ -38,7 +38,12 @@ pub(crate) fn entropy() -> Result<[u8; 32], ApiError> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|error| {
         let sentence = format!("cannot get random numbers from the system: {error}");
-        ApiError::new(Code::Internal, "NoEntropy", sentence, "Try again, or pass a seed or a salt.")
+        ApiError::named(
+            Code::Internal,
+            ErrorName::NoEntropy,
+            sentence,
+            "Try again, or pass a seed or a salt.",
+        )
     })?;
     Ok(bytes)
 }
@@ -74,7 +79,7 @@ pub(crate) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
 }
 
 pub(crate) fn bad_file(error: taonet_node::Error) -> ApiError {
-    ApiError::new(Code::InvalidArgument, "BadKeyFile", &error, &error.remedy())
+    ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, &error, &error.remedy())
 }
 
 /// Whether a text can be the name of a key: up to 64 letters, digits, dashes and underscores.

@@ -28,7 +28,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global, files};
+use taonet_node::{ApiError, ErrorName, cli::Global, files};
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
@@ -73,12 +73,12 @@ fn find_by(
     if matching.is_empty() {
         let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
         let sentence = format!("{what} in {}", home.path().display());
-        return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, START));
+        return Err(ApiError::named(Code::NotFound, ErrorName::NetworkDown, sentence, START));
     }
 
     let sentence = format!("several networks match: {}", matching.join(", "));
     let remedy = "Name one with --network NAME. `taonet down NAME` removes one that you do not need.";
-    Err(ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, remedy))
+    Err(ApiError::named(Code::InvalidArgument, ErrorName::WhichNetwork, sentence, remedy))
 }
 
 /// Like [`only`], but prefers running networks to stopped networks. An id that equals `name` always wins.
@@ -126,11 +126,11 @@ fn address_in(record: &NetworkRecord) -> Result<String, ApiError> {
     }
 
     let (name, state, hint) = if record.nodes.iter().any(|node| is_paused(&node)) {
-        ("NetworkPaused", "paused", "Resume it with `taonet net resume all`.".to_owned())
+        (ErrorName::NetworkPaused, "paused", "Resume it with `taonet net resume all`.".to_owned())
     } else {
-        ("NetworkDown", "not running", record.how_to_resume())
+        (ErrorName::NetworkDown, "not running", record.how_to_resume())
     };
-    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), &hint))
+    Err(ApiError::named(Code::NotFound, name, format!("{} is {state}", record.id), &hint))
 }
 
 fn accepts_connections(address: &str) -> bool {

@@ -62,7 +62,7 @@ use taonet_chain::{
     ledger::governance::{DEPOSITS, HOLDERS},
 };
 use taonet_node::{
-    ApiError, Client, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
+    ApiError, Client, ErrorName, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
 use taonet_simulator::{explain, scenario::file::nearest};
 
@@ -248,7 +248,7 @@ impl Names {
                 let sentence =
                     "this sr25519 key of the official SDK can be used only to sign transactions on a node";
                 let remedy = "Use another key; `taonet wallet create` makes one.";
-                Err(ApiError::new(Code::InvalidArgument, "BadKeyFile", sentence, remedy))
+                Err(ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, sentence, remedy))
             }
         }
     }
@@ -282,7 +282,12 @@ impl Names {
     pub(crate) fn locate(&self, text: &str) -> Result<String, ApiError> {
         if text.is_empty() {
             let hint = "Look for an extra comma in a list, or for a variable that is not set.";
-            return Err(ApiError::new(Code::NotFound, "UnknownKey", "a key or an account is empty", hint));
+            return Err(ApiError::named(
+                Code::NotFound,
+                ErrorName::UnknownKey,
+                "a key or an account is empty",
+                hint,
+            ));
         }
 
         // The user's own keys come first, then files, and then the development keys that have names.
@@ -315,7 +320,7 @@ impl Names {
 
         let hint =
             "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
-        ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {shown}"), &(tip + hint))
+        ApiError::named(Code::NotFound, ErrorName::UnknownKey, format!("unknown key {shown}"), &(tip + hint))
     }
 
     /// The account that `text` names.

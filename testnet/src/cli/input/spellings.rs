@@ -35,7 +35,7 @@ use taonet_chain::{
     genesis::spellings,
     params::{Param, names},
 };
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 use taonet_subnets::{
     Error,
     amount::{Alpha, Tao},
@@ -217,9 +217,9 @@ pub(crate) fn parameter(param: &Param, text: &str, yes: bool) -> Result<i128, Ap
             == Some(false)
     {
         let hint = format!("Write `{other}` if you meant that, or add --yes to use the chain's integer.");
-        return Err(ApiError::new(
+        return Err(ApiError::named(
             Code::PolicyViolation,
-            "NotConfirmed",
+            ErrorName::NotConfirmed,
             format!("{param} was not set"),
             &hint,
         ));

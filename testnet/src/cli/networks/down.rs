@@ -27,7 +27,7 @@ use clap::{ArgMatches, Args, parser::ValueSource};
 use serde_json::json;
 use std::{fs, process::ExitCode, sync::Arc, time::Duration};
 use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global, store::Syncs};
+use taonet_node::{ApiError, ErrorName, cli::Global, store::Syncs};
 
 /// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
 const WORTH_KEEPING: Duration = Duration::from_secs(600);
@@ -116,7 +116,7 @@ fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) 
     if must_be_named && !is_named && !record.is_running() {
         let sentence = format!("{id} is already stopped, and nothing was deleted");
         let remedy = format!("To delete it, name it: `taonet down {id}`. {}", record.how_to_resume());
-        return Err(ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, &remedy).into());
+        return Err(ApiError::named(Code::InvalidArgument, ErrorName::WhichNetwork, sentence, &remedy).into());
     }
 
     let is_guess = must_be_named && !is_named && typed.is_some();

@@ -34,7 +34,7 @@ use crate::{
             links::{Change, Faults, Quorum, describe, status_name},
             neuron_links::{self, ports},
         },
-        health::{Health, NO_QUORUM, forecast::will_stop},
+        health::{Health, forecast::will_stop},
         node::{self, Node, NodeState},
         record::{NetworkRecord, NodeRecord},
         time::{Productions, mode_name},
@@ -46,7 +46,7 @@ use processes::Action;
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{ApiError, cli::Global, proto::Status};
+use taonet_node::{ApiError, ErrorName, cli::Global, proto::Status};
 use taonet_subnets::values;
 
 #[derive(Debug, Subcommand)]
@@ -332,7 +332,7 @@ async fn heal_nodes(record: &mut NetworkRecord, all: bool, output: Output) -> Re
     // A missing quorum is no error if stopped nodes explain it. Any other problem is.
     let health = Health::of(record).await;
     let problem = health.problem();
-    let has_no_quorum = problem.as_ref().is_some_and(|problem| problem.name == NO_QUORUM);
+    let has_no_quorum = problem.as_ref().is_some_and(|problem| problem.is(ErrorName::NoQuorum));
     if nodes.is_empty() || (has_no_quorum && nodes.len() < record.nodes.len()) {
         return Ok(format!("healed; too few nodes are running to make blocks{absent_note}"));
     }

@@ -21,7 +21,7 @@ use crate::{
 };
 use std::{future::pending, pin::pin, time::Duration};
 use taonet_chain::{AccountId, Code, Hash};
-use taonet_node::{ApiError, Client, cli::Global, proto::Preparation};
+use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Preparation};
 use tokio::time::{sleep, timeout};
 
 /// How often a command checks whether a node has been paused.
@@ -156,9 +156,9 @@ pub(crate) async fn unless_lost<T>(
     // If the node does not answer, `wait` reports that.
     let loss = async || match client.prepare(signer).await.ok()? {
         now if now.branch != before.branch => Some(ApiError::reverted()),
-        now if now.nonce <= before.nonce && !replaces => Some(ApiError::new(
+        now if now.nonce <= before.nonce && !replaces => Some(ApiError::named(
             Code::Expired,
-            "Dropped",
+            ErrorName::Dropped,
             "the node has dropped the transaction",
             "Send it again.",
         )),
@@ -189,7 +189,7 @@ pub(crate) async fn unless_lost<T>(
 
 /// Whether a request has failed because the node has ended, or the connection to it has.
 fn is_disconnected(error: &ApiError) -> bool {
-    ["Unexpected", "Unreachable", "Stopping"].contains(&error.name.as_str())
+    error.known_name().is_some_and(ErrorName::is_disconnection)
 }
 
 /// Adds to an error what has become of the transaction that was being sent.
@@ -201,7 +201,7 @@ pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&
         error.remedy =
             format!("`taonet status` says why a node has exited. Before you send it again, {check}.");
     } else if let Some(id) = id
-        && [health::NO_QUORUM, "StillHeld"].contains(&error.name.as_str())
+        && error.known_name().is_some_and(ErrorName::leaves_transaction_pending)
     {
         error.sentence += &format!("; the transaction {id} stays pending");
     }

@@ -35,7 +35,7 @@ use taonet_chain::{
     },
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{ApiError, config::read_genesis, substrate::Progress};
+use taonet_node::{ApiError, ErrorName, config::read_genesis, substrate::Progress};
 use taonet_runtime::Download;
 use taonet_simulator::harness::NetworkSpec;
 
@@ -141,7 +141,7 @@ async fn download<T>(
 
 /// If only a proxy leads to the internet, the usual advice to try another node would not help.
 fn with_proxy_hint(mut error: ApiError) -> ApiError {
-    if error.name == "Unreachable"
+    if error.is(ErrorName::Unreachable)
         && let Some(variable) = crate::network::programs::proxy::variable()
     {
         error.remedy += &format!(

@@ -5,7 +5,7 @@
 
 use std::{fmt::Display, io, process::ExitCode};
 use taonet_chain::Code;
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 
 /// The exit code of a command whose arguments or input files are invalid.
 pub(crate) const EXIT_USAGE: u8 = 2;
@@ -32,7 +32,7 @@ pub(crate) struct CliError {
 impl CliError {
     /// An error with exit code 1.
     pub(crate) fn new(message: impl Display, hint: &str) -> CliError {
-        ApiError::new(Code::Unknown, "CommandFailed", message, hint).into()
+        ApiError::named(Code::Unknown, ErrorName::CommandFailed, message, hint).into()
     }
 
     /// An error with the exit code [`EXIT_USAGE`].
@@ -54,5 +54,5 @@ pub(crate) fn system(what: impl Display, error: &io::Error) -> ApiError {
         _ => taonet_node::error::remedy_for_open_files(&error.to_string())
             .unwrap_or("Check the permissions and limits (`ulimit -a`) of this user."),
     };
-    ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
+    ApiError::named(Code::Internal, ErrorName::System, format!("{what}: {error}"), hint)
 }

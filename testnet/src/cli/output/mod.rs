@@ -49,7 +49,7 @@ use std::{
 };
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
-use taonet_node::{ApiError, cli::Global};
+use taonet_node::{ApiError, cli::Global, log_marks};
 use taonet_simulator::layout;
 use tokio::{
     io::Interest,
@@ -65,11 +65,11 @@ impl Display for CliError {
         let (first, rest) = sentence.split_once('\n').unwrap_or((sentence, ""));
         let kind = if *number == 0 { String::new() } else { format!("{name} ({number}, {code}): ") };
 
-        f.write_str(&for_stderr("error: ", &format!("{kind}{first}")))?;
+        f.write_str(&for_stderr(log_marks::ERROR, &format!("{kind}{first}")))?;
         if !rest.is_empty() {
             writeln!(f, "{}", fit_stderr(&printable_lines(rest)))?;
         }
-        f.write_str(&for_stderr("try:   ", remedy))?;
+        f.write_str(&for_stderr(log_marks::HINT, remedy))?;
 
         match paid {
             Some(paid) => {

@@ -20,7 +20,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError, files,
+    ApiError, ErrorName, files,
     proto::{Checkpoint, Control, RevertRequest},
 };
 use tokio::time::{Instant, timeout};
@@ -166,7 +166,7 @@ async fn reverted(node: &Node, branch: u32, height: u64) -> Result<Control, ApiE
                 let sentence = format!("{name} exited during the revert");
                 let remedy =
                     format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");
-                return Err(ApiError::new(Code::Internal, "NodeEnded", sentence, &remedy));
+                return Err(ApiError::named(Code::Internal, ErrorName::NodeEnded, sentence, &remedy));
             }
         }
     }

@@ -33,7 +33,7 @@ use crate::network::{
 };
 use std::{fs, io::ErrorKind};
 use taonet_chain::{AccountId, Code};
-use taonet_node::{ApiError, links::LINKS_FILE, proto::Production};
+use taonet_node::{ApiError, ErrorName, links::LINKS_FILE, proto::Production};
 
 /// The marker file that exists from the start of mining until all running nodes are known to have the mined blocks.
 const MINED_MARKER: &str = ".mined";
@@ -73,7 +73,7 @@ impl TimeControl {
             let sentence =
                 format!("blocks stay manual until the nodes have the mined ones: {}", error.sentence);
             let remedy = format!("{} Then run `taonet dev blocks {}`.", error.remedy, mode_name(mode));
-            ApiError::new(Code::PolicyViolation, "StillHeld", sentence, &remedy)
+            ApiError::named(Code::PolicyViolation, ErrorName::StillHeld, sentence, &remedy)
         })?;
 
         match fs::remove_file(self.dir().join(MINED_MARKER)) {
@@ -228,12 +228,17 @@ impl TimeControl {
         }
 
         let sentence = format!("cut or muted links keep {} from {first}", cut_off.join(" "));
-        Err(ApiError::new(Code::PolicyViolation, "MightFork", sentence, "Run `taonet net heal` first."))
+        Err(ApiError::named(
+            Code::PolicyViolation,
+            ErrorName::MightFork,
+            sentence,
+            "Run `taonet net heal` first.",
+        ))
     }
 }
 
 /// The error for absent nodes that make mining unsafe. `why` continues the sentence that lists them.
 fn might_fork(absent: &[Absent], why: &str) -> ApiError {
     let remedy = format!("Run `{}` first.", remedies(absent).replace("; ", "` and `"));
-    ApiError::new(Code::PolicyViolation, "MightFork", format!("{}, {why}", list(absent)), &remedy)
+    ApiError::named(Code::PolicyViolation, ErrorName::MightFork, format!("{}, {why}", list(absent)), &remedy)
 }

@@ -29,7 +29,7 @@ use super::held::{Held, Holding};
 use crate::network::{
     health::{
         Health,
-        asking::{SILENT, in_order, in_time},
+        asking::{in_order, in_time},
         with_quorum,
     },
     neurons::VALIDATOR,
@@ -45,7 +45,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     client::Client,
     proto::{Control, Mined, Production, Subnet, mine_request::Until},
 };
@@ -150,7 +150,7 @@ impl TimeControl {
         for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
                 Ok(client) => nodes.push(Node { record: node.clone(), client }),
-                Err(error) if error.name == SILENT => {
+                Err(error) if error.is(ErrorName::NodeSilent) => {
                     absent.push(Absent { name: node.name.clone(), state: NodeState::of(node.process) });
                 }
                 Err(error) => return Err(error),
@@ -279,7 +279,7 @@ impl TimeControl {
         all.common().ok_or_else(|| {
             let sentence = format!("blocks are not made the same way on all nodes: {}", all.each());
             let remedy = "Choose one way for all: `taonet dev blocks interval`, or `manual`.";
-            ApiError::new(Code::PolicyViolation, "NodesDiffer", sentence, remedy)
+            ApiError::named(Code::PolicyViolation, ErrorName::NodesDiffer, sentence, remedy)
         })
     }
 
@@ -349,7 +349,7 @@ impl TimeControl {
 
         let sentence = format!("cannot restore the block production mode of {}", still_held.join(", "));
         let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
-        Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
+        Err(ApiError::named(Code::Internal, ErrorName::StillHeld, sentence, &remedy))
     }
 
     /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
@@ -370,7 +370,7 @@ impl TimeControl {
         // A node that has lost its database may not sign yet, but another one may.
         let mut started = self.client().mine(until, validators).await;
         for node in &self.nodes[1..] {
-            if started.as_ref().is_err_and(|error| error.name == "Observing") {
+            if started.as_ref().is_err_and(|error| error.is(ErrorName::Observing)) {
                 started = node.client.mine(until, validators).await;
             }
         }
@@ -448,7 +448,12 @@ impl TimeControl {
             return Ok(());
         }
         let sentence = format!("{}, and all nodes must take part", list(&self.absent));
-        Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
+        Err(ApiError::named(
+            Code::PolicyViolation,
+            ErrorName::NodesMissing,
+            sentence,
+            &remedies(&self.absent),
+        ))
     }
 }
 

@@ -22,7 +22,7 @@ use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io};
 use taonet_chain::AccountId;
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{ApiError, links};
+use taonet_node::{ApiError, ErrorName, links};
 use taonet_p2p::{NodeFaults, check_link};
 
 /// The faults of all links. Nodes are identified by their index.
@@ -105,7 +105,7 @@ impl Faults {
             let done = node.ask(|client| async move { client.set_links(&own).await }).await;
 
             // Only a development network has link faults, so any other has none to remove.
-            if done.as_ref().is_err_and(|error| error.name == "NotDev")
+            if done.as_ref().is_err_and(|error| error.is(ErrorName::NotDev))
                 && self.faulty_links().next().is_none()
             {
                 continue;

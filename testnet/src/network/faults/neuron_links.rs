@@ -26,7 +26,7 @@ use ports::OwnLink;
 use taonet_chain::Code;
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    ApiError, Client, neuron_links,
+    ApiError, Client, ErrorName, neuron_links,
     proto::{self, NeuronFaults},
 };
 use traffic::Reports;
@@ -103,7 +103,7 @@ impl NeuronChange {
 
 fn cannot_apply(neuron: &NeuronRecord, why: &str, remedy: &str) -> ApiError {
     let sentence = format!("the fault cannot reach {}: {why}", neuron.name);
-    ApiError::new(Code::PolicyViolation, "FaultCannotApply", sentence, remedy)
+    ApiError::named(Code::PolicyViolation, ErrorName::FaultCannotApply, sentence, remedy)
 }
 
 /// The index of a neuron in the record.

@@ -15,15 +15,12 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, Client, health::Facts};
+use taonet_node::{ApiError, Client, ErrorName, health::Facts};
 use tokio::{task::JoinSet, time::timeout};
 
 /// A running node that does not answer in this time is silent. The time allows for two surveys of the node's peers,
 /// because the node may first have to finish one for another client.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The name of the error for a node that gives no answer.
-pub(crate) const SILENT: &str = "NodeSilent";
 
 /// Whether a question that takes some seconds is mentioned on stderr. Only the command line turns this on.
 static ANNOUNCES_WAITS: AtomicBool = AtomicBool::new(false);
@@ -34,7 +31,7 @@ pub(crate) fn announce_waits(is_on: bool) {
 
 fn silent(name: &str, why: &str) -> ApiError {
     let remedy = "If the node does not come back, restart it. `taonet status` says how to fix a node on this computer.";
-    ApiError::new(Code::Unknown, SILENT, format!("{name}: {why}"), remedy)
+    ApiError::named(Code::Unknown, ErrorName::NodeSilent, format!("{name}: {why}"), remedy)
 }
 
 /// Waits for the answer of the node with this name or address, until it counts as silent.

@@ -21,7 +21,7 @@ use std::{collections::BTreeSet, fs};
 use taonet_chain::{AccountId, text::quoted};
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    Client,
+    Client, ErrorName,
     config::{DATABASE_NAME, HAS_BLOCKS},
     files,
     health::{self, HealthSnapshot, Member, Problem, Process, Recorded},
@@ -175,9 +175,9 @@ pub(super) fn suspended_command(record: &NetworkRecord) -> Option<Problem> {
     let (work, process) = Turn::suspended(&record.dir).or_else(without_turn)?;
 
     let (name, effect) = if holding.is_some() {
-        ("StillHeld", "no block comes")
+        (ErrorName::StillHeld, "no block comes")
     } else {
-        ("CommandSuspended", "other commands wait")
+        (ErrorName::CommandSuspended, "other commands wait")
     };
     let sentence = format!("a command was suspended while {work}, so {effect}");
     let remedy = format!("continue it with fg in its terminal, or with `kill -CONT {}`", process.pid);
@@ -195,7 +195,11 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
         let name = &neuron.name;
         let role = &neuron.role;
         let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
-        return Some(Problem::lasting("NeuronDead", sentence, snapshot.command(&format!("restart {name}"))));
+        return Some(Problem::lasting(
+            ErrorName::NeuronDead,
+            sentence,
+            snapshot.command(&format!("restart {name}")),
+        ));
     }
 
     let (what, verb) = match NodeState::of(neuron.process) {
@@ -208,5 +212,5 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
     let name = &neuron.name;
     let role = &neuron.role;
     let remedy = snapshot.command(&format!("{verb} {name}"));
-    Some(Problem::lasting("NeuronDown", format!("the {role} {name} {what}"), remedy))
+    Some(Problem::lasting(ErrorName::NeuronDown, format!("the {role} {name} {what}"), remedy))
 }

@@ -9,6 +9,7 @@ use crate::network::{
     process::{Process, signal_name},
     stored::record::{NeuronRecord, NodeRecord},
 };
+use taonet_node::log_marks;
 
 const STOPPED: &str = "asked to stop (SIGTERM or SIGINT)";
 
@@ -62,16 +63,16 @@ impl NeuronRecord {
 /// The last reason that a log gives, unless the process has started again after it.
 fn of_log(log: &[String]) -> Option<String> {
     // A node logs this line at each start, so anything before it belongs to an earlier run.
-    let last_run = log.iter().enumerate().rev().take_while(|(_, line)| !line.contains("serves clients on"));
+    let last_run = log.iter().enumerate().rev().take_while(|(_, line)| !line.contains(log_marks::STARTED));
 
     for (index, line) in last_run {
-        if line.starts_with("error: ") || line.contains("panicked at") {
+        if line.starts_with(log_marks::ERROR) || line.contains("panicked at") {
             // The message may go on for a few lines. Leave out the hint that follows it.
-            let more = log[index + 1..].iter().take(4).take_while(|line| !line.starts_with("try: "));
+            let more = log[index + 1..].iter().take(4).take_while(|line| !line.starts_with(log_marks::HINT));
             return Some(more.fold(line.clone(), |text, line| text + " " + line.trim()));
         } else if line == KILLED {
             return Some(line.clone());
-        } else if line.ends_with(" stopping") {
+        } else if line.rsplit_once(' ').is_some_and(|(_, word)| word == log_marks::STOPPING) {
             return Some(STOPPED.to_owned());
         }
     }

@@ -25,7 +25,7 @@ use std::{
     os::unix::fs::DirBuilderExt,
     path::PathBuf,
 };
-use taonet_node::{ApiError, refusals};
+use taonet_node::{ApiError, ErrorName, refusals};
 
 /// The number of failures whose logs are kept. One drill can have thirteen.
 const KEPT: usize = 20;
@@ -108,7 +108,8 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Di
     let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
 
     // Look for a transaction that was sent to the wrong subnet.
-    let netuid = |line: &String| line.split_once(": ")?.0.split_once(" on subnet ")?.1.parse::<u16>().ok();
+    let netuid =
+        |line: &String| line.split_once(": ")?.0.split_once(refusals::ON_SUBNET)?.1.parse::<u16>().ok();
     let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
 
     let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
@@ -181,7 +182,7 @@ pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
 pub(crate) fn with_kept_logs(record: &NetworkRecord, mut error: ApiError) -> ApiError {
     // After an opened wallet the start is tried again, so those logs are not worth keeping.
-    if error.name != wallet::OPENED_WALLET && !error.sentence.contains(KEPT_IN) {
+    if !error.is(ErrorName::OpenedWallet) && !error.sentence.contains(KEPT_IN) {
         error.sentence += &format!("\n  {}", keep_logs(record));
     }
     error

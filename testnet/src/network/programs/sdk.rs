@@ -28,7 +28,7 @@ use crate::network::{
     stored::record::{NetworkRecord, NeuronRecord},
 };
 use std::{collections::BTreeMap, ffi::OsString, path::Path};
-use taonet_chain::{AccountId, Genesis, genesis::GenesisAccount, keys::DEV_ACCOUNTS};
+use taonet_chain::{AccountId, CallError, Genesis, genesis::GenesisAccount, keys::DEV_ACCOUNTS};
 use taonet_simulator::harness::NetworkSpec;
 
 /// The port at which the SDK looks for a local network.
@@ -208,7 +208,8 @@ fn copy_balances(genesis: &mut Genesis, copies: &[(AccountId, AccountId)]) {
 
 /// Returns a remedy if a program's log shows that the SDK ran without the shim.
 pub(crate) fn remedy(log: &str) -> Option<&'static str> {
-    let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", "encrypted for the public drand beacon"];
+    let refusal = CallError::TimelockNeedsShim;
+    let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", refusal.name(), refusal.sentence()];
     signs.iter().any(|words| log.contains(words)).then_some(
         "the program ran without taonet's shim, which Python loads from PYTHONPATH; add to that variable instead of \
          replacing it (PYTHONPATH=$PYTHONPATH:src), and do not start Python with -I, -E or -S",

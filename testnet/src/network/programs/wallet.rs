@@ -9,7 +9,7 @@
 //!    0600. A derived key has no `secretPhrase`. The SDK's wallet path is the folder of the network.
 //! 2. If nothing says whether a program uses the SDK ([`super::sdk`]), it starts with ed25519 keys, and its wrapper
 //!    watches the wallet. Only Linux can do that.
-//! 3. If such a program opens the wallet, the start fails with [`OPENED_WALLET`]. This process remembers the command,
+//! 3. If such a program opens the wallet, the start fails with `OpenedWallet`. This process remembers the command,
 //!    and the caller starts again ([`Attempt`]). This time the neuron gets sr25519 keys.
 //! 4. A program may open its wallet after its first transaction. So a start ends only when the undecided programs have
 //!    come to rest ([`settle`]). If one opens its wallet later still, waits and `status` warn of it.
@@ -30,7 +30,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
-use taonet_node::{ApiError, files};
+use taonet_node::{ApiError, ErrorName, files};
 use tokio::{
     net::unix::pipe::Receiver,
     time::{Instant, sleep},
@@ -41,9 +41,6 @@ pub(crate) const HOTKEY_FILE: &str = "hotkeys/default";
 
 /// The file with the secret of each key, and the file without it: first the coldkey's, then the hotkey's.
 const FILES: [[&str; 2]; 2] = [["coldkey", "coldkeypub.txt"], [HOTKEY_FILE, "hotkeys/defaultpub.txt"]];
-
-/// The name of the error for a program that has opened a wallet with ed25519 keys.
-pub(crate) const OPENED_WALLET: &str = "OpenedWallet";
 
 /// What to do if the network cannot start again by itself.
 pub(crate) const DECLARE: &str =
@@ -172,7 +169,7 @@ async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
     let names: Vec<&str> = opened.iter().map(|neuron| neuron.name.as_str()).collect();
     let error = failure(&names.join(" "), "opened a wallet of the SDK");
     Err(ApiError {
-        name: OPENED_WALLET.into(),
+        name: ErrorName::OpenedWallet.as_str().into(),
         remedy: "write `sdk = true` beside the command".into(),
         ..error
     })

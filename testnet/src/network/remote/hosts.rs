@@ -47,7 +47,7 @@ use std::{
 };
 use taonet_chain::{Code, DevOptions, Genesis};
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     client::Access,
     config::{DATABASE_NAME, create_never_signed},
     files,
@@ -363,7 +363,7 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
 async fn status_of(host: &str, access: &Access) -> Result<Status, ApiError> {
     let ask = async |scheme| access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?.status().await;
     match ask("http").await {
-        Err(error) if error.name == "TlsNeeded" && access.ca.is_some() => {
+        Err(error) if error.is(ErrorName::TlsNeeded) && access.ca.is_some() => {
             ask("https").await.map_err(|failed| ApiError { sentence: failed.sentence, ..error })
         }
         answer => answer,

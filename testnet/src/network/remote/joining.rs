@@ -29,7 +29,7 @@ use std::{
 };
 use taonet_chain::{Code, Genesis, Keypair};
 use taonet_node::{
-    ApiError, Config,
+    ApiError, Config, ErrorName,
     client::Access,
     config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed, save_key},
     files,
@@ -100,7 +100,7 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
         let ours = env!("CARGO_PKG_VERSION");
         let remedy =
             format!("Use the network's version of taonet, {}; this is {ours}.", theirs.escape_debug());
-        ApiError::new(Code::PolicyViolation, "OtherVersion", what, &remedy)
+        ApiError::named(Code::PolicyViolation, ErrorName::OtherVersion, what, &remedy)
     };
 
     if theirs != env!("CARGO_PKG_VERSION") {

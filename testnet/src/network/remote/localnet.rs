@@ -31,7 +31,7 @@ use taonet_chain::{
     Code, Genesis, Timing,
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{ApiError, proto::Block, store::Syncs};
+use taonet_node::{ApiError, ErrorName, proto::Block, store::Syncs};
 
 /// The name of the network.
 const ID: &str = "localnet";
@@ -62,8 +62,9 @@ pub(crate) struct Started {
 
 /// Starts the node, and waits until it answers. The folder stays when the network stops.
 pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
-    let refuse =
-        |sentence, remedy| Err(ApiError::new(Code::InvalidArgument, "CommandFailed", sentence, remedy));
+    let refuse = |sentence, remedy| {
+        Err(ApiError::named(Code::InvalidArgument, ErrorName::CommandFailed, sentence, remedy))
+    };
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
 
     // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.

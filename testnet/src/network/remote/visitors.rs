@@ -25,7 +25,7 @@ use std::{
 };
 use taonet_chain::DevOptions;
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     files,
     health::Problem,
@@ -141,7 +141,7 @@ impl NetworkRecord {
             "`taonet down --keep {id}`; then, with the computer's new address: \
              taonet up -d --name {id} --insecure --listen ADDRESS"
         );
-        Some(Problem::lasting("AddressGone", sentence, remedy))
+        Some(Problem::lasting(ErrorName::AddressGone, sentence, remedy))
     }
 
     /// Fails if this computer no longer has the shared address.

@@ -7,7 +7,7 @@ use super::{
 use crate::network::node::NodeState;
 use std::{path::Path, time::Duration};
 use taonet_chain::Code;
-use taonet_node::{ApiError, config::DATABASE_NAME, files, store::Saved};
+use taonet_node::{ApiError, ErrorName, config::DATABASE_NAME, files, store::Saved};
 use tokio::time::{Instant, sleep};
 
 /// How long a running node may go without a new block before it counts as left behind.
@@ -111,5 +111,5 @@ fn only_copy(owner: &NodeRecord, (_, height): Place, others: &[&NodeRecord]) -> 
 
     let sentence = format!("{} was not removed, because no other node has its block {height}", owner.name);
     let remedy = format!("Let another node fetch the block with {}, and try again.", steps.join(" and "));
-    ApiError::new(Code::PolicyViolation, "OnlyCopy", sentence, &remedy)
+    ApiError::named(Code::PolicyViolation, ErrorName::OnlyCopy, sentence, &remedy)
 }

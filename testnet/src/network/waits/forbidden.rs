@@ -22,7 +22,7 @@ use crate::network::{
     },
 };
 use taonet_chain::{Call, CallError, Code, Hash, calls::COMMIT_REVEAL_VERSION};
-use taonet_node::{ApiError, Client, config::parse_secret};
+use taonet_node::{ApiError, Client, ErrorName, config::parse_secret};
 
 /// The parameter with the blocks between two weights of a validator.
 pub(crate) const RATE_LIMIT: &str = "weights_set_rate_limit";
@@ -96,7 +96,7 @@ async fn refusal(
         Ok(forecast) => Ok(forecast.error.map(ApiError::from)),
         Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => Err(error),
         // The validator has just sent a transaction of its own.
-        Err(error) if error.name.starts_with("Nonce") => Ok(None),
+        Err(error) if error.known_name().is_some_and(ErrorName::is_wrong_nonce) => Ok(None),
         Err(error) => Ok(Some(error)),
     }
 }

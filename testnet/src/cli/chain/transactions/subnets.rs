@@ -28,7 +28,7 @@ use crate::cli::{
 use clap::Args;
 use std::num::NonZeroUsize;
 use taonet_chain::{AccountId, Call, Code, Hash, call::SubnetIdentity, ledger::subnets::ROOT, params::Param};
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 use taonet_subnets::{amount::Tao, yuma::mechanisms::WHOLE};
 
 /// The commands that create subnets and register neurons.
@@ -301,7 +301,7 @@ async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> 
             "Pay to register (`taonet subnets register`), or let the sudo account run `taonet hparams set \
              {command}`. Under runtime 495, use `taonet subnets register --pow`."
         );
-        Err(ApiError::new(Code::Disabled, "WorkDoesNotPay", sentence, &hint))
+        Err(ApiError::named(Code::Disabled, ErrorName::WorkDoesNotPay, sentence, &hint))
     };
     if session.parameter(None, "pow_registration").await? != "true" {
         return disabled("proof-of-work registration is disabled", "pow_registration true");

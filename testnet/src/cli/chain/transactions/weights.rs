@@ -41,7 +41,7 @@ use taonet_chain::{
     encoding::expect_serialized,
     ledger::{epochs::Mechanism, subnets::ROOT},
 };
-use taonet_node::{ApiError, proto};
+use taonet_node::{ApiError, ErrorName, proto};
 use taonet_subnets::yuma::{
     mechanisms::storage_index,
     submission::{Commitment, WeightsPayload},
@@ -254,7 +254,12 @@ impl Secret {
 
         let secret = serde_json::from_str(&text).map_err(|error| {
             let hint = "Pass the weights and the salt as options.";
-            ApiError::new(Code::InvalidArgument, "BadSecret", format!("{}: {error}", file.display()), hint)
+            ApiError::named(
+                Code::InvalidArgument,
+                ErrorName::BadSecret,
+                format!("{}: {error}", file.display()),
+                hint,
+            )
         })?;
         Ok(Some((secret, file)))
     }
@@ -426,7 +431,7 @@ fn due_secrets(commits: &proto::Commits) -> Result<Vec<(Secret, PathBuf)>, ApiEr
     if found.is_empty() {
         let hint = "Pass the committed values with --uids, --weights, --salt and --version-key.";
         let sentence = "the committed weights are not stored on this computer";
-        return Err(ApiError::new(Code::NotFound, "UnknownSecret", sentence, hint));
+        return Err(ApiError::named(Code::NotFound, ErrorName::UnknownSecret, sentence, hint));
     }
     Ok(found)
 }
@@ -448,12 +453,12 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
                 commits.epoch
             );
             let hint = "Wait for that epoch: `taonet subnets show NETUID` shows when the next one starts.";
-            ApiError::new(Code::TooEarly, "RevealTooEarly", sentence, hint)
+            ApiError::named(Code::TooEarly, ErrorName::Call(CallError::RevealTooEarly), sentence, hint)
         }
         None if !commits.timelocked.is_empty() => {
             let sentence = "the hotkey's open commits are time-locked";
             let hint = "Nothing to do: the chain reveals them.";
-            ApiError::new(Code::NotFound, "NoWeightsCommitFound", sentence, hint)
+            ApiError::named(Code::NotFound, ErrorName::Call(CallError::NoWeightsCommitFound), sentence, hint)
         }
         None if !commits.by_hash.is_empty() => {
             let last = commits.by_hash.iter().map(reveal_epoch).max().unwrap_or(0);
@@ -465,7 +470,12 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
         }
         None => {
             let hint = "Commit first: `taonet weights commit`.";
-            ApiError::new(Code::NotFound, "NoWeightsCommitFound", "the hotkey has no open commit", hint)
+            ApiError::named(
+                Code::NotFound,
+                ErrorName::Call(CallError::NoWeightsCommitFound),
+                "the hotkey has no open commit",
+                hint,
+            )
         }
     })
 }

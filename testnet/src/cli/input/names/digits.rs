@@ -19,7 +19,7 @@ use std::{
     thread,
 };
 use taonet_chain::{AccountId, Code, Keypair};
-use taonet_node::{ApiError, client::BlockingClient, config::hex_bytes, files};
+use taonet_node::{ApiError, ErrorName, client::BlockingClient, config::hex_bytes, files};
 
 impl Names {
     /// Records that this command changes nothing, so that ambiguous digits can safely be read as a seed.
@@ -68,7 +68,12 @@ impl Names {
                 let sentence =
                     "64 hex digits have two meanings here: the public key of an account, or its secret seed";
                 let remedy = "Write `public:0x…` or `seed:0x…`, or use the account's address.";
-                return Some(Err(ApiError::new(Code::InvalidArgument, "AmbiguousAccount", sentence, remedy)));
+                return Some(Err(ApiError::named(
+                    Code::InvalidArgument,
+                    ErrorName::AmbiguousAccount,
+                    sentence,
+                    remedy,
+                )));
             }
             _ => return None,
         };

@@ -14,7 +14,7 @@ use crate::{
 use serde_json::json;
 use std::{path::Path, process::ExitCode};
 use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global, health::HealthSnapshot};
+use taonet_node::{ApiError, ErrorName, cli::Global, health::HealthSnapshot};
 
 pub(super) fn run(global: &Global) -> CommandResult {
     let record = if global.rpc.is_empty() || global.network.is_some() {
@@ -93,5 +93,5 @@ fn confirm(survey: &Survey) -> Result<(), ApiError> {
     }
     let sentence = format!("the chain was not resumed, because that would {step}: {copies}");
     let remedy = "Bring back the nodes or the databases that may have more blocks, or add --yes.";
-    Err(ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, remedy))
+    Err(ApiError::named(Code::PolicyViolation, ErrorName::NotConfirmed, sentence, remedy))
 }

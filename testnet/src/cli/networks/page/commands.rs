@@ -27,7 +27,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 use tokio::time::timeout;
 
 /// The prefix of a command whose output is wanted as JSON.
@@ -140,8 +140,9 @@ pub(super) fn only_reads(line: &str) -> bool {
 fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
     let line = line.strip_prefix(AS_JSON).unwrap_or(line);
     let is_in = |patterns: &[&str]| patterns.iter().any(|pattern| matches_pattern(line, pattern));
-    let refusal =
-        |sentence| ApiError::new(Code::PolicyViolation, "NotAllowed", sentence, "Run it in a shell.");
+    let refusal = |sentence| {
+        ApiError::named(Code::PolicyViolation, ErrorName::NotAllowed, sentence, "Run it in a shell.")
+    };
 
     if is_in(&CHANGES) {
         if !is_dev {

@@ -36,7 +36,7 @@ use std::{
 use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    ApiError, Client,
+    ApiError, Client, ErrorName,
     cli::Global,
     client::BlockingClient,
     config::load_genesis,
@@ -432,8 +432,8 @@ fn connect_to_highest(
     let best =
         heights.zip(&record.nodes).filter(|(height, _)| height.is_some()).max_by_key(|(height, _)| *height);
     let remedy = "Start them with `taonet net restart all`.";
-    let (_, node) =
-        best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?;
+    let (_, node) = best
+        .ok_or_else(|| ApiError::named(Code::Unknown, ErrorName::NetworkDown, "no node answers", remedy))?;
     let (address, access) = node.api_access();
     BlockingClient::connect(&address, &access)
 }

@@ -7,6 +7,7 @@ use crate::{
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::CallError;
 use taonet_node::{
+    ErrorName,
     health::Verdict,
     proto::{Status, Subnet},
 };
@@ -106,7 +107,7 @@ impl Members {
             text += &wrap("", 2, &format!("{}: {note}", names.join(" ")));
         }
 
-        let is_stopped = verdict.problems.iter().any(|problem| problem.name == "NetworkDown");
+        let is_stopped = verdict.problems.iter().any(|problem| problem.name == ErrorName::NetworkDown);
         if is_stopped {
             text + &format!("No node is running. {}\n", record.how_to_resume())
         } else {

@@ -3,11 +3,11 @@
 use super::verdict;
 use crate::{
     cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table},
-    network::health::asking::{SILENT, in_order, in_time},
+    network::health::asking::{in_order, in_time},
 };
 use serde_json::json;
 use taonet_node::{
-    ApiError,
+    ApiError, ErrorName,
     cli::Global,
     client::Access,
     health::{Facts, HealthSnapshot, Problem, Verdict},
@@ -79,7 +79,7 @@ async fn check_health(global: &Global) -> Result<(Verdict, HealthSnapshot), CliE
     for (address, error) in errors {
         let sentence = format!("{address} cannot be asked: {}", error.sentence);
         let remedy = "start or restart that node on its computer".into();
-        verdict.problems.push(Problem::lasting(SILENT, sentence, remedy));
+        verdict.problems.push(Problem::lasting(ErrorName::NodeSilent, sentence, remedy));
     }
 
     Ok((verdict, snapshot))

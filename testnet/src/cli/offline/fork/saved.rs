@@ -14,7 +14,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::Genesis;
-use taonet_node::{ApiError, files};
+use taonet_node::{ApiError, ErrorName, files};
 use taonet_runtime::Download;
 
 /// The size limit for the file of an interrupted fork: more than all values that a fork reads, with their keys.
@@ -120,7 +120,7 @@ impl Pages {
             }
             (_, Some(Err(why))) => Err(why.clone()),
             // The file has the pages of another block, or of one that this node cannot complete.
-            _ if self.is_of_earlier_block && (self.file.is_none() || error.name == "StateDiscarded") => {
+            _ if self.is_of_earlier_block && (self.file.is_none() || error.is(ErrorName::StateDiscarded)) => {
                 return error;
             }
             _ if self.path.exists() => {

@@ -26,7 +26,7 @@ use std::{
     time::Duration,
 };
 use taonet_node::{
-    ApiError, files, neuron_links,
+    ApiError, ErrorName, files, neuron_links,
     proto::{NeuronFaults, NeuronLink, NeuronLinkList},
 };
 use tokio::time::{sleep, timeout};
@@ -139,7 +139,7 @@ pub(crate) async fn are_possible(record: &NetworkRecord) -> Result<bool, ApiErro
 
     match first_running(record).await?.neuron_links().await {
         // The node may have been started by an earlier release.
-        Err(error) if matches!(error.name.as_str(), "NotDev" | "Unimplemented") => Ok(false),
+        Err(error) if error.is(ErrorName::NotDev) || error.is(ErrorName::Unimplemented) => Ok(false),
         answer => answer.map(|_| true).map_err(request_failure),
     }
 }

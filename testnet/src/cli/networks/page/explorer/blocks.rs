@@ -14,7 +14,7 @@ use crate::cli::{
     output::{Output, exact, grouped, shorten},
 };
 use taonet_chain::Hash;
-use taonet_node::{ApiError, proto};
+use taonet_node::{ApiError, ErrorName, proto};
 
 /// The number of blocks on one page of their list.
 const LISTED: u64 = 20;
@@ -25,10 +25,6 @@ const MAX_EPOCHS: usize = 3;
 /// The state at a block, with its hotkeys and balances, is read only for this many of the newest blocks, because an
 /// archive node needs seconds for an old state.
 const WITH_STATE: u64 = 1_000;
-
-/// The errors that mean that the sender had too little TAO.
-const OF_BALANCE: [&str; 4] =
-    ["InsufficientBalance", "InsufficientTaoBalance", "NotEnoughBalanceToStake", "CannotAffordLockCost"];
 
 /// Formats the result of a call. For an error, adds the error's name and a button that explains it. The explanation
 /// includes `balance_note`, and `command` is the `taonet` command that shows the same error.
@@ -196,7 +192,8 @@ impl Explorer<'_> {
         address: &str,
         error: Option<&proto::ErrorDetail>,
     ) -> Result<String, ApiError> {
-        let is_about_it = error.is_some_and(|error| OF_BALANCE.contains(&error.name.as_str()));
+        let is_about_it =
+            error.and_then(|error| ErrorName::parse(&error.name)).is_some_and(ErrorName::is_lack_of_tao);
         if !is_about_it || !self.has_state(height).await? {
             return Ok(String::new());
         }
