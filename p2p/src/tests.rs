@@ -86,9 +86,10 @@ fn block(bytes: usize) -> Block {
     Block { header, evidence: Vec::new(), transactions }
 }
 
-/// Awaits `future`, and panics after half a minute. That is far longer than any step takes, even on a busy machine.
+/// Awaits `future`, and panics after two minutes. On a busy machine, a node may refuse a peer as too slow, so this must
+/// be well above [`crate::config::REFUSED_RETRY`].
 pub(crate) async fn within<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(Duration::from_secs(30), future).await.expect("nothing happened for 30 seconds")
+    tokio::time::timeout(Duration::from_secs(120), future).await.expect("nothing happened for two minutes")
 }
 
 /// A free port of 127.0.0.1.
@@ -302,7 +303,8 @@ async fn a_peer_of_another_network_is_refused_on_both_sides() {
         assert_eq!(refusal(&mut theirs).await, named(NETWORK));
         for node in [&ours, &theirs] {
             assert!(node.network.peers.borrow().is_empty());
-            assert_eq!(node.count("taonet_p2p_refused_total{reason=\"OtherNetwork\"}"), 1);
+            // A node that is too slow to see why it was refused dials again.
+            assert!(node.count("taonet_p2p_refused_total{reason=\"OtherNetwork\"}") >= 1);
         }
     }
 }

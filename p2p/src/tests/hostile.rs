@@ -6,8 +6,8 @@ use crate::{
     address::{keypair, peer_id},
     codec::{Announcement, Frames, Names, Request, Response, inline},
     config::{
-        CONTROL_FRAMES, FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, GOSSIP_FRAME_BYTES, HANDSHAKES, TURN_BYTES,
-        VIOLATIONS,
+        CONTROL_FRAMES, FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, GOSSIP_FRAME_BYTES, HANDSHAKES, IDLE_TIME,
+        TURN_BYTES, VIOLATIONS,
     },
     gossip::{self, Gossip, GossipEvent},
     swarm_loop::{Behaviour, BehaviourEvent, direct},
@@ -55,7 +55,7 @@ impl Hostile {
         let links = FaultControl::new(NodeFaults::default()).unwrap();
         let transport =
             transport::build(&key, &links, Throttle::new(&Limits::default()), Duration::MAX).unwrap();
-        let settings = swarm::Config::with_tokio_executor();
+        let settings = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
         let mut swarm = Swarm::new(transport, behaviour, key.public().to_peer_id(), settings);
         swarm.dial(victim.network.listening[0].multiaddr()).unwrap();
         let mut hostile = Hostile { swarm, names };
@@ -83,32 +83,44 @@ impl Hostile {
         self.until(|event| matches!(event, SwarmEvent::ConnectionClosed { num_established: 0, .. })).await;
     }
 
-    /// Waits for a request and answers it.
-    async fn respond(&mut self, response: Response) {
+    /// Waits for a request, and returns it with the channel for its response.
+    async fn next_request(&mut self) -> (Request, ResponseChannel<Response>) {
         loop {
-            let SwarmEvent::Behaviour(BehaviourEvent::Direct(event)) = self.swarm.select_next_some().await
-            else {
-                continue;
-            };
-            if let Event::Message { message: request_response::Message::Request { channel, .. }, .. } = event
+            if let SwarmEvent::Behaviour(BehaviourEvent::Direct(Event::Message {
+                message: request_response::Message::Request { request, channel, .. },
+                ..
+            })) = self.swarm.select_next_some().await
             {
-                self.swarm.behaviour_mut().direct.send_response(channel, response).unwrap();
-                return;
+                return (request.expect("the victim's requests are well-formed"), channel);
             }
         }
     }
 
-    /// Waits for a number of requests and answers none of them.
-    async fn hold_requests(&mut self, count: usize) -> Vec<ResponseChannel<Response>> {
+    /// Waits until the victim asks for a body. The victim also announces its reach, on a timer, so the next request
+    /// need not be a fetch.
+    async fn next_fetch(&mut self) -> ResponseChannel<Response> {
+        loop {
+            let (request, channel) = self.next_request().await;
+            if matches!(request, Request::Body(_)) {
+                return channel;
+            }
+
+            // This fails only if the victim has stopped waiting.
+            let _ = self.swarm.behaviour_mut().direct.send_response(channel, Response::Received);
+        }
+    }
+
+    /// Waits for a fetch and answers it.
+    async fn respond(&mut self, response: Response) {
+        let channel = self.next_fetch().await;
+        self.swarm.behaviour_mut().direct.send_response(channel, response).unwrap();
+    }
+
+    /// Waits for a number of fetches and answers none of them.
+    async fn hold_fetches(&mut self, count: usize) -> Vec<ResponseChannel<Response>> {
         let mut held = Vec::new();
         while held.len() < count {
-            if let SwarmEvent::Behaviour(BehaviourEvent::Direct(Event::Message {
-                message: request_response::Message::Request { channel, .. },
-                ..
-            })) = within(self.swarm.select_next_some()).await
-            {
-                held.push(channel);
-            }
+            held.push(within(self.next_fetch()).await);
         }
         held
     }
@@ -249,7 +261,7 @@ async fn silent_strangers_do_not_keep_an_authoritys_proposal_away() {
             };
             hostile.publish(announcement.payload());
         }
-        held.push(hostile.hold_requests(FETCHES_PER_PEER).await);
+        held.push(hostile.hold_fetches(FETCHES_PER_PEER).await);
         tokio::spawn(async move { while hostile.swarm.next().await.is_some() {} });
     }
     let long = proposal(2 * GOSSIP_BYTES);
