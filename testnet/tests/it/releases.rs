@@ -30,7 +30,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 6, "{names:?}");
+    assert!(names.len() >= 7, "{names:?}");
     names
 }
 
@@ -45,7 +45,7 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
-        "0.5.0" => 4,
+        "0.5.0" | "0.6.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -242,6 +242,7 @@ kept_networks! {
     the_kept_network_of_0_3_0_has_its_values_and_goes_on "0.3.0";
     the_kept_network_of_0_4_0_has_its_values_and_goes_on "0.4.0";
     the_kept_network_of_0_5_0_has_its_values_and_goes_on "0.5.0";
+    the_kept_network_of_0_6_0_has_its_values_and_goes_on "0.6.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
