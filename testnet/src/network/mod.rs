@@ -85,12 +85,8 @@ use process::{OwnerLock, Process};
 use programs::{failure, home_copy, sleeps, wallet};
 use record::{Home, NetworkRecord, NeuronRecord, NodeRecord};
 use remote::visitors::Opening;
-use std::{fs, io, time::Duration};
-use stored::{
-    folders::{remove_folder, unwritable},
-    kept::Named,
-    syncs,
-};
+use std::{io, time::Duration};
+use stored::{folders::unwritable, kept::Named, ownership, syncs};
 use taonet_chain::params::runtimes::Runtime;
 use taonet_node::{
     ApiError, ErrorName,
@@ -162,9 +158,9 @@ impl Drop for Running {
             return;
         }
 
-        if !self.keep_folder && !self.record.is_kept() {
+        if !self.keep_folder && !self.record.folder().kept().is_set() {
             // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
-            let _ = remove_folder(&self.record.dir);
+            let _ = ownership::remove_network(&self.record.dir);
         } else if let Err(error) = syncs::set(&self.record.dir, Syncs::On) {
             print_stderr(&format!("warning: cannot sync {} to the disk: {error}", self.record.dir.display()));
         }
@@ -374,7 +370,7 @@ impl Running {
         let lock = Named::write_origin(name, &record.dir)
             .and_then(|()| OwnerLock::take(&record.dir))
             .and_then(|lock| record.write().map(|()| lock));
-        let lock = lock.map_err(unwritable).inspect_err(|_| drop(fs::remove_dir_all(&record.dir)))?;
+        let lock = lock.map_err(unwritable).inspect_err(|_| drop(ownership::remove_network(&record.dir)))?;
 
         announce(&record, options, screen);
         let nodes = Vec::new();

@@ -2,7 +2,7 @@
 //!
 //! A neuron's record comes from `of_setup` (a description) or `neurons` (the development preset). `write` then creates
 //! its folder, and `start` runs the `command` that is built from the record. Other commands learn what has happened to
-//! a neuron from marker files beside its log, such as `KILLED` and `FINISHED` (`stored/record.rs`).
+//! a neuron from marker files beside its log (`stored/layout.rs`).
 //!
 //! Rules:
 //! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
@@ -22,19 +22,19 @@
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{
-    faults::neuron_links::ports::{self, OwnLink},
+    faults::neuron_links::{ports, ports::OwnLink},
     key,
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     ports::Ports,
     process::{Process, stop_all, wait_until},
     programs::{home_copy, proxy, sdk, shim, user_home, wallet, wrapper},
     stored::{
-        record::{
-            FINISHED, KILLED, NetworkRecord, NeuronRecord, NodeRecord, OPENED, RESTARTING, UNDECIDED, taonet,
-        },
+        folders::unwritable,
+        layout::NeuronDir,
+        record::{NetworkRecord, NeuronRecord, NodeRecord, taonet},
         syncs,
     },
-    waits::{on_chain, outdated_sdk, version_key},
+    waits::{on_chain, version_key},
 };
 use rustix::process::Signal;
 use std::{
@@ -53,11 +53,8 @@ use taonet_chain::{
     },
     roles::payments::customer_key,
 };
-use taonet_node::{ApiError, Client, client::Access, files};
-use taonet_simulator::harness::{
-    MinerSpec, NetworkSpec,
-    keys::{self, KeyName},
-};
+use taonet_node::{ApiError, Client, client::Access};
+use taonet_simulator::harness::{MinerSpec, NetworkSpec, keys, keys::KeyName};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, registry::AnyTask},
@@ -167,20 +164,21 @@ fn method_and_policy(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<
 /// completed record.
 pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> io::Result<NeuronRecord> {
     let dir = network.join(&neuron.name);
+    let folder = NeuronDir::at(&dir);
     fs::create_dir_all(&dir)?;
     if neuron.sdk != Some(true) {
         let key = Keypair::from_uri(&neuron.uri);
         let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
-        syncs::save_key(network, &neuron.name, &key)?;
+        syncs::save_key(network, &folder.key(), &key)?;
     }
 
     if let Some(questions) = &neuron.questions {
-        fs::write(dir.join("questions"), questions)?;
+        fs::write(folder.questions(), questions)?;
     }
 
     let has_axon = neuron.program.is_some() || neuron.role == MINER;
     let axon_port = if has_axon { Some(ports.reserve(neuron.axon_port.unwrap_or(0))?) } else { None };
-    let neuron = NeuronRecord { log: dir.join("log"), axon_port, ..neuron };
+    let neuron = NeuronRecord { log: folder.log(), axon_port, ..neuron };
 
     // A custom program gets a wallet, and none of the settings of built-in neurons.
     if neuron.program.is_some() {
@@ -188,7 +186,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
         fs::write(&neuron.log, "")?;
         // `sdk` is stored as `Some(false)` below, so only this marker tells the wrapper to watch the wallet.
         if neuron.sdk.is_none() {
-            fs::write(dir.join(UNDECIDED), "")?;
+            folder.undecided().set()?;
         }
 
         let origin = origin(&neuron)?;
@@ -210,7 +208,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
 /// Computes a fingerprint of a custom program's folder from the inode and the change time of one file. A copy of the
 /// folder has a different fingerprint.
 fn origin(neuron: &NeuronRecord) -> io::Result<String> {
-    let file = fs::symlink_metadata(neuron.log.with_file_name("coldkeypub.txt"))?;
+    let file = fs::symlink_metadata(neuron.folder().public_coldkey())?;
     Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
 }
 
@@ -227,10 +225,11 @@ pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
     }
 
     // Remove the marker files of the previous run.
-    for name in [FINISHED, OPENED, outdated_sdk::FILE] {
-        // The file may be missing.
-        let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
-    }
+    let folder = network.neurons[index].folder();
+    folder.finished().clear()?;
+    folder.opened_wallet().clear()?;
+    // The file may be missing.
+    let _ = fs::remove_file(folder.outdated_sdk());
 
     let mut command = command(network, index)?;
     command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
@@ -262,7 +261,8 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
                 command.envs(home_copy::environment(&copy));
             }
             // A home may also be left from an earlier program of this neuron.
-            if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) || user_home::of(dir).is_dir() {
+            if neuron.sdk == Some(true) || neuron.folder().undecided().is_set() || user_home::of(dir).is_dir()
+            {
                 network.prepare_home(neuron)?;
             }
             command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);
@@ -278,13 +278,13 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
 
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
-    let key = if neuron.sdk == Some(true) { wallet::HOTKEY_FILE } else { "key" };
+    let key = if neuron.sdk == Some(true) { dir.join(wallet::HOTKEY_FILE) } else { neuron.folder().key() };
     let listen_port = if neuron.role == MINER { neuron.axon_port } else { None };
     let listen = listen_port.map(|port| format!("127.0.0.1:{port}"));
 
     let settings: [(&str, Option<OsString>); 12] = [
         ("TAONET_RPC", Some(rpc.join(",").into())),
-        ("TAONET_KEY_FILE", Some(dir.join(key).into())),
+        ("TAONET_KEY_FILE", Some(key.into())),
         ("TAONET_NETUID", Some(neuron.netuid.to_string().into())),
         ("TAONET_TOKEN", access.token.map(Into::into)),
         ("TAONET_CA", access.ca.map(Into::into)),
@@ -293,7 +293,7 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
         ("TAONET_METHOD", neuron.method.as_ref().map(Into::into)),
         ("TAONET_POLICY", neuron.policy.as_ref().map(Into::into)),
         ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string().into())),
-        ("TAONET_QUESTIONS", Some(dir.join("questions")).filter(|file| file.exists()).map(Into::into)),
+        ("TAONET_QUESTIONS", Some(neuron.folder().questions()).filter(|file| file.exists()).map(Into::into)),
         ("TAONET_SCORES", scores.map(Into::into)),
     ];
 
@@ -320,17 +320,12 @@ fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Pro
     Ok(process)
 }
 
-/// Writes the marker file [`KILLED`] or [`RESTARTING`] into the neuron's folder.
-fn mark(neuron: &NeuronRecord, name: &str) -> Result<(), ApiError> {
-    files::replace(&neuron.log.with_file_name(name), &[])
-        .map_err(|error| system_failure("the neuron's folder cannot be written", &error))
-}
-
 /// Marks a neuron as restarting for as long as the returned file is open. The mark is a lock on that file, so it
 /// disappears even if the command is interrupted.
 fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
-    mark(neuron, RESTARTING)?;
-    fs::File::open(neuron.log.with_file_name(RESTARTING))
+    let marker = neuron.folder().restarting();
+    marker.set().map_err(unwritable)?;
+    fs::File::open(marker.path())
         .and_then(|file| file.lock().map(|()| file))
         .map_err(|error| system_failure("the neuron's folder cannot be locked", &error))
 }
@@ -341,7 +336,7 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
 /// Fails if the neuron is not running, or does not end.
 pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
     // Mark it first, so that a command which waits for the neuron does not take its end for a crash.
-    mark(neuron, KILLED)?;
+    neuron.folder().killed().set().map_err(unwritable)?;
     let process = send(neuron, Signal::KILL, Signal::USR2)?;
     // A paused wrapper handles the signal only once it is resumed.
     process.signal(Signal::CONT);
@@ -377,7 +372,7 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     {
         let check = "an earlier version of taonet stored the neuron's command without its folder";
         let rpc = network.nodes.first().map_or("", |node| &node.rpc);
-        let key = neuron.log.with_file_name("key");
+        let key = neuron.folder().key();
         let key = taonet_chain::text::quoted(&key.to_string_lossy());
         let variables = format!("TAONET_RPC={rpc} TAONET_KEY_FILE={key} TAONET_NETUID={}", neuron.netuid);
         let remedy = format!("run it yourself: {variables} {}", taonet_chain::text::printable(program));
@@ -404,10 +399,8 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
 
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;
-    for name in [KILLED, RESTARTING] {
-        // The file `KILLED` may be missing.
-        let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
-    }
+    let folder = network.neurons[index].folder();
+    folder.killed().clear().and(folder.restarting().clear()).map_err(unwritable)?;
     Ok((client, nonce?))
 }
 
@@ -540,7 +533,7 @@ mod tests {
     fn the_file_of_an_interrupted_restart_does_not_count() {
         let dir = tempfile::tempdir().expect("a folder");
         let neuron = NeuronRecord { log: dir.path().join("log"), ..NeuronRecord::default() };
-        mark(&neuron, RESTARTING).expect("written");
+        neuron.folder().restarting().set().expect("written");
         assert!(!neuron.is_restarting());
         let _lock = lock_for_restart(&neuron).expect("locked");
         assert!(neuron.is_restarting());

@@ -18,14 +18,16 @@
 use super::{
     process::{Process, stop_all},
     stored::{
+        layout::NodeDir,
         record::{NetworkRecord, NodeRecord, taonet},
         syncs,
     },
 };
 use std::{
-    fmt,
-    fs::{self, File},
-    io::{self, ErrorKind, Write},
+    fmt, fs,
+    fs::File,
+    io,
+    io::{ErrorKind, Write},
     path::Path,
     time::Duration,
 };
@@ -176,15 +178,12 @@ impl NodeState {
     }
 }
 
-/// The file in a node's folder with further arguments for `taonet node`, one on each line.
-const ARGUMENTS: &str = "arguments";
-
 /// The argument that opens a node's endpoint for the SDK to the pages of all sites.
 pub(crate) const ALL_ORIGINS: &str = "--rpc-cors=all";
 
 /// Sets the further arguments with which the node in this folder starts from now on.
 pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> {
-    fs::write(dir.join(ARGUMENTS), arguments.join("\n"))
+    fs::write(NodeDir::at(dir).arguments(), arguments.join("\n"))
 }
 
 /// Starts a node from its folder.
@@ -200,12 +199,12 @@ pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Pr
         command.arg("--no-sync");
     }
 
-    let arguments = match fs::read_to_string(node.dir.join(ARGUMENTS)) {
+    let arguments = match fs::read_to_string(node.folder().arguments()) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         text => text.unwrap_or_default(),
     };
     command.args(arguments.lines());
-    if network.allows_all_origins() && !arguments.contains(ALL_ORIGINS) {
+    if network.folder().all_origins().is_set() && !arguments.contains(ALL_ORIGINS) {
         command.arg(ALL_ORIGINS);
     }
 

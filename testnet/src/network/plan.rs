@@ -24,8 +24,10 @@ use super::{
     ports::Ports,
     programs::sdk,
     stored::{
+        layout::{NetworkDir, NodeDir},
         names::{Names, spelled},
-        record::{AccountRecord, Home, NOT_AWAITED, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
+        ownership,
+        record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
         syncs,
     },
 };
@@ -36,23 +38,19 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::{
-    AccountId, ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing,
-    ethereum::{self, DEV_KEYS},
+    AccountId, ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing, ethereum,
+    ethereum::DEV_KEYS,
     genesis::{DevOptions, GenesisAccount, MainnetOptions},
     keys::DEV_ACCOUNTS,
     params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{
-    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed},
+    config::{NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed},
     files,
     store::Syncs,
 };
 use taonet_p2p::Address;
-use taonet_simulator::harness::{
-    NetworkSpec, Preset as FilePreset,
-    keys::{self, KeyName},
-    spec::SDK_TEMPO,
-};
+use taonet_simulator::harness::{NetworkSpec, Preset as FilePreset, keys, keys::KeyName, spec::SDK_TEMPO};
 use taonet_subnets::amount::Tao;
 
 /// The defaults of a new network.
@@ -353,7 +351,7 @@ pub(super) fn make_with(
         Ok(record) => Ok((record, lock)),
         Err(error) => {
             // An incomplete folder is of no use.
-            let _ = fs::remove_dir_all(&dir);
+            let _ = ownership::remove_network(&dir);
             Err(error)
         }
     }
@@ -377,7 +375,7 @@ fn write(
         }
     }
 
-    fs::write(dir.join("genesis.toml"), genesis.to_toml())?;
+    fs::write(NetworkDir::at(dir).genesis(), genesis.to_toml())?;
 
     let mut nodes = Vec::new();
     for index in 0..options.node_count() {
@@ -404,7 +402,7 @@ fn write(
     let neurons = neurons.collect::<io::Result<Vec<_>>>()?;
     let is_awaited = options.awaited();
     for neuron in neurons.iter().filter(|neuron| !is_awaited(neuron)) {
-        fs::write(neuron.log.with_file_name(NOT_AWAITED), "")?;
+        neuron.folder().not_awaited().set()?;
     }
 
     let preset = match (&options.fork, &options.setup) {
@@ -538,14 +536,14 @@ impl PlannedNode {
     fn write(&self, network: &Path, options: &Options, all: &[PlannedNode]) -> io::Result<NodeRecord> {
         let dir = network.join(&self.name);
         fs::create_dir(&dir)?;
-        syncs::save_key(network, &self.name, &self.key)?;
+        syncs::save_key(network, &NodeDir::at(&dir).key(), &self.key)?;
         create_never_signed(&dir)?;
 
         // Every node knows the addresses of all others.
         let others = all.iter().filter(|other| other.name != self.name);
         let file = NodeFile {
             name: self.name.clone(),
-            genesis: "../genesis.toml".into(),
+            genesis: NodeDir::shared_genesis(),
             p2p: P2pSettings {
                 listen: vec![Address::tcp(self.p2p).to_string()],
                 peers: others.map(PlannedNode::address).collect(),
@@ -558,10 +556,10 @@ impl PlannedNode {
             },
             ..Default::default()
         };
-        fs::write(dir.join(FILE_NAME), file.try_to_toml()?)?;
+        fs::write(NodeDir::at(&dir).settings(), file.try_to_toml()?)?;
 
         Ok(NodeRecord {
-            log: dir.join("log"),
+            log: NodeDir::at(&dir).log(),
             name: self.name.clone(),
             process: None,
             rpc: format!("http://{}", self.rpc),

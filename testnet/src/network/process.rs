@@ -30,12 +30,13 @@ mod writers;
 
 pub use writers::Writers;
 
+use super::stored::layout::NetworkDir;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus, kill_process, waitid};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
-    env,
-    fs::{self, File},
+    env, fs,
+    fs::File,
     io,
     os::unix::{fs::OpenOptionsExt, process::CommandExt},
     path::{Path, PathBuf},
@@ -53,15 +54,6 @@ pub(super) const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
 
 /// How long a process may take to stop; a node needs well under a second.
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The file name of the owner lock.
-const OWNER_LOCK: &str = "supervisor.lock";
-
-/// The file name of a process's log.
-const LOG: &str = "log";
-
-/// The file name of the lock of a node's database.
-const DATABASE_LOCK: &str = "db.lock";
 
 /// The longest pause between two checks of a stopping process.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -255,7 +247,7 @@ impl OwnerLock {
 
     /// The path of the lock of the network in `dir`.
     pub fn file(dir: &Path) -> PathBuf {
-        dir.join(OWNER_LOCK)
+        NetworkDir::at(dir).supervisor_lock()
     }
 }
 

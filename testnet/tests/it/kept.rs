@@ -1,6 +1,8 @@
 //! Networks that are named, resumed, saved to a file, and given other nodes and neurons.
 
 mod deleting;
+mod foreign_files;
+mod trash;
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, refused, run, text};
 use serde_json::{Value, json};

@@ -49,7 +49,7 @@ pub(crate) fn entropy() -> Result<[u8; 32], ApiError> {
 }
 
 pub(crate) fn folder() -> PathBuf {
-    Home::find().path().join("keys")
+    Home::find().folder().keys()
 }
 
 /// Lists the user's keys, sorted by name, and then the development accounts. Also returns an error for each key

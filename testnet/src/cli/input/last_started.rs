@@ -10,36 +10,33 @@ use crate::{cli::output::remark, network::record::NetworkRecord};
 use std::{env, fs, io};
 use taonet_node::files;
 
-/// A file in a network's folder. It holds the working folder in which this network was the last to be started.
-const FILE: &str = "started-last-in";
-
 fn working_folder() -> Option<String> {
     env::current_dir().ok().map(|folder| folder.to_string_lossy().into_owned())
 }
 
 fn is_last_here(record: &NetworkRecord) -> bool {
-    files::read_own(&record.dir.join(FILE)).is_ok_and(|folder| Some(folder) == working_folder())
+    files::read_own(&record.folder().last_started_in()).is_ok_and(|folder| Some(folder) == working_folder())
 }
 
 /// Records that `started` is the last of `all` to start in this folder. Returns whether commands will choose it.
 pub(crate) fn remember(started: &NetworkRecord, all: &[NetworkRecord]) -> io::Result<bool> {
     for older in all.iter().filter(|record| is_last_here(record)) {
-        match fs::remove_file(older.dir.join(FILE)) {
+        match fs::remove_file(older.folder().last_started_in()) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
     }
 
-    if started.is_kept() {
+    if started.folder().kept().is_set() {
         return Ok(false);
     }
     let Some(folder) = working_folder() else { return Ok(false) };
-    files::replace(&started.dir.join(FILE), folder.as_bytes()).map(|()| true)
+    files::replace(&started.folder().last_started_in(), folder.as_bytes()).map(|()| true)
 }
 
 /// The network that a command without a name means, if there is one.
 pub(super) fn among(mut all: Vec<NetworkRecord>) -> Option<NetworkRecord> {
-    all.retain(|record| is_last_here(record) && !record.is_kept());
+    all.retain(|record| is_last_here(record) && !record.folder().kept().is_set());
     let [last] = <[NetworkRecord; 1]>::try_from(all).ok()?;
 
     remark(&format!("using {}, the last network that was started in this folder", last.id));

@@ -11,15 +11,9 @@ use crate::{
     network::record::NetworkRecord,
 };
 use serde::{Deserialize, Serialize};
-use std::{
-    io,
-    path::{self, Path},
-};
+use std::{io, path, path::Path};
 use taonet_chain::{Domain, Hash, text::quoted};
 use taonet_node::files;
-
-/// The file in the network's folder that holds an [`AppliedSetup`]. Networks of earlier releases have none.
-const FILE: &str = "applied-setup.json";
 
 /// The options with which `up` last applied a network file.
 #[derive(Serialize, Deserialize)]
@@ -54,12 +48,12 @@ pub(super) fn store(
         programs: programs.to_vec(),
         fingerprint: fingerprint(source),
     };
-    files::replace(&record.dir.join(FILE), &serde_json::to_vec(&applied)?)
+    files::replace(&record.folder().applied_setup(), &serde_json::to_vec(&applied)?)
 }
 
 /// Warns if the network file differs from the one that was applied, and says how to apply it.
 pub(super) fn warn_if_edited(record: &NetworkRecord, output: Output) {
-    let Ok(stored) = files::read_own(&record.dir.join(FILE)) else { return };
+    let Ok(stored) = files::read_own(&record.folder().applied_setup()) else { return };
     let Ok(applied) = serde_json::from_str::<AppliedSetup>(&stored) else { return };
     if !applied.is_edited() {
         return;

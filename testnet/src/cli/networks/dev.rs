@@ -43,7 +43,6 @@ use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{
     ApiError,
     cli::Global,
-    config::DATABASE_NAME,
     proto::{Epochs, Mined, Production, Subnet, mine_request::Until},
     store::Saved,
 };
@@ -210,8 +209,8 @@ impl Dev {
 /// A warning if a revert to this checkpoint would stop the chain, or make it depend on guest nodes. A revert restores
 /// the authorities of that time, but not the nodes that have been removed or have left since.
 async fn revert_warning(record: &NetworkRecord, name: &str) -> Option<String> {
-    let checkpoint = record.nodes.first()?.dir.join("checkpoints").join(name).join(DATABASE_NAME);
-    let may_lack_nodes = record.has_removed_nodes() || record.listen().is_some();
+    let checkpoint = record.nodes.first()?.folder().checkpoint_database(name);
+    let may_lack_nodes = record.folder().removed_nodes().exists() || record.listen().is_some();
     if !may_lack_nodes {
         return None;
     }

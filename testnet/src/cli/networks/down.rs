@@ -5,22 +5,23 @@
 //!    whole name. A prefix, a node's address and `TAONET_NETWORK` do not count, because a command that is repeated
 //!    would find another network through them, or one that was stopped on purpose.
 //! 2. In a terminal, the command asks before it deletes an old network, or a running one by a part of its name.
-//! 3. The result says whether the network was deleted.
+//! 3. Such a network goes to the trash, and the command says how to get it back. Any other is deleted for good.
 //!
 //! `Down::run` works with two names. `chosen` selects the network, and may come from the environment. `typed` is only
 //! what the command line has, and decides whether a stopped network that was kept may be deleted. A network is *kept*
-//! if it is marked to outlive its processes. An *unfinished* folder is one that a killed command has left behind.
+//! if it is marked to outlive its processes. A *leftover* is a folder of taonet's that has no record.
 
 use crate::{
     cli::{
         input::lookup::find_only,
-        output::{self, CliError, CommandResult, Output, block_on},
+        output,
+        output::{CliError, CommandResult, Output, block_on},
     },
     network::{
         process::stop_all,
         programs::user_home,
         record::{Home, NetworkRecord},
-        stored::{folders::remove_folder, kept, syncs, turn::Turn},
+        stored::{kept, ownership, syncs, trash, trash::Trashed, turn::Turn},
     },
 };
 use clap::{ArgMatches, Args, parser::ValueSource};
@@ -49,24 +50,31 @@ impl Down {
         let typed = self.id.as_deref().or(typed_network(matches));
 
         if !self.keep
-            && let Some(id) = remove_unfinished(chosen, typed)?
+            && let Some(id) = leftover_name(chosen, typed)
+            && let Some(trashed) = Home::find()
+                .discard_leftover(&id)
+                .map_err(|error| output::system(format!("cannot remove {id}"), &error))?
         {
-            let value = json!({ "id": id, "stopped": 0, "kept": false });
-            output.result(&value, || format!("{id}: removed the folder left by a killed command"));
+            let value =
+                json!({ "id": id, "stopped": 0, "kept": false, "trash": trashed.path.to_string_lossy() });
+            output.result(&value, || format!("{id}: removed the folder, which had no network.json"));
+            output.note(trashed.advice());
             return Ok(ExitCode::SUCCESS);
         }
 
         let mut record = find_only(chosen)?;
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
-        if self.keep {
+        let trashed = if self.keep {
             stop_and_keep(&mut record)?;
+            None
         } else {
             check_deletion(&record, typed, global)?;
-            stop_and_delete(&mut record)?;
-        }
+            stop_and_delete(&mut record)?
+        };
 
         let id = &record.id;
-        output.result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
+        let trash = trashed.as_ref().map(|trashed| trashed.path.to_string_lossy());
+        output.result(&json!({ "id": id, "stopped": stopped, "kept": self.keep, "trash": trash }), || {
             let processes = if stopped == 1 { "process" } else { "processes" };
             if self.keep {
                 format!("{id}: {stopped} {processes} stopped; `taonet up --name {id}` resumes it")
@@ -76,6 +84,9 @@ impl Down {
                 format!("{id}: {stopped} {processes} stopped, and the network removed")
             }
         });
+        if let Some(trashed) = trashed {
+            output.note(trashed.advice());
+        }
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -86,24 +97,22 @@ fn typed_network(matches: &ArgMatches) -> Option<&str> {
     if is_typed { matches.get_one::<String>("network").map(String::as_str) } else { None }
 }
 
-/// Removes a folder that a killed command left unfinished: the chosen one, or else the only one if there is no network.
-/// Returns its name if it was removed.
-fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option<String>, CliError> {
+/// The name of the leftover that the command may mean: the chosen one, or else the only one if there is no network.
+fn leftover_name(chosen: Option<&str>, typed: Option<&str>) -> Option<String> {
     let home = Home::find();
-    let id = match (chosen, &home.unfinished()[..]) {
+    let id = match (chosen, &home.leftovers()[..]) {
         (Some(name), _) => name.to_owned(),
         (None, [only]) if home.records().is_empty() => only.clone(),
-        (None, _) => return Ok(None),
+        (None, _) => return None,
     };
 
     // A kept network that has lost its record still has its blocks.
-    if typed != Some(id.as_str()) && kept::has_name(&home.path().join(&id)) {
-        return Ok(None);
-    }
+    (typed == Some(id.as_str()) || !home.folder().network(&id).is_named()).then_some(id)
+}
 
-    let removed =
-        home.remove_unfinished(&id).map_err(|error| output::system(format!("cannot remove {id}"), &error))?;
-    Ok(removed.then_some(id))
+/// Whether the network is meant to outlive its processes.
+fn is_lasting(record: &NetworkRecord) -> bool {
+    record.folder().is_named() || record.is_localnet_command()
 }
 
 /// Guards against deleting a network by accident. A stopped network that was kept must be named in full, and the user
@@ -111,7 +120,7 @@ fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option
 fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
     let id = &record.id;
     let is_named = typed.is_some_and(|typed| typed == id || typed == kept::short_name(id));
-    let must_be_named = kept::has_name(&record.dir) || record.is_localnet_command();
+    let must_be_named = is_lasting(record);
 
     if must_be_named && !is_named && !record.is_running() {
         let sentence = format!("{id} is already stopped, and nothing was deleted");
@@ -129,14 +138,14 @@ fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) 
 }
 
 fn is_old(record: &NetworkRecord) -> bool {
-    let created = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
+    let created = fs::metadata(record.folder().genesis()).and_then(|file| file.modified());
     created.is_ok_and(|created| created.elapsed().is_ok_and(|age| age > WORTH_KEEPING))
 }
 
 fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     // This comes first, because a `taonet up` in the foreground removes an unmarked network when it ends.
-    if !record.is_kept() {
-        record.keep().map_err(|error| output::system("the network cannot be kept", &error))?;
+    if !record.folder().kept().is_set() {
+        record.folder().kept().set().map_err(|error| output::system("the network cannot be kept", &error))?;
     }
 
     let _turn = stop(record)?;
@@ -150,9 +159,15 @@ fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     Ok(())
 }
 
-fn stop_and_delete(record: &mut NetworkRecord) -> Result<(), CliError> {
+fn stop_and_delete(record: &mut NetworkRecord) -> Result<Option<Trashed>, CliError> {
     let _turn = stop(record)?;
-    remove_folder(&record.dir).map_err(|error| {
+
+    let removed = if is_lasting(record) {
+        trash::discard(&record.folder()).map(Some)
+    } else {
+        ownership::remove_network(&record.dir).map(|()| None)
+    };
+    removed.map_err(|error| {
         let message = format!("cannot remove {}: {error}", record.dir.display());
         CliError::new(message, "Remove it yourself.")
     })

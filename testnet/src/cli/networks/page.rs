@@ -40,7 +40,8 @@ use read::Live;
 use serde::Serialize;
 use serde_json::json;
 use std::{
-    fs::{self, File},
+    fs,
+    fs::File,
     io,
     net::{Ipv4Addr, TcpListener},
     os::{
@@ -55,9 +56,6 @@ use taonet_chain::encoding::expect_serialized;
 use taonet_node::{ApiError, cli::Global, files, page::Request};
 use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE, for_page};
 use tokio::{sync::Semaphore, task::spawn_blocking};
-
-/// The server's folder, inside the folder of its network.
-const FOLDER: &str = ".page";
 
 /// How many commands may run at the same time. More than one is needed: while one command waits for a block, another
 /// must be able to heal the network.
@@ -89,22 +87,22 @@ impl Page {
 
 /// The address of a network's page, with its token. Starts the server if it is not running yet.
 pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
-    let folder = record.dir.join(FOLDER);
+    let folder = record.folder().page();
     let token = hex::encode(&entropy()?[..16]);
 
     let start = || {
-        fs::create_dir_all(&folder)?;
-        files::check_own_folder(&folder)?;
+        fs::create_dir_all(folder.path())?;
+        files::check_own_folder(folder.path())?;
 
         // The lock prevents two concurrent commands from each starting a server.
-        let lock = File::open(&folder)?;
+        let lock = File::open(folder.path())?;
         lock.lock()?;
 
         // If a server is already running, return the address that it was given.
-        let log = folder.join("log");
-        let file = folder.join("url");
+        let log = folder.log();
+        let file = folder.url();
         // The server counts as running as long as a process has its log open for writing.
-        if log.exists() && Writers::any_in(&folder) {
+        if log.exists() && Writers::any_in(folder.path()) {
             return files::read_own(&file);
         }
 
@@ -129,7 +127,7 @@ pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
 /// Runs the server. [`address`] has written the URL to a file, and passed the listening socket as standard input.
 async fn serve(record: NetworkRecord) -> CommandResult {
     let open = || {
-        let url = files::read_own(&record.dir.join(FOLDER).join("url"))?;
+        let url = files::read_own(&record.folder().page().url())?;
         let (_, token) = url.split_once('#').ok_or(io::ErrorKind::InvalidData)?;
         let listener = TcpListener::from(io::stdin().as_fd().try_clone_to_owned()?);
         // This fails if standard input is not a socket.

@@ -14,7 +14,7 @@ mod verdict;
 use crate::{
     cli::{
         chain::screens,
-        input::lookup::{self, find},
+        input::{lookup, lookup::find},
         output::{CliError, CommandResult, Output, block_on, grouped, prefix, table::Table},
     },
     network::{
@@ -31,10 +31,7 @@ use clap::Args;
 use members::Members;
 use processor::Processor;
 use serde_json::{Value, json};
-use std::{
-    io::{self, Write},
-    process::ExitCode,
-};
+use std::{io, io::Write, process::ExitCode};
 use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto};
 use taonet_simulator::layout;
@@ -48,8 +45,8 @@ pub(crate) fn list(output: Output) -> CommandResult {
         let error = format!("{}: cannot use its network.json: {error}", dir.display());
         let _ = write!(io::stderr(), "{}", CliError::new(error, "Remove the folder if it is yours."));
     }
-    for id in home.unfinished() {
-        output.warn(format!("a killed command left the folder {id}; `taonet down {id}` removes it"));
+    for id in home.leftovers() {
+        output.warn(format!("the folder {id} has no network.json; `taonet down {id}` moves it to the trash"));
     }
 
     let state = |record: &NetworkRecord| {

@@ -11,7 +11,7 @@
 use super::time::{SYNC_TIMEOUT, TimeControl};
 use crate::network::{
     node::{Node, disagreement, late, pause_since},
-    stored::{folders::unwritable, record::NetworkRecord, seats::BEFORE_SEATS},
+    stored::{folders::unwritable, layout::NetworkDir, record::NetworkRecord, seats::BEFORE_SEATS},
 };
 use std::{
     fs,
@@ -25,17 +25,13 @@ use taonet_node::{
 };
 use tokio::time::{Instant, timeout};
 
-/// The file in a network's folder that holds the number of its last branch. Nodes forget the number if they lose their
-/// databases. It must never be used again, because a guest node would mistake the new branch for its own.
-const LAST_BRANCH: &str = "last-branch";
-
 /// The last branch that a command has begun on the network in this folder.
 pub(crate) fn last_branch(dir: &Path) -> Option<u32> {
-    files::read_own(&dir.join(LAST_BRANCH)).ok()?.parse().ok()
+    files::read_own(&NetworkDir::at(dir).last_branch()).ok()?.parse().ok()
 }
 
 pub(crate) fn store_last_branch(dir: &Path, branch: u32) -> Result<(), ApiError> {
-    fs::write(dir.join(LAST_BRANCH), branch.to_string()).map_err(unwritable)
+    fs::write(NetworkDir::at(dir).last_branch(), branch.to_string()).map_err(unwritable)
 }
 
 #[allow(clippy::missing_errors_doc)]

@@ -4,7 +4,10 @@
 //! fails or is killed, the note remains, so that the next command can set that mode.
 
 use crate::{
-    network::{process::Process, stored::folders::unwritable},
+    network::{
+        process::Process,
+        stored::{folders::unwritable, layout::NetworkDir},
+    },
     screen::wrapping::print_stderr,
 };
 use std::{
@@ -13,8 +16,6 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_node::{ApiError, files, proto::Production};
-
-const FILE: &str = "held.json";
 
 /// The name of a production mode in `taonet dev blocks`.
 pub fn mode_name(production: Production) -> &'static str {
@@ -49,7 +50,9 @@ impl Drop for Holding {
         };
 
         let abandoned = Held { by: None, ..held };
-        if let Err(error) = files::replace(&self.dir.join(FILE), abandoned.line().as_bytes()) {
+        if let Err(error) =
+            files::replace(&NetworkDir::at(&self.dir).block_hold(), abandoned.line().as_bytes())
+        {
             print_stderr(&format!("warning: {}; block production stays paused", unwritable(error)));
         }
     }
@@ -58,7 +61,7 @@ impl Drop for Holding {
 impl Held {
     /// The note in a network's folder. An incomplete one does not count, because its command has changed nothing.
     pub(crate) fn read(dir: &Path) -> Option<Held> {
-        let text = files::read_own(&dir.join(FILE)).ok()?;
+        let text = files::read_own(&NetworkDir::at(dir).block_hold()).ok()?;
         let (mode, by): (i32, Option<Process>) = serde_json::from_str(text.lines().next()?).ok()?;
         Some(Held { mode: mode.try_into().ok()?, by })
     }
@@ -89,7 +92,7 @@ impl Held {
 
             // Two commands that begin together both append a line, and only the first line counts.
             let line = Held { mode, by: Some(Process::this()) }.line();
-            files::append(&dir.join(FILE))
+            files::append(&NetworkDir::at(dir).block_hold())
                 .and_then(|mut file| file.write_all(line.as_bytes()))
                 .map_err(unwritable)?;
         }
@@ -97,7 +100,7 @@ impl Held {
     }
 
     pub(super) fn remove(dir: &Path) -> Result<(), ApiError> {
-        match fs::remove_file(dir.join(FILE)) {
+        match fs::remove_file(NetworkDir::at(dir).block_hold()) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(unwritable(error)),
             _ => Ok(()),
         }

@@ -28,15 +28,12 @@ use crate::network::{
     stored::{
         folders::unwritable,
         furthest::furthest,
+        layout::NetworkDir,
         record::{NetworkRecord, NodeRecord},
     },
 };
-use std::{fs, io::ErrorKind};
 use taonet_chain::{AccountId, Code};
-use taonet_node::{ApiError, ErrorName, links::LINKS_FILE, proto::Production};
-
-/// The marker file that exists from the start of mining until all running nodes are known to have the mined blocks.
-const MINED_MARKER: &str = ".mined";
+use taonet_node::{ApiError, ErrorName, proto::Production};
 
 impl TimeControl {
     /// Checks that mining on this held network cannot fork it, and writes the marker file.
@@ -54,12 +51,12 @@ impl TimeControl {
             ..error
         })?;
 
-        fs::write(self.dir().join(MINED_MARKER), "").map_err(unwritable)
+        NetworkDir::at(self.dir()).mined().set().map_err(unwritable)
     }
 
     /// Whether some nodes may lack mined blocks. They must not vote on those heights.
     pub(super) fn has_mined(&self) -> bool {
-        self.dir().join(MINED_MARKER).exists()
+        NetworkDir::at(self.dir()).mined().is_set()
     }
 
     /// Call this before switching to `mode`. If that resumes automatic blocks after mining, waits until all running
@@ -76,10 +73,7 @@ impl TimeControl {
             ApiError::named(Code::PolicyViolation, ErrorName::StillHeld, sentence, &remedy)
         })?;
 
-        match fs::remove_file(self.dir().join(MINED_MARKER)) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(unwritable(error)),
-            _ => Ok(()),
-        }
+        NetworkDir::at(self.dir()).mined().clear().map_err(unwritable)
     }
 
     /// Waits until all running nodes have the same last block.
@@ -203,7 +197,7 @@ impl TimeControl {
     /// Fails if cut or muted links separate a connected node from the mining node.
     async fn check_links(&self) -> Result<(), ApiError> {
         // Most networks have no closed links. The files show that without asking any node.
-        if !self.nodes.iter().any(|node| node.record.dir.join(LINKS_FILE).exists()) {
+        if !self.nodes.iter().any(|node| node.record.folder().link_faults().exists()) {
             return Ok(());
         }
         let record = self.record()?;

@@ -18,7 +18,10 @@
 use crate::network::{
     node::system_failure,
     process::{Process, Writers},
-    stored::record::{NetworkRecord, NeuronRecord, taonet},
+    stored::{
+        layout::MarketDir,
+        record::{NetworkRecord, NeuronRecord, taonet},
+    },
 };
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path, process::ExitCode, thread, time::Duration};
@@ -28,9 +31,6 @@ use taonet_simulator::{
     explain::payout::Payout,
     harness::{NetworkSpec, sellers::Sellers},
 };
-
-const FOLDER: &str = ".market";
-const FILE: &str = "sellers.json";
 
 /// How often the process looks for a new epoch.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -72,19 +72,19 @@ impl Node for BlockingClient {
 }
 
 impl Saved {
-    fn read(folder: &Path) -> io::Result<Saved> {
-        Ok(serde_json::from_str(&files::read_own(&folder.join(FILE))?)?)
+    fn read(folder: &MarketDir) -> io::Result<Saved> {
+        Ok(serde_json::from_str(&files::read_own(&folder.sellers())?)?)
     }
 
-    fn write(&self, folder: &Path) -> io::Result<()> {
-        files::replace(&folder.join(FILE), &serde_json::to_vec(self)?)
+    fn write(&self, folder: &MarketDir) -> io::Result<()> {
+        files::replace(&folder.sellers(), &serde_json::to_vec(self)?)
     }
 
     /// Sends the sales that [`Sellers::sell`] has returned, and saves the result. A failed sale does not stop the
     /// others. Returns the first error.
     fn send(
         &mut self,
-        folder: &Path,
+        folder: &MarketDir,
         node: &impl Node,
         sales: Vec<(SigningKey, Call)>,
     ) -> Result<(), ApiError> {
@@ -143,17 +143,17 @@ fn failed(error: io::Error) -> ApiError {
 
 /// Starts the process, if the network or its description has sellers.
 pub(crate) fn start(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
-    let folder = record.dir.join(FOLDER);
-    if !folder.join(FILE).exists() {
+    let folder = record.folder().market();
+    if !folder.sellers().exists() {
         let Some(sellers) = setup.and_then(NetworkSpec::sellers) else { return Ok(()) };
-        fs::create_dir_all(&folder)
+        fs::create_dir_all(folder.path())
             .and_then(|()| Saved { sellers, counted: None, under_way: None }.write(&folder))
             .map_err(failed)?;
     }
 
-    if !Writers::any_in(&folder) {
+    if !Writers::any_in(folder.path()) {
         let mut command = taonet(record).map_err(failed)?;
-        Process::start(command.arg("sell").arg(&record.dir), &folder.join("log")).map_err(failed)?;
+        Process::start(command.arg("sell").arg(&record.dir), &folder.log()).map_err(failed)?;
     }
     Ok(())
 }
@@ -175,7 +175,7 @@ pub(crate) fn run(dir: &Path) -> ExitCode {
 
 /// Sends the sales that are due before a block that is made on request.
 pub(crate) async fn before_block(record: &NetworkRecord) -> Result<(), ApiError> {
-    if !record.dir.join(FOLDER).exists() {
+    if !record.folder().market().path().exists() {
         return Ok(());
     }
     let record = record.clone();
@@ -200,8 +200,8 @@ fn connect(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
 /// because another process sells then.
 fn sell(record: &NetworkRecord, production: Production) -> Result<(), ApiError> {
     let client = connect(record)?;
-    let folder = record.dir.join(FOLDER);
-    let _lock = fs::File::open(&folder).and_then(|lock| lock.lock().map(|()| lock)).map_err(failed)?;
+    let folder = record.folder().market();
+    let _lock = fs::File::open(folder.path()).and_then(|lock| lock.lock().map(|()| lock)).map_err(failed)?;
     let mut saved = Saved::read(&folder).map_err(failed)?;
 
     let now = client.ask(Client::control)?;

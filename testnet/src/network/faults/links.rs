@@ -60,7 +60,7 @@ impl Faults {
     /// # Errors
     /// Fails if a file cannot be read.
     pub fn read(record: &NetworkRecord) -> io::Result<Faults> {
-        let genesis = taonet_node::config::load_genesis(&record.dir.join("genesis.toml"));
+        let genesis = taonet_node::config::load_genesis(&record.folder().genesis());
         let genesis = genesis.map_err(io::Error::other)?;
         let accounts = accounts(record)?;
 

@@ -11,12 +11,8 @@ use crate::{
     },
     screen::Screen,
 };
-use std::{fs, io, time::Duration};
-use taonet_node::{
-    ApiError,
-    config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
-    health::Facts,
-};
+use std::{io, time::Duration};
+use taonet_node::{ApiError, health::Facts};
 use tokio::time::{Instant, sleep};
 
 /// The command stops waiting if the node has got no block for this time.
@@ -27,13 +23,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 impl NodeRecord {
     /// Whether the node has run, but has no database now.
     pub(crate) fn has_lost_database(&self) -> bool {
-        !self.dir.join(DATABASE_NAME).exists() && !self.dir.join(NEVER_SIGNED).exists()
+        !self.folder().database().exists() && !self.folder().never_signed().is_set()
     }
 
     /// Writes the marker file that tells a node without a database that it has run before, in case that is lost too.
     pub(crate) fn note_lost_database(&self) -> io::Result<()> {
-        let note = self.dir.join(HAS_BLOCKS);
-        if self.has_lost_database() && !note.exists() { fs::write(note, "") } else { Ok(()) }
+        let note = self.folder().has_blocks();
+        if self.has_lost_database() && !note.is_set() { note.set() } else { Ok(()) }
     }
 
     /// The branch and the height of a running node that has blocks.

@@ -11,22 +11,20 @@ use crate::network::{
     node::NodeState,
     programs::trouble,
     stored::{
+        layout::NetworkDir,
         record::{NetworkRecord, NeuronRecord, NodeRecord},
         seats::{BEFORE_SEATS, Vacancy},
         turn::Turn,
     },
-    waits::state::{self, State},
+    waits::{state, state::State},
 };
 use std::{collections::BTreeSet, fs};
 use taonet_chain::{AccountId, text::quoted};
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    Client, ErrorName,
-    config::{DATABASE_NAME, HAS_BLOCKS},
-    files,
-    health::{self, HealthSnapshot, Member, Problem, Process, Recorded},
+    Client, ErrorName, files, health,
+    health::{HealthSnapshot, Member, Problem, Process, Recorded},
     store::BLOCKS_PER_UNDO,
-    team::GUESTS_FILE,
 };
 use taonet_p2p::Address;
 
@@ -50,7 +48,7 @@ pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: 
     // If the home folder has several networks, suggested commands must say which one they mean.
     let folders =
         record.dir.parent().and_then(|home| fs::read_dir(home).ok()).into_iter().flatten().flatten();
-    let has_neighbours = folders.filter(|folder| folder.path().join("network.json").exists()).count() > 1;
+    let has_neighbours = folders.filter(|folder| NetworkDir::at(folder.path()).record().exists()).count() > 1;
 
     Recorded {
         members: record.nodes.iter().filter_map(|node| member(node, record.nodes.len() == 1)).collect(),
@@ -73,7 +71,7 @@ fn guests(record: &NetworkRecord) -> Vec<(AccountId, String)> {
         return Vec::new();
     }
 
-    let lists = record.nodes.iter().filter_map(|node| files::read_own(&node.dir.join(GUESTS_FILE)).ok());
+    let lists = record.nodes.iter().filter_map(|node| files::read_own(&node.folder().guests()).ok());
     let text = String::from_iter(lists);
     let parse_line = |line: &str| {
         let address: Address = line.parse().ok()?;
@@ -86,7 +84,7 @@ fn guests(record: &NetworkRecord) -> Vec<(AccountId, String)> {
 
 /// The name of the newest checkpoint that was made automatically before guests got the power to stop the chain.
 fn before_seats(record: &NetworkRecord) -> Option<String> {
-    let folders = fs::read_dir(record.nodes.first()?.dir.join("checkpoints")).ok()?.flatten();
+    let folders = fs::read_dir(record.nodes.first()?.folder().checkpoints()).ok()?.flatten();
     let time_and_height = |folder: fs::DirEntry| {
         let height: u64 = folder.file_name().to_str()?.strip_prefix(BEFORE_SEATS)?.parse().ok()?;
         Some((folder.metadata().ok()?.modified().ok()?, height))
@@ -98,19 +96,18 @@ fn before_seats(record: &NetworkRecord) -> Option<String> {
 
 /// Describes one of the network's own nodes. `is_alone` says whether it is the only one.
 fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
-    let has = |name: &str| node.dir.join(name).exists();
+    let folder = node.folder();
+    let has_database = folder.database().exists();
     let process = match NodeState::of(node.process) {
         NodeState::Running => Process::Running,
         NodeState::Paused => Process::Paused,
-        NodeState::Ended if health::needs_sync(&node.dir) && has(DATABASE_NAME) => Process::NeedsSync,
+        NodeState::Ended if health::needs_sync(&node.dir) && has_database => Process::NeedsSync,
         // The only node has had blocks and has lost its database.
-        NodeState::Ended if is_alone && has(HAS_BLOCKS) && !has(DATABASE_NAME) => Process::NeedsSync,
+        NodeState::Ended if is_alone && folder.has_blocks().is_set() && !has_database => Process::NeedsSync,
         NodeState::Ended => Process::Ended,
     };
 
-    // An unused name to which the user could move the database.
-    let mut names = (1..=u16::MAX).map(|number| format!("{DATABASE_NAME}-old-{number}"));
-    let aside = if has(DATABASE_NAME) { names.find(|name| !has(name)) } else { None };
+    let aside = if has_database { folder.free_database_name() } else { None };
 
     let storage = node.settings().unwrap_or_default().storage;
     Some(Member {

@@ -11,8 +11,8 @@
 
 use super::{Chain, replaced::Replaced, signing_key};
 use crate::network::{
-    key,
-    neurons::{self, VALIDATOR},
+    key, neurons,
+    neurons::VALIDATOR,
     node::{failure, stuck},
     plan::limits::MAX_NEURON_PROCESSES,
     ports::Ports,
@@ -21,18 +21,15 @@ use crate::network::{
     stored::{
         folders::{remove_folder, set_aside, unwritable},
         names,
-        record::{NOT_AWAITED, NetworkRecord, NeuronRecord, OPENED},
+        record::{NetworkRecord, NeuronRecord},
     },
     waits::serving,
 };
 use serde::Serialize;
-use std::{fs, path::PathBuf};
+use std::path::PathBuf;
 use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS, roles::payments::customer_key};
 use taonet_node::{ApiError, proto::Metagraph};
-use taonet_simulator::harness::{
-    MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec,
-    keys::{self, KeyName},
-};
+use taonet_simulator::harness::{MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec, keys, keys::KeyName};
 use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
 
 /// What a new validator stakes by default.
@@ -172,7 +169,7 @@ impl NetworkRecord {
         set_aside(&self.dir.join(&new.name)).map_err(unwritable)?;
         let neuron = neurons::write(neuron, &self.dir, &mut Ports::default()).map_err(unwritable)?;
         if new.no_wait {
-            fs::write(neuron.log.with_file_name(NOT_AWAITED), "").map_err(unwritable)?;
+            neuron.folder().not_awaited().set().map_err(unwritable)?;
         }
 
         let owner = new.coldkey.clone().unwrap_or_else(|| format!("{}.cold", new.name));
@@ -196,7 +193,7 @@ impl NetworkRecord {
 
         // A program that opens an SDK wallet needs sr25519 keys, but this neuron is already registered with others.
         crate::network::programs::wallet::settle(std::slice::from_ref(neuron)).await;
-        if neuron.is_marked(OPENED) {
+        if neuron.folder().opened_wallet().is_set() {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
             readiness =
                 Err(ApiError { remedy, ..failure(&new.name, "its program has opened a wallet of the SDK") }

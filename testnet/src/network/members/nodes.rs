@@ -22,8 +22,8 @@ use super::{Chain, signing_key};
 use crate::network::{
     faults::links::Faults,
     health::Health,
-    neurons,
-    node::{self, NodeState, failure, stuck},
+    neurons, node,
+    node::{NodeState, failure, stuck},
     plan::{limits::MAX_NODES, nodes as folders},
     ports::Ports,
     process::stop_all,
@@ -35,18 +35,14 @@ use crate::network::{
         turn::Turn,
     },
 };
-use std::{fs, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner};
 use taonet_node::{
     ApiError,
-    config::DATABASE_NAME,
     proto::{Authorities, Production, Standing},
     store::Saved,
 };
 use taonet_subnets::amount::Tao;
-
-/// A marker file in the folder of a node whose address the older neurons do not have.
-const ADDED: &str = "added";
 
 const STAKE: &str = "stake";
 
@@ -127,16 +123,16 @@ impl NetworkRecord {
         // The node that had this seat may have voted at the height in progress.
         let seats = node::connect(&source).await?.client.status().await?.authorities;
         let has_seat = seats.iter().any(|seat| seat.account == new.authority);
-        let copied = self
-            .read_chain(&source, |copy| Saved::copy_database(copy, &new.dir.join(DATABASE_NAME), has_seat))?;
+        let copied =
+            self.read_chain(&source, |copy| Saved::copy_database(copy, &new.folder().database(), has_seat))?;
 
-        let checkpoints = source.dir.join("checkpoints");
+        let checkpoints = source.folder().checkpoints();
         if checkpoints.is_dir() {
-            copy_folder(&checkpoints, &new.dir.join("checkpoints")).map_err(unwritable)?;
+            copy_folder(&checkpoints, &new.folder().checkpoints()).map_err(unwritable)?;
             syncs::sync_folder(&self.dir, &new.dir).map_err(unwritable)?;
         }
 
-        fs::write(new.dir.join(ADDED), "").map_err(unwritable)?;
+        new.folder().added().set().map_err(unwritable)?;
         self.nodes.push(new);
         folders::introduce(&self.nodes, &[]).map_err(unwritable)?;
         let started = node::restart(self, self.nodes.len() - 1).await?;
@@ -206,14 +202,14 @@ impl NetworkRecord {
         }
 
         // If only added nodes remain, the older neurons have no working address. A restart gives them the new ones.
-        if self.nodes.iter().all(|node| node.dir.join(ADDED).exists()) {
+        if self.nodes.iter().all(|node| node.folder().added().is_set()) {
             for index in 0..self.neurons.len() {
                 if self.neurons[index].is_running() {
                     neurons::restart(self, index).await?;
                 }
             }
             for node in &self.nodes {
-                fs::remove_file(node.dir.join(ADDED)).map_err(unwritable)?;
+                node.folder().added().clear().map_err(unwritable)?;
             }
         }
         Ok(())

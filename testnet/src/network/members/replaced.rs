@@ -20,8 +20,6 @@ use taonet_chain::Call;
 use taonet_node::{ApiError, files, proto::Metagraph};
 use taonet_subnets::amount::Tao;
 
-const FILE: &str = "replaced.json";
-
 /// A neuron whose UID a newcomer was given.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Replaced {
@@ -63,13 +61,13 @@ impl Replaced {
 
     pub(super) fn write(&self, record: &NetworkRecord) -> Result<(), ApiError> {
         let text = serde_json::to_vec(self).map_err(io::Error::other);
-        text.and_then(|text| files::replace(&record.dir.join(&self.name).join(FILE), &text))
+        text.and_then(|text| files::replace(&record.folder().neuron(&self.name).replacement(), &text))
             .map_err(unwritable)
     }
 
     /// Reads who has replaced this neuron. Returns `None` if nobody has, or if the chain no longer agrees.
     async fn of(record: &NetworkRecord, neuron: &NeuronRecord) -> Result<Option<Replaced>, ApiError> {
-        let text = files::read_own(&neuron.log.with_file_name(FILE)).unwrap_or_default();
+        let text = files::read_own(&neuron.folder().replacement()).unwrap_or_default();
         let Ok(replaced) = serde_json::from_str::<Replaced>(&text) else { return Ok(None) };
 
         let registered = Chain::of(record).await?.client.metagraph(neuron.netuid).await?.neurons;

@@ -13,7 +13,7 @@ use std::{
     path::{Component, Path},
 };
 use taonet_node::{
-    config::{FILE_NAME, NEVER_SIGNED, NodeFile, RpcSettings},
+    config::{NodeFile, RpcSettings},
     files,
 };
 
@@ -37,7 +37,7 @@ pub(crate) fn write(
     let node = planned.write(network, &Options { archive, ..Options::default() }, &[])?;
 
     // The key may have signed blocks before, so the node must not claim otherwise.
-    fs::remove_file(node.dir.join(NEVER_SIGNED))?;
+    node.folder().never_signed().clear()?;
     Ok(node)
 }
 
@@ -88,7 +88,7 @@ impl NodeRecord {
     }
 
     pub(crate) fn settings(&self) -> io::Result<NodeFile> {
-        NodeFile::load(&self.dir.join(FILE_NAME)).map_err(io::Error::other)
+        NodeFile::load(&self.folder().settings()).map_err(io::Error::other)
     }
 
     /// Changes the node's settings for its next start. The file is written only if they differ.
@@ -99,7 +99,7 @@ impl NodeRecord {
         if new == old {
             return Ok(());
         }
-        files::replace(&self.dir.join(FILE_NAME), new.try_to_toml()?.as_bytes())
+        files::replace(&self.folder().settings(), new.try_to_toml()?.as_bytes())
     }
 }
 

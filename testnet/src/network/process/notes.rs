@@ -9,10 +9,13 @@
 //! 3. A file without a valid note may have any writer. Version 0.5.0 wrote no notes, and a command may be killed
 //!    between starting a process and noting it.
 
-use super::{DATABASE_LOCK, LOG, OWNER_LOCK, OwnerLock};
+use super::OwnerLock;
+use crate::network::stored::layout::{NodeDir, ProcessDir};
 use std::{
-    fs::{self, File},
-    io::{self, ErrorKind},
+    fs,
+    fs::File,
+    io,
+    io::ErrorKind,
     path::{Path, PathBuf},
 };
 use taonet_node::pid_note;
@@ -30,17 +33,17 @@ impl Notes {
     /// Adds the notes in `dir` and in its direct subfolders.
     pub(super) fn read(&mut self, dir: &Path) {
         if OwnerLock::is_taken(dir) {
-            let lock = dir.join(OWNER_LOCK);
+            let lock = OwnerLock::file(dir);
             self.add(&lock, &lock);
         }
 
         for folder in with_subfolders(dir) {
-            let lock = folder.join(DATABASE_LOCK);
+            let lock = NodeDir::at(&folder).database_lock();
             self.add(&lock, &lock);
 
-            let log = folder.join(LOG);
-            self.add(&log, &pid_file(&log));
-            if orphans_file(&log).exists() {
+            let log = ProcessDir::at(folder).log();
+            self.add(&log, &ProcessDir::pid_note(&log));
+            if ProcessDir::orphan_note(&log).exists() {
                 self.uncertain.push(log);
             }
         }
@@ -57,11 +60,11 @@ impl Notes {
 
 /// Calls `start`, which opens `log`, starts a process that writes to it, and returns its PID. Notes that PID.
 pub(crate) fn start_noted(log: &Path, start: impl FnOnce() -> io::Result<u32>) -> io::Result<u32> {
-    if !log.ends_with(LOG) {
+    if !ProcessDir::is_log(log) {
         return start();
     }
 
-    let note = pid_file(log);
+    let note = ProcessDir::pid_note(log);
     if log.exists() && pid_note::read(&note).is_none() {
         // A log without a note may have unknown writers. The new note must not hide them.
         OrphanMark::set(log)?;
@@ -76,7 +79,7 @@ pub(crate) fn start_noted(log: &Path, start: impl FnOnce() -> io::Result<u32>) -
 
 /// Notes that no process has been started with this log yet. No process has the PID 0.
 pub(crate) fn note_unused(log: &Path) -> io::Result<()> {
-    let note = pid_file(log);
+    let note = ProcessDir::pid_note(log);
     remove_if_present(&note)?;
     pid_note::write(&File::create_new(note)?, 0)
 }
@@ -88,7 +91,7 @@ pub(crate) struct OrphanMark(PathBuf);
 impl OrphanMark {
     /// Marks a log. Returns `None` if it has the mark already, for processes that the caller knows nothing about.
     pub(crate) fn set(log: &Path) -> io::Result<Option<OrphanMark>> {
-        let path = orphans_file(log);
+        let path = ProcessDir::orphan_note(log);
         match File::create_new(&path) {
             Ok(_) => Ok(Some(OrphanMark(path))),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),
@@ -104,17 +107,9 @@ impl OrphanMark {
     /// Removes all marks of the network in `dir`. Call this only when no process writes to its logs.
     pub(crate) fn remove_all(dir: &Path) {
         for folder in with_subfolders(dir) {
-            OrphanMark(orphans_file(&folder.join(LOG))).remove();
+            OrphanMark(ProcessDir::orphan_note(&ProcessDir::at(folder).log())).remove();
         }
     }
-}
-
-fn pid_file(log: &Path) -> PathBuf {
-    log.with_added_extension("pid")
-}
-
-fn orphans_file(log: &Path) -> PathBuf {
-    log.with_added_extension("orphans")
 }
 
 /// `dir` and the folders in it, without symbolic links.

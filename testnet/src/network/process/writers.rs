@@ -5,7 +5,8 @@
 //! they ask about, because asking all is slow. The *notes* (`notes.rs`) are files with the PIDs that last had a log or
 //! a lock. A file is *uncertain* if it has no valid note, or may have further writers.
 
-use super::{DATABASE_LOCK, LOG, OWNER_LOCK, Process, notes::Notes, ps, stat, stats};
+use super::{Process, notes::Notes, ps, stat, stats};
+use crate::network::stored::layout::ProcessDir;
 use rustix::fs::OFlags;
 use std::{
     ffi::OsStr,
@@ -13,9 +14,6 @@ use std::{
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
 };
-
-/// The names of the files that only a network's own processes write to.
-const OWN_FILES: [&str; 3] = [LOG, DATABASE_LOCK, OWNER_LOCK];
 
 /// The processes that have a network's log, database or owner lock open for writing. The list comes from the kernel.
 #[derive(Clone, Debug, Default)]
@@ -74,8 +72,7 @@ impl Writers {
     /// Asks the system about `pids`, or about all processes if that is `None`.
     fn find(folder: &Path, pids: Option<&[u32]>, files: Files) -> Writers {
         let is_own = |file: &Path| {
-            let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
-            known && folder.is_absolute() && file.starts_with(folder)
+            ProcessDir::is_log_or_lock(file) && folder.is_absolute() && file.starts_with(folder)
         };
 
         // Without `/proc`, ask `lsof`.

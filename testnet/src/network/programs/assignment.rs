@@ -15,7 +15,7 @@ use crate::network::{
     ports::Ports,
     stored::{
         folders::{clear_neuron_folder, remove_folder, set_aside},
-        record::{NOT_AWAITED, NeuronRecord},
+        record::NeuronRecord,
     },
 };
 use std::{collections::BTreeMap, env, fs, io, path::Path};
@@ -158,7 +158,7 @@ pub(crate) fn write(
 ) -> io::Result<NeuronRecord> {
     let neuron = neurons::write(neuron, network, ports)?;
     if !is_awaited {
-        fs::write(neuron.log.with_file_name(NOT_AWAITED), "")?;
+        neuron.folder().not_awaited().set()?;
     }
     Ok(neuron)
 }

@@ -3,11 +3,12 @@
 
 use super::{
     failure::{Diagnosis, of_program},
-    trouble::{self, Kind},
+    trouble,
+    trouble::Kind,
     wallet,
 };
 use crate::network::{
-    stored::record::{NetworkRecord, NeuronRecord, OPENED},
+    stored::record::{NetworkRecord, NeuronRecord},
     waits::state::{Facts, State},
 };
 use std::time::Duration;
@@ -75,7 +76,11 @@ pub(crate) fn death(neuron: &NeuronRecord) -> Option<ApiError> {
 /// What a user should know about a program, although nothing fails because of it.
 pub(crate) fn warning(neuron: &NeuronRecord) -> Option<String> {
     let trouble = trouble::of(neuron).filter(|trouble| [Kind::Silent, Kind::Waits].contains(&trouble.kind));
-    let about = if neuron.is_marked(OPENED) { wallet::DECLARE.to_owned() } else { trouble?.sentence() };
+    let about = if neuron.folder().opened_wallet().is_set() {
+        wallet::DECLARE.to_owned()
+    } else {
+        trouble?.sentence()
+    };
     Some(format!("{}: {about}", neuron.name))
 }
 

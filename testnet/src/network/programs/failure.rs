@@ -16,15 +16,12 @@
 use super::{sdk, traceback, trouble, wallet, wrapper::ENDED};
 use crate::network::{
     node::{failure, tail},
-    stored::record::{NetworkRecord, NeuronRecord, OPENED},
+    stored::{
+        ownership,
+        record::{NetworkRecord, NeuronRecord},
+    },
 };
-use std::{
-    env, fmt,
-    fs::{self, DirBuilder},
-    io,
-    os::unix::fs::DirBuilderExt,
-    path::PathBuf,
-};
+use std::{env, fmt, fs, io, path::PathBuf};
 use taonet_node::{ApiError, ErrorName, refusals};
 
 /// The number of failures whose logs are kept. One drill can have thirteen.
@@ -119,7 +116,7 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Di
              the network file, or give the program the other netuid",
             neuron.name, neuron.netuid
         ),
-        _ if neuron.is_marked(OPENED) => wallet::DECLARE.to_owned(),
+        _ if neuron.folder().opened_wallet().is_set() => wallet::DECLARE.to_owned(),
         (_, Some(program), _) if !neuron.is_killed() => {
             let remedy = format!("correct the program `{program}`; {restart}");
             return Diagnosis { error: ApiError { remedy, ..error }, blames_program: true };
@@ -197,19 +194,19 @@ pub(crate) fn keep_logs(record: &NetworkRecord) -> String {
 }
 
 pub(crate) fn copy_logs(record: &NetworkRecord) -> io::Result<PathBuf> {
-    let all = env::var_os(KEPT_VARIABLE).map_or_else(|| record.dir.with_file_name("logs"), PathBuf::from);
-    let folder = all.join(&record.id);
-    DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+    let all = env::var_os(KEPT_VARIABLE).map_or_else(|| record.folder().home().failure_logs(), PathBuf::from);
+    let folder = ownership::create_or_reuse(&all.join(&record.id))?;
 
     for (name, _, log) in record.members().filter(|(.., log)| log.is_file()) {
         fs::copy(log, folder.join(format!("{name}.log")))?;
     }
 
-    // Remove the logs of old failures. Touch only folders with the log of a first node, since others are not ours.
-    let made = |folder: PathBuf| Some((fs::metadata(folder.join("n0.log")).ok()?.modified().ok()?, folder));
-    let mut kept: Vec<_> = fs::read_dir(all)?.flatten().filter_map(|entry| made(entry.path())).collect();
+    // Remove the logs of old failures.
+    let made = |folder: PathBuf| Some((fs::metadata(&folder).ok()?.modified().ok()?, folder));
+    let others = ownership::folders_in(&all).filter(|other| *other != folder);
+    let mut kept = Vec::from_iter(others.filter_map(made));
     kept.sort();
-    for (_, old) in kept.iter().rev().skip(KEPT) {
+    for (_, old) in kept.iter().rev().skip(KEPT - 1) {
         // Another failed start may be removing it too.
         let _ = fs::remove_dir_all(old);
     }

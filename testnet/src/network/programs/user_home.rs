@@ -113,7 +113,7 @@ fn own_files(home: &Path) -> Vec<PathBuf> {
 
 /// Moves a file or a folder, and returns whether that has worked. Unlike `fs::rename`, `mv` also moves between file
 /// systems. It prints its own errors.
-fn try_move(from: &Path, to: &Path) -> bool {
+pub(crate) fn try_move(from: &Path, to: &Path) -> bool {
     Command::new("mv").arg("-n").args([from, to]).status().is_ok() && fs::symlink_metadata(from).is_err()
 }
 

@@ -1,7 +1,7 @@
 //! The wallet of a custom program, and how a network learns that a program needs it.
 //!
 //! Two processes take part, and talk through marker files in the neuron's folder. `neurons::write` marks a program as
-//! `UNDECIDED`. Its wrapper runs a `Watch`, which writes `OPENED`. The command that starts the network notices that in
+//! `undecided`. Its wrapper runs a `Watch`, which sets a marker. The command that starts the network notices that in
 //! `unless_opened`, and adds the program to `OPENERS`, where `sdk::choose_keys` finds it at the next attempt.
 //!
 //! Rules:
@@ -18,19 +18,24 @@ use crate::network::{
     key,
     node::failure,
     process::notes,
-    stored::record::{NetworkRecord, NeuronRecord, OPENED, UNDECIDED},
+    stored::{
+        layout::NeuronDir,
+        record::{NetworkRecord, NeuronRecord},
+    },
 };
 use serde_json::json;
 use std::{
     collections::BTreeSet,
-    fs::{self, File},
-    io::{self, Read, Write},
+    fs,
+    fs::File,
+    io,
+    io::{Read, Write},
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
-use taonet_node::{ApiError, ErrorName, files};
+use taonet_node::{ApiError, ErrorName};
 use tokio::{
     net::unix::pipe::Receiver,
     time::{Instant, sleep},
@@ -110,7 +115,7 @@ pub(crate) async fn settle(neurons: &[NeuronRecord]) {
         return;
     }
 
-    let undecided = neurons.iter().filter(|neuron| neuron.is_marked(UNDECIDED));
+    let undecided = neurons.iter().filter(|neuron| neuron.folder().undecided().is_set());
     let mut busy = Vec::from_iter(undecided.map(|neuron| (neuron, 0)));
     let started = Instant::now();
 
@@ -123,7 +128,9 @@ pub(crate) async fn settle(neurons: &[NeuronRecord]) {
             }
         }
         busy.retain(|(neuron, checks_asleep)| {
-            *checks_asleep < CHECKS_AT_REST && neuron.is_running() && !neuron.is_marked(OPENED)
+            *checks_asleep < CHECKS_AT_REST
+                && neuron.is_running()
+                && !neuron.folder().opened_wallet().is_set()
         });
     }
 }
@@ -135,7 +142,7 @@ pub(crate) async fn unless_opened<T, E: From<ApiError>>(
     work: impl Future<Output = Result<T, E>>,
 ) -> Result<T, E> {
     let opened = async {
-        while !record.neurons.iter().any(|neuron| neuron.is_marked(OPENED)) {
+        while !record.neurons.iter().any(|neuron| neuron.folder().opened_wallet().is_set()) {
             sleep(CHECK_INTERVAL).await;
         }
     };
@@ -148,14 +155,16 @@ pub(crate) async fn unless_opened<T, E: From<ApiError>>(
 
 /// Fails if a program has opened its wallet, and remembers its command so that the next start gives it sr25519 keys.
 async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
-    let opened = || record.neurons.iter().filter(|neuron| neuron.is_marked(OPENED));
+    let opened = || record.neurons.iter().filter(|neuron| neuron.folder().opened_wallet().is_set());
     if opened().next().is_none() {
         return Ok(());
     }
 
     // Give the other undecided programs time to open theirs, so that one new start serves them all.
     let may_follow = |neuron: &NeuronRecord| {
-        neuron.is_marked(UNDECIDED) && !neuron.is_marked(OPENED) && neuron.is_running()
+        neuron.folder().undecided().is_set()
+            && !neuron.folder().opened_wallet().is_set()
+            && neuron.is_running()
     };
     let started = Instant::now();
     while started.elapsed() < GRACE && record.neurons.iter().any(may_follow) {
@@ -198,7 +207,7 @@ pub(crate) struct Watch {
 impl Watch {
     /// Starts watching the wallet in `dir`, if its program is undecided.
     pub(crate) fn start(dir: &Path) -> Option<Watch> {
-        if !dir.join(UNDECIDED).exists() {
+        if !NeuronDir::at(dir).undecided().is_set() {
             return None;
         }
 
@@ -221,7 +230,7 @@ impl Watch {
     pub(crate) fn end(mut self) {
         if self.events.read(&mut [0; 1_024]).is_ok_and(|bytes| bytes > 0) {
             eprintln!("note for this program: {DECLARE}");
-            if let Err(error) = files::replace(&self.dir.join(OPENED), &[]) {
+            if let Err(error) = NeuronDir::at(&self.dir).opened_wallet().set() {
                 eprintln!("cannot write into {}: {error}", self.dir.display());
             }
         }

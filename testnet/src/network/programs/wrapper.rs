@@ -18,7 +18,7 @@
 use super::{family::Family, hangup, session, sleeps, trouble, user_home, wallet::Watch};
 use crate::network::{
     process::{Process, notes::OrphanMark, open_files},
-    stored::record::FINISHED,
+    stored::layout::NeuronDir,
 };
 use rustix::process::Signal;
 use std::{
@@ -30,10 +30,7 @@ use std::{
     process::{ExitCode, ExitStatus},
     time::Duration,
 };
-use taonet_node::{
-    files,
-    telemetry::{self, log_file},
-};
+use taonet_node::{telemetry, telemetry::log_file};
 use tokio::{
     signal::unix::{SignalKind, signal},
     time::sleep,
@@ -80,7 +77,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
         Ok(None) => ExitCode::FAILURE,
         Ok(Some(status)) => {
             if status.success()
-                && let Some(Err(error)) = dir.map(|dir| files::replace(&dir.join(FINISHED), &[]))
+                && let Some(Err(error)) = dir.map(|dir| NeuronDir::at(dir).finished().set())
             {
                 eprintln!("cannot mark the neuron as finished: {error}");
             }

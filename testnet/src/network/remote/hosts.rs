@@ -24,12 +24,13 @@ use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     network::{
         faults::links::Quorum,
-        neurons,
-        plan::{self, Options, invalid},
+        neurons, plan,
+        plan::{Options, invalid},
         ports::Ports,
         programs::sdk,
         stored::{
             folders::clear_neuron_folder,
+            layout::{NetworkDir, NodeDir},
             record::{Home, NetworkRecord, NodeRecord, SCHEMA, taonet},
         },
     },
@@ -46,13 +47,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{Code, DevOptions, Genesis};
-use taonet_node::{
-    ApiError, ErrorName,
-    client::Access,
-    config::{DATABASE_NAME, create_never_signed},
-    files,
-    proto::Status,
-};
+use taonet_node::{ApiError, ErrorName, client::Access, config::create_never_signed, files, proto::Status};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
 use tokio::{
@@ -67,10 +62,6 @@ pub const SETUP: &str = "TAONET_SETUP";
 
 /// What a node without a data folder sends on its peer-to-peer port while it waits for the other nodes.
 const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
-
-/// The file with a node's key. It is written only once it is known whether the node may vote at once, so its absence
-/// marks a first start.
-const KEY: &str = "key";
 
 /// How long a host may take to answer. This is also the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
@@ -159,7 +150,7 @@ pub(super) fn folder(home: &Home, id: &str) -> io::Result<PathBuf> {
 
 /// Fails if the node in this folder runs. The node itself would only find that its ports are taken.
 pub(super) fn check_stopped(dir: &Path) -> io::Result<()> {
-    let lock = fs::File::open(dir.join(DATABASE_NAME).with_extension("lock"));
+    let lock = fs::File::open(NodeDir::at(dir).database_lock());
     if lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock))) {
         return Err(invalid(format!("this node is already running, in {}", dir.display())));
     }
@@ -172,8 +163,9 @@ fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
         let has_name = dir.file_name().is_some_and(|id| id.as_encoded_bytes().starts_with(b"lab-"));
         has_name && files::check_own_folder(dir).is_ok() && NetworkRecord::read(dir).is_err()
     };
-    let started =
-        |dir: PathBuf| Some((fs::metadata(dir.join(KEY)).ok()?.modified().ok()?, dir.canonicalize().ok()?));
+    let started = |dir: PathBuf| {
+        Some((fs::metadata(NodeDir::at(&dir).key()).ok()?.modified().ok()?, dir.canonicalize().ok()?))
+    };
 
     home.folders().filter(is_of_hosts).filter_map(|dir| started(dir.join(name))).max().map(|(_, dir)| dir)
 }
@@ -229,7 +221,7 @@ async fn record(
     let id = folder_of(genesis);
     let dir = folder(home, &id)?;
     // Several nodes and neurons may start on this computer at the same time.
-    files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes())?;
+    files::write(&NetworkDir::at(&dir).genesis(), genesis.to_toml().as_bytes())?;
 
     let node = |(index, host): (u16, &String)| {
         let name = format!("n{index}");
@@ -276,7 +268,7 @@ async fn node_command(
     check_stopped(&node.dir)?;
     let last = last_folder(home, &node.name).filter(|last| *last != node.dir);
     if let Some(old) = last.as_deref().and_then(Path::parent) {
-        let which = if node.dir.join(KEY).exists() { "an earlier" } else { "a new" };
+        let which = if node.folder().key().exists() { "an earlier" } else { "a new" };
         let new = record.dir.display();
         let old = old.display();
         screen.line(format!(
@@ -288,7 +280,8 @@ async fn node_command(
     let file = settings::write(record, index, hosts, last.as_deref())?;
 
     // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
-    if !node.dir.join(KEY).exists() {
+    // The key is written once that is known, so its absence marks a first start.
+    if !node.folder().key().exists() {
         let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
         screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
         // Meanwhile, tell other new nodes that this one has no blocks either.
@@ -315,7 +308,7 @@ async fn node_command(
 
     // Rewrite the key file at every start to reset its permissions. Kubernetes makes the files of a volume
     // group-readable, and a node refuses a key file that others can read.
-    files::replace(&node.dir.join(KEY), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
+    files::replace(&node.folder().key(), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
 
     let mut command = taonet(record)?;
     command.arg("node").arg("--dir").arg(&node.dir);

@@ -17,7 +17,7 @@ use crate::{
     network::{
         ports::Ports,
         programs::sdk,
-        stored::{folders::unwritable, record::Home},
+        stored::{folders::unwritable, layout::NodeDir, record::Home},
     },
     screen::Screen,
 };
@@ -31,11 +31,11 @@ use taonet_chain::{Code, Genesis, Keypair};
 use taonet_node::{
     ApiError, Config, ErrorName,
     client::Access,
-    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed, save_key},
+    config::{NodeFile, P2pSettings, RpcSettings, create_never_signed, save_key},
     files,
     ports::check_unanswered,
     proto::GetTeamRequest,
-    team::{Joined, Member, TEAM_FILE, Team},
+    team::{Joined, Member, Team},
 };
 use taonet_p2p::Address;
 use tokio::time::timeout;
@@ -143,7 +143,7 @@ fn write(home: &Home, name: &str, genesis: &Genesis, mut team: Team) -> Result<P
     let ip = if team.members.iter().all(is_local) { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
 
     fs::create_dir_all(&dir).map_err(unwritable)?;
-    files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes()).map_err(unwritable)?;
+    files::write(&NodeDir::at(&dir).own_genesis(), genesis.to_toml().as_bytes()).map_err(unwritable)?;
     team.save(&dir).map_err(unwritable)?;
     write_once(&dir, name, ip).map_err(unwritable)?;
     Ok(dir)
@@ -151,14 +151,14 @@ fn write(home: &Home, name: &str, genesis: &Genesis, mut team: Team) -> Result<P
 
 /// Writes the key and the settings, unless they exist. The node listens for peers on `ip`.
 fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
-    if !dir.join("key").exists() {
+    if !NodeDir::at(dir).key().exists() {
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).map_err(io::Error::other)?;
-        save_key(&dir.join("key"), &Keypair::from_seed(seed))?;
+        save_key(&NodeDir::at(dir).key(), &Keypair::from_seed(seed))?;
         create_never_signed(dir)?;
     }
 
-    if dir.join(FILE_NAME).exists() {
+    if NodeDir::at(dir).settings().exists() {
         return Ok(());
     }
 
@@ -177,12 +177,12 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
         rpc: RpcSettings { address, substrate: Some(substrate), ..RpcSettings::default() },
         ..NodeFile::default()
     };
-    files::write(&dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())
+    files::write(&NodeDir::at(dir).settings(), file.try_to_toml()?.as_bytes())
 }
 
 /// Gives a stopped node new ports where other programs have taken its own.
 fn move_to_free_ports(dir: &Path, screen: &mut Screen) -> Result<(), ApiError> {
-    let path = dir.join(FILE_NAME);
+    let path = NodeDir::at(dir).settings();
     let NodeFile { rpc, p2p, .. } = NodeFile::load(&path)?;
     let for_clients =
         rpc.substrate.into_iter().chain([rpc.address]).map(|socket| (socket.to_string(), socket));
@@ -221,7 +221,7 @@ fn earlier(home: &Home, name: &str, url: &str) -> Option<PathBuf> {
 
     let own = home.folders().filter(|network| files::check_own_folder(network).is_ok());
     let all = own.map(|network| network.join(name)).filter(has_joined);
-    all.max_by_key(|dir| fs::metadata(dir.join(TEAM_FILE)).and_then(|about| about.modified()).ok())
+    all.max_by_key(|dir| fs::metadata(NodeDir::at(dir).team()).and_then(|about| about.modified()).ok())
 }
 
 #[cfg(test)]

@@ -9,19 +9,24 @@
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
 //! 2. If one of the first two ports is taken, the start fails, because the clients know no other. The third port is
 //!    served if it is free.
-//! 3. Like the image, a start deletes the last chain unless it continues it. It never deletes one of `taonet up`.
+//! 3. Like the image, a start replaces the last chain unless it continues it. That chain goes to the trash. A network
+//!    of `taonet up` is never replaced.
 
-use crate::network::{
-    Options, Running,
-    node::{self, system_failure},
-    plan::{self, Preset, fund_wallet},
-    planning_error,
-    process::{OwnerLock, Process},
-    stored::{
-        folders::{remove_folder, unwritable},
-        kept::CREATED,
-        record::{Home, NetworkRecord},
+use crate::{
+    network::{
+        Options, Running, node,
+        node::system_failure,
+        plan,
+        plan::{Preset, fund_wallet},
+        planning_error,
+        process::{OwnerLock, Process},
+        stored::{
+            folders::unwritable,
+            record::{Home, NetworkRecord},
+            trash,
+        },
     },
+    screen::wrapping::print_stderr,
 };
 use std::{
     fs, io,
@@ -72,8 +77,8 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         Some(last) if last.is_running() => {
             return refuse("the localnet is already running", "Stop it with: taonet down --keep localnet");
         }
-        // Only a network that `taonet up` has made under a name has the file `CREATED`.
-        Some(last) if !choices.continues && last.dir.join(CREATED).exists() => {
+        // Only a network that `taonet up` has made under a name has this file.
+        Some(last) if !choices.continues && last.folder().creation_options().exists() => {
             return refuse(
                 "`taonet up` has made a network named localnet, which this command would delete",
                 "If you no longer need it, delete it with: taonet down localnet",
@@ -93,7 +98,10 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         Some(last) if choices.continues => (last, None),
         last => {
             if let Some(last) = last {
-                remove_folder(&last.dir).map_err(unwritable)?;
+                let advice = trash::discard(&last.folder()).map_err(unwritable)?.advice_after_replacement();
+                print_stderr(&format!(
+                    "A new chain replaces the last one; --no-purge would continue it.\n{advice}"
+                ));
             }
 
             let (record, lock) =

@@ -10,7 +10,7 @@ use super::{P2P_PORT, RPC_PORT};
 use crate::network::{
     plan::{invalid, nodes::copy_credentials},
     programs::sdk,
-    stored::record::NetworkRecord,
+    stored::{layout::NodeDir, record::NetworkRecord},
 };
 use std::{
     io,
@@ -18,7 +18,7 @@ use std::{
     path::Path,
 };
 use taonet_node::{
-    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings},
+    config::{NodeFile, P2pSettings, RpcSettings},
     files,
     team::{Member, Team},
 };
@@ -35,7 +35,7 @@ pub(super) fn own_ip(host: &str) -> IpAddr {
 }
 
 fn load(dir: &Path) -> io::Result<Option<NodeFile>> {
-    let file = dir.join(FILE_NAME);
+    let file = NodeDir::at(dir).settings();
     if !file.exists() {
         return Ok(None);
     }
@@ -77,7 +77,7 @@ pub(super) fn write(
     file.p2p.peers.extend(missing);
 
     if stored.as_ref() != Some(&file) {
-        files::write(&node.dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())?;
+        files::write(&node.folder().settings(), file.try_to_toml()?.as_bytes())?;
     }
 
     let members = record.nodes.iter().zip(hosts).map(|(node, host)| Member {
@@ -115,7 +115,7 @@ fn new(name: &str, ip: IpAddr) -> NodeFile {
     let substrate = Some(at(sdk::PORT));
     NodeFile {
         name: name.to_owned(),
-        genesis: "../genesis.toml".into(),
+        genesis: NodeDir::shared_genesis(),
         p2p: P2pSettings { listen: vec![Address::tcp(at(P2P_PORT)).to_string()], peers: Vec::new() },
         rpc: RpcSettings { address, substrate, insecure: true, ..RpcSettings::default() },
         ..NodeFile::default()
@@ -126,5 +126,5 @@ fn new(name: &str, ip: IpAddr) -> NodeFile {
 fn carried_over(last: &Path, dir: &Path) -> io::Result<Option<NodeFile>> {
     let Some(mut file) = load(last)? else { return Ok(None) };
     copy_credentials(&mut file.rpc, last, dir)?;
-    Ok(Some(NodeFile { genesis: "../genesis.toml".into(), trust: None, trust_empty: false, ..file }))
+    Ok(Some(NodeFile { genesis: NodeDir::shared_genesis(), trust: None, trust_empty: false, ..file }))
 }

@@ -14,6 +14,7 @@
 
 use crate::network::stored::{
     folders::unwritable,
+    layout::NetworkDir,
     record::{NetworkRecord, NodeRecord},
     seats::KEYS,
 };
@@ -25,19 +26,11 @@ use std::{
 };
 use taonet_chain::DevOptions;
 use taonet_node::{
-    ApiError, ErrorName,
-    config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
-    files,
+    ApiError, ErrorName, files,
     health::Problem,
     store::Saved,
-    team::{Member, TEAM_FILE, Team},
+    team::{Member, Team},
 };
-
-/// The file that stores the shared address.
-const LISTEN: &str = "listen.json";
-
-/// The file in the folder of a network that was started with `--rpc-cors all`.
-const ALL_ORIGINS: &str = "all-origins";
 
 /// To whom a network is open.
 #[derive(Clone, Copy, Default)]
@@ -62,7 +55,8 @@ struct Listen {
 
 impl Listen {
     fn read(dir: &Path) -> Option<Listen> {
-        let listen: Listen = serde_json::from_str(&files::read_own(&dir.join(LISTEN)).ok()?).ok()?;
+        let listen: Listen =
+            serde_json::from_str(&files::read_own(&NetworkDir::at(dir).shared_address()).ok()?).ok()?;
         (listen.dir == dir && listen.address.port() <= HIGHEST_PORT).then_some(listen)
     }
 
@@ -72,7 +66,7 @@ impl Listen {
         getrandom::fill(&mut entropy).map_err(io::Error::other)?;
         let instance = instance.unwrap_or_else(|| hex::encode(entropy));
         files::replace(
-            &dir.join(LISTEN),
+            &NetworkDir::at(dir).shared_address(),
             &serde_json::to_vec(&Listen { address, dir: dir.into(), instance })?,
         )
     }
@@ -80,11 +74,11 @@ impl Listen {
 
 /// Opens the network in `dir` from the next start of its nodes on.
 pub(crate) fn share(dir: &Path, opening: Opening) -> Result<(), ApiError> {
-    let marker = dir.join(ALL_ORIGINS);
+    let marker = NetworkDir::at(dir).all_origins();
     if opening.allows_all_origins {
-        fs::write(marker, "").map_err(unwritable)?;
-    } else if marker.exists() {
-        fs::remove_file(marker).map_err(unwritable)?;
+        marker.set().map_err(unwritable)?;
+    } else {
+        marker.clear().map_err(unwritable)?;
     }
 
     let Some(address) = opening.listen else { return Ok(()) };
@@ -160,22 +154,18 @@ impl NetworkRecord {
         !sdk_ports.any(|port| [api_port, api_port + 1].contains(&port)) && check_free(first, [number]).is_ok()
     }
 
-    pub(crate) fn allows_all_origins(&self) -> bool {
-        self.dir.join(ALL_ORIGINS).exists()
-    }
-
     /// Gives a shared network a new instance id if this node, which is about to start, will begin a new chain. That
     /// happens if it had blocks before, no node has any now, and it may vote at once.
     pub(crate) fn renew_instance(&self, node: &NodeRecord) -> io::Result<()> {
         let Some(address) = self.listen() else { return Ok(()) };
-        if !node.dir.join(HAS_BLOCKS).exists() {
+        if !node.folder().has_blocks().is_set() {
             return Ok(());
         }
 
         let votes =
-            node.dir.join(NEVER_SIGNED).exists() || node.settings().is_ok_and(|file| file.trust_empty);
+            node.folder().never_signed().is_set() || node.settings().is_ok_and(|file| file.trust_empty);
         let has_blocks = |other: &NodeRecord| {
-            let stored = Saved::branch_and_head_of(&other.dir.join(DATABASE_NAME));
+            let stored = Saved::branch_and_head_of(&other.folder().database());
             stored.is_some_and(|(_, head)| head.id.to_string() != self.genesis)
         };
 
@@ -204,7 +194,7 @@ impl NetworkRecord {
     pub(crate) fn write_team(&self) -> io::Result<()> {
         let Some(Listen { instance, .. }) = Listen::read(&self.dir) else {
             // A copy of a shared network still has the files, but must not be shared.
-            let files = self.nodes.iter().map(|node| node.dir.join(TEAM_FILE));
+            let files = self.nodes.iter().map(|node| node.folder().team());
             return files.filter(|file| file.exists()).try_for_each(fs::remove_file);
         };
 

@@ -3,10 +3,7 @@
 //! The cache file has a line for each [`Named`]: 64 hex digits of the public key, the name, a tab, and the URI. Its
 //! last line is a hash of the names from which it was made. If those have changed, the file is made again.
 
-use super::{
-    names,
-    record::{NAMES, NetworkRecord},
-};
+use super::{layout::NetworkDir, names, record::NetworkRecord};
 use crate::network::key;
 use std::{
     collections::{HashMap, HashSet},
@@ -15,9 +12,6 @@ use std::{
 };
 use taonet_chain::AccountId;
 use taonet_node::{config, files};
-
-/// No node or neuron can have this name.
-const FILE: &str = "names.accounts";
 
 /// An account with a name.
 #[derive(Clone, Copy, PartialEq)]
@@ -79,7 +73,7 @@ fn account(uri: &str) -> Option<AccountId> {
 
 /// The name that the file in a network's folder has for an account. No key is derived, so this is always quick.
 pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
-    let text = files::read_own(&dir.join(FILE)).ok()?;
+    let text = files::read_own(&NetworkDir::at(dir).account_cache()).ok()?;
     let key = hex::encode(account.0);
     text.lines().filter_map(Named::parse).find(|named| named.key == key).map(|named| named.name.to_owned())
 }
@@ -87,18 +81,18 @@ pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
 impl NetworkRecord {
     /// The cache lines for the network's names. Updates the cache file if it is out of date.
     pub(crate) fn named_accounts(&self) -> String {
-        let read = |file| files::read_own(&self.dir.join(file)).unwrap_or_default();
-        let source = (read(NAMES), names::with_neurons(Vec::new(), &self.neurons));
+        let read = |file: &Path| files::read_own(file).unwrap_or_default();
+        let source = (read(&self.folder().names()), names::with_neurons(Vec::new(), &self.neurons));
         let hash = format!("{:016x}\n", BuildHasherDefault::<DefaultHasher>::new().hash_one(source));
 
-        let earlier = read(FILE);
+        let earlier = read(&self.folder().account_cache());
         if earlier.ends_with(&hash) {
             return earlier;
         }
 
         let text = lines(&names::with_neurons(self.exact_names(), &self.neurons), &earlier) + &hash;
         // Without the file, the next command only takes longer.
-        let _ = files::replace(&self.dir.join(FILE), text.as_bytes());
+        let _ = files::replace(&self.folder().account_cache(), text.as_bytes());
         text
     }
 }

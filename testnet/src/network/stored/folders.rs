@@ -1,22 +1,20 @@
 //! The folders of nodes and neurons: their names, and how they are copied and removed.
 
+use super::layout::{NetworkDir, NeuronDir};
 use crate::{
     network::{node::system_failure, programs::user_home},
     screen::wrapping::print_stderr,
 };
 use std::{collections::BTreeMap, fs, io, path::Path};
 use taonet_node::{ApiError, files};
-use taonet_simulator::harness::keys::{self, KeyName};
-
-/// No node or neuron may have this name, because a file in the network's folder has it.
-const RESERVED: &str = "names";
+use taonet_simulator::harness::{keys, keys::KeyName};
 
 /// How often the copy of a database that keeps changing is tried.
 const COPY_ATTEMPTS: usize = 200;
 
 /// Checks the name of a node or a neuron, which is also the name of its folder.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
-    if RESERVED.eq_ignore_ascii_case(name) {
+    if NetworkDir::is_reserved(name) {
         return Err(format!("the name `{name}` is reserved"));
     }
 
@@ -28,7 +26,7 @@ pub(crate) fn unwritable(error: impl Into<io::Error>) -> ApiError {
     system_failure("the network's folder cannot be written", &error.into())
 }
 
-/// Removes the folder of a network, a node or a neuron, if it exists. What programs have saved in their homes is kept.
+/// Removes the folder of a node or a neuron, if it exists. What programs have saved in their homes is kept.
 pub(crate) fn remove_folder(dir: &Path) -> io::Result<()> {
     user_home::rescue_below(dir)?;
     match fs::remove_dir_all(dir) {
@@ -66,7 +64,7 @@ pub(crate) fn clear_neuron_folder(dir: &Path) -> io::Result<()> {
         let entry = entry?;
         if !entry.file_type()?.is_dir() {
             fs::remove_file(entry.path())?;
-        } else if entry.file_name() == "hotkeys" {
+        } else if entry.path() == NeuronDir::at(dir).hotkeys() {
             fs::remove_dir_all(entry.path())?;
         }
     }

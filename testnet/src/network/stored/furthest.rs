@@ -7,7 +7,7 @@ use super::{
 use crate::network::node::NodeState;
 use std::{path::Path, time::Duration};
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, config::DATABASE_NAME, files, store::Saved};
+use taonet_node::{ApiError, ErrorName, files, store::Saved};
 use tokio::time::{Instant, sleep};
 
 /// How long a running node may go without a new block before it counts as left behind.
@@ -22,7 +22,7 @@ impl NodeRecord {
     /// How far the node has come; `None` if it has no database that can be read.
     pub(crate) async fn place(&self) -> Option<Place> {
         let answer = self.facts().await.map(|facts| (facts.branch, facts.height));
-        answer.or_else(|| Saved::branch_and_height_of(&self.dir.join(DATABASE_NAME)))
+        answer.or_else(|| Saved::branch_and_height_of(&self.folder().database()))
     }
 }
 
@@ -58,11 +58,12 @@ impl NetworkRecord {
         read: impl FnOnce(&Path) -> Result<T, taonet_node::Error>,
     ) -> Result<T, ApiError> {
         // All commands use the same folder for the copy, so only one may do this at a time.
-        let copy = self.dir.join(".copy");
-        let lock = files::append(&copy.with_extension("lock")).and_then(|file| file.lock().map(|()| file));
+        let copy = self.folder().database_copy();
+        let lock =
+            files::append(&self.folder().database_copy_lock()).and_then(|file| file.lock().map(|()| file));
         let _lock = lock.map_err(unwritable)?;
 
-        let copied = copy_database(&node.dir.join(DATABASE_NAME), &copy);
+        let copied = copy_database(&node.folder().database(), &copy);
         let result = copied.map_err(unwritable).and_then(|()| Ok(read(&copy)?));
         remove_folder(&copy).map_err(unwritable).and(result)
     }

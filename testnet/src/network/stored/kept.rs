@@ -13,10 +13,10 @@
 
 use super::{
     folders::unwritable,
-    record::{Home, NOT_AWAITED, NetworkRecord},
+    layout::NetworkDir,
+    record::{Home, NetworkRecord},
     syncs,
     turn::Turn,
-    unfinished::RESERVED,
 };
 use crate::{
     network::{
@@ -24,12 +24,12 @@ use crate::{
         blocks::{held::Held, time::TimeControl},
         faults::{links::Faults, lost::has_lost_quorum, neuron_links, recovery::resume_if_safe},
         health::Health,
-        neurons,
-        node::{self, Node, NodeState},
+        neurons, node,
+        node::{Node, NodeState},
         plan,
         ports::Ports,
         process::{OwnerLock, Process},
-        programs::assignment::{self, Programs},
+        programs::{assignment, assignment::Programs},
         waits::{serving, start_order},
     },
     screen::Screen,
@@ -37,32 +37,22 @@ use crate::{
 use std::{fs, io, path::Path, sync::Arc};
 use taonet_node::{ApiError, files, proto::Block, store::Syncs};
 
-/// A marker file in the folder of a network that stays when its processes end.
-const KEPT: &str = "kept";
-
-/// The file with the options that a network with a name was created with.
-pub(crate) const CREATED: &str = "created.json";
-
 /// The name of a new network, and what it is created from.
 #[derive(Clone, Copy)]
 pub(crate) struct Named<'a> {
     pub(crate) name: &'a str,
-    /// The text of [`CREATED`].
+    /// The text of [`NetworkDir::creation_options`].
     pub(crate) origin: &'a str,
 }
 
 impl Named<'_> {
-    /// Writes [`CREATED`] if the network has a name. Do this before writing the record, so that the same command can
-    /// resume a start that was killed.
+    /// Writes [`NetworkDir::creation_options`] if the network has a name. Do this before writing the record, so that
+    /// the same command can resume a start that was killed.
     pub(crate) fn write_origin(named: Option<Named<'_>>, dir: &Path) -> io::Result<()> {
-        named.map_or(Ok(()), |named| files::replace(&dir.join(CREATED), named.origin.as_bytes()))
+        named.map_or(Ok(()), |named| {
+            files::replace(&NetworkDir::at(dir).creation_options(), named.origin.as_bytes())
+        })
     }
-}
-
-/// Whether the user has given the network in this folder a name, or has asked to keep it. A start that was killed has
-/// left only the name.
-pub(crate) fn has_name(dir: &Path) -> bool {
-    dir.join(KEPT).exists() || dir.join(CREATED).exists()
 }
 
 /// The two words of a random id, or the whole of another id.
@@ -107,32 +97,21 @@ impl Home {
                 name.escape_debug()
             ));
         }
-        if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
+        if self.folder().is_reserved(name) {
             return refuse(format!(
                 "the name `{name}` is used by another folder in {}",
                 self.path().display()
             ));
         }
 
-        // A folder that a killed command has left unfinished may be replaced.
-        let dir = self.path().join(name);
-        if fs::symlink_metadata(&dir).is_ok() && !self.unfinished().iter().any(|other| other == name) {
-            return refuse(format!("{} exists already", dir.display()));
+        if !self.has_room_for(name) {
+            return refuse(format!("{} exists already", self.path().join(name).display()));
         }
         Ok(())
     }
 }
 
 impl NetworkRecord {
-    /// Lets the network's folder stay when the process that started the network ends.
-    pub(crate) fn keep(&self) -> io::Result<()> {
-        fs::write(self.dir.join(KEPT), "")
-    }
-
-    pub(crate) fn is_kept(&self) -> bool {
-        self.dir.join(KEPT).exists()
-    }
-
     /// Prepares a kept network for its start: applies the programs in `options`, and replaces ports that are taken.
     fn prepare(
         &mut self,
@@ -182,7 +161,7 @@ impl NetworkRecord {
         plan::nodes::move_to_free_ports(&mut self.nodes, sdk_port, ports).map_err(unwritable)?;
         for (index, neuron) in self.neurons.iter_mut().enumerate() {
             if let Some(new) = changed.remove(&index) {
-                let is_awaited = !neuron.is_marked(NOT_AWAITED) && options.waits_for(&new);
+                let is_awaited = !neuron.folder().not_awaited().is_set() && options.waits_for(&new);
                 *neuron =
                     assignment::replace(neuron, new, is_awaited, &self.dir, ports).map_err(unwritable)?;
                 continue;
@@ -209,7 +188,7 @@ impl Running {
     pub async fn start_named(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
         let new = NewNetwork { name: Some(Named { name, origin: "{}" }), ..NewNetwork::new(home, options) };
         let network = Running::start_showing(new, &mut Screen::new(true), |_| {}).await?;
-        network.record.keep().map_err(unwritable).map(|()| network)
+        network.record.folder().kept().set().map_err(unwritable).map(|()| network)
     }
 
     /// Starts a kept network again. Of the options, only the programs apply (`setup`, `folder`, `programs`), with
@@ -235,9 +214,9 @@ impl Running {
 
         let mut ports = Ports::default();
         record.prepare(options, sdk_port, &mut ports, screen)?;
-        if !record.is_running() && !record.is_kept() {
+        if !record.is_running() && !record.folder().kept().is_set() {
             // It may have crashed without ever having a name.
-            record.keep().map_err(unwritable)?;
+            record.folder().kept().set().map_err(unwritable)?;
         }
 
         let was_running = record.is_running();

@@ -19,6 +19,7 @@
 //! Other tools read the file, and kept networks have files of earlier releases. So the names of the fields must stay,
 //! and a new field needs `#[serde(default)]`.
 
+use super::layout::{HomeDir, NetworkDir, NeuronDir, NodeDir};
 use crate::network::{
     key,
     process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, notes::OrphanMark, open_files, stop_all},
@@ -27,8 +28,8 @@ use crate::network::{
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeSet,
-    env,
-    fs::{self, DirBuilder},
+    env, fs,
+    fs::DirBuilder,
     io,
     net::UdpSocket,
     os::unix::fs::DirBuilderExt,
@@ -43,31 +44,12 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client,
     client::Access,
-    config::{DATABASE_NAME, FILE_NAME, NodeFile, OF_SDK},
+    config::{NodeFile, OF_SDK},
     files, pid_note,
 };
 
 /// The version of the file format.
 pub const SCHEMA: u32 = 1;
-
-const FILE: &str = "network.json";
-
-/// The file with the names of accounts. Each line has a name, a space, and the URI of the account's key.
-pub(super) const NAMES: &str = "names";
-
-/// Empty marker files in a neuron's folder. `taonet kill` and `taonet restart` write them before they end the neuron's
-/// process. The markers are files rather than fields of the record, because a running command reads the record only
-/// once and would miss a changed field.
-pub(crate) const KILLED: &str = "killed";
-pub(crate) const RESTARTING: &str = "restarting";
-/// The program has exited with code 0.
-pub(crate) const FINISHED: &str = "finished";
-/// The description says `wait = false`.
-pub(crate) const NOT_AWAITED: &str = "not-awaited";
-/// Nothing says whether the program uses the official SDK.
-pub(crate) const UNDECIDED: &str = "undecided";
-/// The undecided program has opened its wallet.
-pub(crate) const OPENED: &str = "opened-wallet";
 
 /// The earlier name of [`NetworkRecord`].
 #[doc(hidden)]
@@ -128,6 +110,10 @@ pub struct NodeRecord {
 }
 
 impl NodeRecord {
+    pub(crate) fn folder(&self) -> NodeDir {
+        NodeDir::at(&self.dir)
+    }
+
     /// Whether its process exists, even if it is paused.
     pub fn is_running(&self) -> bool {
         self.process.is_some_and(|process| process.is_running())
@@ -142,7 +128,7 @@ impl NodeRecord {
     /// to this computer.
     pub fn api_access(&self) -> (String, Access) {
         let is_here = |file: &NodeFile| UdpSocket::bind((file.rpc.address.ip(), 0)).is_ok();
-        let settings = NodeFile::load(&self.dir.join(FILE_NAME)).ok().filter(is_here);
+        let settings = NodeFile::load(&self.folder().settings()).ok().filter(is_here);
         let api_access = settings.and_then(|file| file.api_access(&self.dir).ok());
         api_access.unwrap_or_else(|| (self.rpc.clone(), Access::default()))
     }
@@ -212,9 +198,13 @@ pub struct NeuronRecord {
 }
 
 impl NeuronRecord {
+    pub(crate) fn folder(&self) -> NeuronDir {
+        NeuronDir::of_log(&self.log)
+    }
+
     /// The file in which a custom validator reports its scores.
     pub fn scores_file(&self) -> PathBuf {
-        self.log.with_file_name("scores.json")
+        self.folder().scores()
     }
 
     /// Whether its process exists, even if it is paused.
@@ -224,7 +214,7 @@ impl NeuronRecord {
 
     /// Whether `taonet kill` has ended the neuron.
     pub fn is_killed(&self) -> bool {
-        self.is_marked(KILLED)
+        self.folder().killed().is_set()
     }
 
     /// Whether the neuron has a wallet and no program.
@@ -234,23 +224,19 @@ impl NeuronRecord {
 
     /// Whether the neuron has nothing left to do: it has no program, or its program has exited with code 0.
     pub fn is_finished(&self) -> bool {
-        self.is_idle() || self.is_marked(FINISHED)
+        self.is_idle() || self.folder().finished().is_set()
     }
 
     /// Whether the neuron is expected to send a transaction.
     pub(crate) fn is_awaited(&self) -> bool {
-        !self.is_idle() && !self.is_marked(NOT_AWAITED)
+        !self.is_idle() && !self.folder().not_awaited().is_set()
     }
 
     /// The neuron's network, as it is now.
     pub(crate) fn network(&self) -> Result<NetworkRecord, ApiError> {
         let gone =
             || ApiError::not_found(format!("the network of {} is gone", self.name), "Start a new network.");
-        self.log.ancestors().nth(2).and_then(NetworkRecord::with_processes).ok_or_else(gone)
-    }
-
-    pub(crate) fn is_marked(&self, marker: &str) -> bool {
-        self.log.with_file_name(marker).exists()
+        NetworkRecord::with_processes(self.folder().network().path()).ok_or_else(gone)
     }
 
     pub(crate) fn coldkey(&self) -> Option<AccountId> {
@@ -260,8 +246,8 @@ impl NeuronRecord {
     /// Whether `taonet restart` is replacing the neuron's process. While that command runs, it holds a lock on the
     /// marker file.
     pub fn is_restarting(&self) -> bool {
-        let path = self.log.with_file_name(RESTARTING);
-        path.is_file() && fs::File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
+        let marker = self.folder().restarting();
+        marker.is_set() && fs::File::open(marker.path()).is_ok_and(|file| file.try_lock_shared().is_err())
     }
 
     /// The nonce of the neuron's next transaction. Pending transactions in the node's mempool are taken into account.
@@ -290,6 +276,10 @@ pub struct AccountRecord {
 }
 
 impl NetworkRecord {
+    pub(crate) fn folder(&self) -> NetworkDir {
+        NetworkDir::at(&self.dir)
+    }
+
     /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
     pub fn runtime(&self) -> Option<&'static Runtime> {
         Some(Runtime::of_params(&self.params()?))
@@ -316,7 +306,7 @@ impl NetworkRecord {
     }
 
     fn read_genesis(&self) -> Option<Genesis> {
-        Genesis::from_toml(&files::read_own(&self.dir.join("genesis.toml")).ok()?).ok()
+        Genesis::from_toml(&files::read_own(&self.folder().genesis()).ok()?).ok()
     }
 
     fn params(&self) -> Option<ParamTexts> {
@@ -325,7 +315,7 @@ impl NetworkRecord {
             #[serde(default)]
             params: ParamTexts,
         }
-        let text = fs::read_to_string(self.dir.join("genesis.toml")).ok()?;
+        let text = fs::read_to_string(self.folder().genesis()).ok()?;
         Some(read_toml::<File>(&text, &["params"]).ok()?.params)
     }
 
@@ -371,7 +361,7 @@ impl NetworkRecord {
     /// Like [`NetworkRecord::read`]. Also returns the PIDs in the file, which may belong to any process.
     fn read_with_pids(dir: &Path) -> io::Result<(NetworkRecord, Vec<u32>)> {
         files::check_own_folder(dir)?;
-        let text = files::read_own(&dir.join(FILE))?;
+        let text = files::read_own(&NetworkDir::at(dir).record())?;
         let mut record: NetworkRecord = serde_json::from_str(&text).map_err(invalid)?;
 
         let mut pids: Vec<u32> =
@@ -393,11 +383,11 @@ impl NetworkRecord {
         // Rebuild all paths from the folder, because those in the file are not trusted.
         for node in &mut record.nodes {
             node.dir = member_folder(&record.dir, &node.name)?;
-            node.log = node.dir.join("log");
+            node.log = node.folder().log();
             node.process = node.process.filter(ended);
         }
         for neuron in &mut record.neurons {
-            neuron.log = member_folder(&record.dir, &neuron.name)?.join("log");
+            neuron.log = NeuronDir::at(member_folder(&record.dir, &neuron.name)?).log();
             neuron.process = neuron.process.filter(ended);
         }
 
@@ -409,7 +399,7 @@ impl NetworkRecord {
     /// # Errors
     /// Fails if the file cannot be written.
     pub fn write(&self) -> io::Result<()> {
-        files::replace(&self.dir.join(FILE), &serde_json::to_vec_pretty(self)?)
+        files::replace(&self.folder().record(), &serde_json::to_vec_pretty(self)?)
     }
 
     /// The network's named accounts, as `(name, key URI)`. A URI does not tell whether its key is one of the SDK.
@@ -425,10 +415,10 @@ impl NetworkRecord {
 
     /// The names for a caller that stores them again, and would lose them if an unreadable file counted as empty.
     pub(crate) fn read_names(&self) -> io::Result<Vec<(String, String)>> {
-        let text = match files::read_own(&self.dir.join(NAMES)) {
+        let text = match files::read_own(&self.folder().names()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             read => read.map_err(|error| {
-                io::Error::new(error.kind(), format!("its file `{NAMES}` cannot be read: {error}"))
+                io::Error::new(error.kind(), format!("its file `names` cannot be read: {error}"))
             })?,
         };
 
@@ -452,7 +442,7 @@ impl NetworkRecord {
 
     pub(crate) fn write_names(&self, names: &[(String, String)]) -> io::Result<()> {
         let text: String = names.iter().map(|(name, uri)| format!("{name} {uri}\n")).collect();
-        files::replace(&self.dir.join(NAMES), text.as_bytes())?;
+        files::replace(&self.folder().names(), text.as_bytes())?;
         // Derive the new keys now, so that no later command waits for them.
         self.named_accounts();
         Ok(())
@@ -462,7 +452,7 @@ impl NetworkRecord {
     pub fn find_processes(&mut self, writers: &Writers) {
         self.supervisor = writers.of(&[OwnerLock::file(&self.dir)]).or(self.supervisor);
         for node in &mut self.nodes {
-            let lock = node.dir.join(DATABASE_NAME).with_extension("lock");
+            let lock = node.folder().database_lock();
             node.process = writers.of(&[node.log.clone(), lock]).or(node.process);
         }
         for neuron in &mut self.neurons {
@@ -622,6 +612,10 @@ impl Home {
 
     pub(crate) fn folders(&self) -> impl Iterator<Item = PathBuf> {
         fs::read_dir(&self.0).into_iter().flatten().flatten().map(|entry| entry.path())
+    }
+
+    pub(crate) fn folder(&self) -> HomeDir {
+        HomeDir::at(&self.0)
     }
 
     /// The path of the folder.

@@ -5,15 +5,12 @@
 
 use super::record::{NetworkRecord, NodeRecord};
 use crate::network::faults::links::Quorum;
-use std::io::{self, Write};
+use std::{io, io::Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
 use taonet_node::files;
 
 /// Nodes have the development keys with numbers below this.
 pub(crate) const KEYS: u16 = 128;
-
-/// The file with the account and the name of each node that was removed.
-const REMOVED: &str = "removed.txt";
 
 /// The name of the checkpoint from before guests got the power to stop the chain is this, followed by its height.
 pub(crate) const BEFORE_SEATS: &str = "before-seats-";
@@ -46,7 +43,7 @@ impl Vacancy {
 impl NetworkRecord {
     /// Remembers the name of a removed node, so that its seat can be offered under that name if it becomes vacant.
     pub(crate) fn note_removal(&self, node: &NodeRecord) -> io::Result<()> {
-        writeln!(files::append(&self.dir.join(REMOVED))?, "{} {}", node.authority, node.name)
+        writeln!(files::append(&self.folder().removed_nodes())?, "{} {}", node.authority, node.name)
     }
 
     /// Returns a sentence for the user if guests can stop the chain under these authorities. Vacant seats count as the
@@ -56,17 +53,13 @@ impl NetworkRecord {
         dependence(set, |account| has_node(account) || self.vacancy(account, &[]).is_some())
     }
 
-    pub(crate) fn has_removed_nodes(&self) -> bool {
-        self.dir.join(REMOVED).exists()
-    }
-
     /// The seat of this authority, if it is vacant. A node among `connected` may have been started by hand.
     pub(crate) fn vacancy(&self, account: &str, connected: &[String]) -> Option<Vacancy> {
         if self.nodes.iter().any(|node| node.authority == account) {
             return None;
         }
 
-        let removed = files::read_own(&self.dir.join(REMOVED)).unwrap_or_default();
+        let removed = files::read_own(&self.folder().removed_nodes()).unwrap_or_default();
         let old_name = removed.lines().rev().find_map(|line| line.strip_prefix(account)?.strip_prefix(' '));
         if old_name.is_none() && connected.iter().any(|peer| peer == account) {
             return None;

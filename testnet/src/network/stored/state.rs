@@ -15,27 +15,25 @@
 use super::{
     folders::{check_name, unwritable},
     kept::Named,
-    record::{AccountRecord, Home, NOT_AWAITED, NetworkRecord, NeuronRecord, SCHEMA},
+    layout::NetworkDir,
+    ownership,
+    record::{AccountRecord, Home, NetworkRecord, NeuronRecord, SCHEMA},
     seats::Vacancy,
     syncs,
 };
 use crate::{
+    network,
     network::{
-        self, Options, Running,
+        Options, Running,
         blocks::held::Held,
         faults::links::Quorum,
         health::{Health, no_quorum},
-        key,
-        neurons::{self, MINER, VALIDATOR},
-        plan::{
-            self,
-            limits::{MAX_NEURON_PROCESSES, MAX_NODES},
-        },
+        key, neurons,
+        neurons::{MINER, VALIDATOR},
+        plan,
+        plan::limits::{MAX_NEURON_PROCESSES, MAX_NODES},
         ports::Ports,
-        programs::{
-            assignment::{self, Programs},
-            failure,
-        },
+        programs::{assignment, assignment::Programs, failure},
         remote::visitors::{Opening, share},
     },
     screen::Screen,
@@ -51,7 +49,7 @@ use taonet_chain::Genesis;
 use taonet_consensus::Production;
 use taonet_node::{
     ApiError,
-    config::{DATABASE_NAME, load_key},
+    config::load_key,
     proto,
     store::{Saved, Syncs},
 };
@@ -114,7 +112,7 @@ impl SavedNeuron {
         } = neuron.clone();
 
         let is_built_in = neuron.program.is_none();
-        let is_awaited = !neuron.is_marked(NOT_AWAITED);
+        let is_awaited = !neuron.folder().not_awaited().is_set();
         let questions = assignment::questions(neuron)?;
         Ok(SavedNeuron {
             name,
@@ -219,7 +217,7 @@ impl NetworkRecord {
         let description = Description {
             writer: env!("CARGO_PKG_VERSION").to_owned(),
             preset: self.preset.clone(),
-            genesis: fs::read_to_string(self.dir.join("genesis.toml")).map_err(unwritable)?,
+            genesis: fs::read_to_string(self.folder().genesis()).map_err(unwritable)?,
             archive: source.settings().map_err(unwritable)?.storage.archive,
             nodes,
             neurons: self.neurons.iter().map(SavedNeuron::of).collect::<Result<_, _>>()?,
@@ -306,7 +304,7 @@ impl StateFile {
         ports: &mut Ports,
     ) -> Result<NetworkRecord, ApiError> {
         let StateFile { mut saved, genesis, description, neurons } = self;
-        fs::write(dir.join("genesis.toml"), &description.genesis).map_err(unwritable)?;
+        fs::write(NetworkDir::at(dir).genesis(), &description.genesis).map_err(unwritable)?;
 
         // This computer's clock may show an earlier time than that of the last block.
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
@@ -328,7 +326,7 @@ impl StateFile {
 
             let node = plan::nodes::write(dir, &saved_node.name, &saved_node.uri, port, archive, ports)
                 .map_err(unwritable)?;
-            saved.restore(&node.dir.join(DATABASE_NAME))?;
+            saved.restore(&node.folder().database())?;
             nodes.push(node);
         }
 
@@ -426,7 +424,7 @@ impl Running {
             .and_then(|()| share(&dir, opening))
             .and_then(|()| file.write(&dir, &id, options, &mut ports))
             .and_then(|record| Running::own(record, options, false));
-        let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;
+        let mut network = made.inspect_err(|_| drop(ownership::remove_network(&dir)))?;
         drop(lock);
 
         network::title(&network.record, screen);

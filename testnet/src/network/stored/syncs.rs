@@ -1,34 +1,34 @@
 //! Supports `taonet up --no-sync`, with which a network does not wait for its writes to reach the disk (`fsync`).
 //!
 //! Rules:
-//! 1. Such a network has the file [`NO_SYNC`], so nodes that are restarted or added do not sync either.
+//! 1. Such a network has a marker file, so nodes that are restarted or added do not sync either.
 //! 2. If the network stops and its folder stays, the folder is synced and loses that file. If the network was killed,
 //!    that happens when it is resumed. So the option never outlasts one run.
 
+use super::layout::NetworkDir;
 use std::{
-    fs::{self, File},
-    io::{self, ErrorKind, Write},
+    fs,
+    fs::File,
+    io,
+    io::{ErrorKind, Write},
     os::unix::fs::OpenOptionsExt,
     path::Path,
 };
 use taonet_chain::Keypair;
 use taonet_node::{config, store::Syncs};
 
-/// A marker file in the folder of a network. No node or neuron can have this name.
-pub(super) const NO_SYNC: &str = ".no-sync";
-
 /// Whether the network in this folder syncs.
 pub(crate) fn of(network: &Path) -> Syncs {
-    if network.join(NO_SYNC).exists() { Syncs::Off } else { Syncs::On }
+    if NetworkDir::at(network).no_sync().is_set() { Syncs::Off } else { Syncs::On }
 }
 
 /// Chooses whether a network syncs, while none of its processes runs.
 pub(crate) fn set(network: &Path, wanted: Syncs) -> io::Result<()> {
     match (of(network), wanted) {
-        (Syncs::On, Syncs::Off) => File::create_new(network.join(NO_SYNC)).map(drop),
+        (Syncs::On, Syncs::Off) => NetworkDir::at(network).no_sync().set(),
         (Syncs::Off, Syncs::On) => {
             sync_contents(network)?;
-            fs::remove_file(network.join(NO_SYNC))?;
+            NetworkDir::at(network).no_sync().clear()?;
 
             // Also sync the entries of the network's folder and of its parent.
             network.ancestors().take(2).try_for_each(sync)
@@ -75,11 +75,10 @@ fn unless_forbidden(result: io::Result<()>) -> io::Result<()> {
     }
 }
 
-/// Writes the key of the node or neuron `name` into its folder.
-pub(crate) fn save_key(network: &Path, name: &str, key: &Keypair) -> io::Result<()> {
-    let file = network.join(name).join("key");
+/// Writes the key of one of a network's nodes or neurons.
+pub(crate) fn save_key(network: &Path, file: &Path, key: &Keypair) -> io::Result<()> {
     match of(network) {
-        Syncs::On => config::save_key(&file, key),
+        Syncs::On => config::save_key(file, key),
         Syncs::Off => File::options()
             .write(true)
             .create_new(true)

@@ -8,20 +8,18 @@
 //! 4. `kill`, `pause` and `resume` simulate accidents, so they take no turn. Neither do `save` and the queries, which
 //!    change nothing.
 
-use super::folders::unwritable;
+use super::{folders::unwritable, layout::NetworkDir};
 use crate::{network::process::Process, screen::Screen};
 use serde_json::json;
 use std::{
     fmt,
     fs::{File, TryLockError},
-    io::{self, Write},
+    io,
+    io::Write,
     path::Path,
     time::{Duration, Instant},
 };
 use taonet_node::{ApiError, files};
-
-/// The file that is locked. It says whose turn it is: a line for people, and the process as JSON.
-const HOLDER: &str = ".turn";
 
 /// Most turns are shorter than this, and a wait for them is not worth a line.
 const SILENT_WAIT: Duration = Duration::from_secs(1);
@@ -32,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 #[must_use]
 pub(crate) struct Turn(File);
 
-/// The command that has the turn, or that had it last.
+/// The command that has the turn, or that had it last. The locked file has a line for each field.
 struct Holder {
     /// What it does, and its PID.
     description: String,
@@ -42,7 +40,7 @@ struct Holder {
 
 impl Holder {
     fn read(dir: &Path) -> Option<Holder> {
-        let text = files::read_own(&dir.join(HOLDER)).ok()?;
+        let text = files::read_own(&NetworkDir::at(dir).turn_lock()).ok()?;
         let mut lines = text.lines();
         let description = lines.next()?.to_owned();
         let process = lines.next().and_then(|line| serde_json::from_str(line).ok());
@@ -64,7 +62,7 @@ impl fmt::Display for Holder {
 impl Turn {
     /// Waits for the turn on the network in `dir`. `work` completes the sentence "another command is …".
     pub(crate) async fn take(dir: &Path, work: &str) -> Result<Turn, ApiError> {
-        let path = dir.join(HOLDER);
+        let path = NetworkDir::at(dir).turn_lock();
         // It is open only for reading, because a process that writes into the folder counts as a part of the network.
         let file = File::open(&path).or_else(|_| files::append(&path).and_then(|_| File::open(&path)));
         let file = file.map_err(unwritable)?;
@@ -102,7 +100,7 @@ impl Turn {
 
     /// Whether a command is changing the network in `dir`.
     pub(crate) fn is_taken(dir: &Path) -> bool {
-        File::open(dir.join(HOLDER))
+        File::open(NetworkDir::at(dir).turn_lock())
             .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
     }
 }

@@ -7,9 +7,6 @@ use crate::network::stored::record::NetworkRecord;
 use std::collections::BTreeMap;
 use taonet_node::files;
 
-/// The file in a neuron's folder to which the shim writes the outdated package and its version.
-pub(crate) const FILE: &str = "outdated-sdk";
-
 /// How many neurons a warning names.
 const MAX_NAMES: usize = 3;
 
@@ -17,7 +14,7 @@ const MAX_NAMES: usize = 3;
 pub(crate) fn warnings(record: &NetworkRecord) -> Vec<String> {
     let mut users = BTreeMap::<String, Vec<&str>>::new();
     for neuron in &record.neurons {
-        if let Ok(package) = files::read_own(&neuron.log.with_file_name(FILE))
+        if let Ok(package) = files::read_own(&neuron.folder().outdated_sdk())
             && !package.is_empty()
         {
             users.entry(package).or_default().push(&neuron.name);

@@ -19,9 +19,6 @@ use taonet_node::{ApiError, Client, files, proto::Neuron};
 
 const PARAMETER: &str = "weights_version_key";
 
-/// The file in a neuron's folder with its [`Start`]. A program that has never been restarted has none.
-const FILE: &str = "started.json";
-
 /// When a program was started.
 #[derive(Default, Serialize, Deserialize)]
 struct Start {
@@ -33,7 +30,7 @@ struct Start {
 
 impl Start {
     fn of(validator: &NeuronRecord) -> Start {
-        let text = files::read_own(&validator.log.with_file_name(FILE)).ok();
+        let text = files::read_own(&validator.folder().version_key_at_start()).ok();
         text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
     }
 }
@@ -48,7 +45,7 @@ pub(crate) async fn note_start(validator: &NeuronRecord, height: u64) -> Result<
     // A node of an earlier release may keep no record of calls.
     let refusals = times(&refused(validator, height).await.unwrap_or_default());
     let text = json!(Start { height, refusals }).to_string();
-    files::replace(&validator.log.with_file_name(FILE), text.as_bytes()).map_err(unwritable)
+    files::replace(&validator.folder().version_key_at_start(), text.as_bytes()).map_err(unwritable)
 }
 
 /// Whether a validator's version is known to be too low. `own` is its row of the metagraph.

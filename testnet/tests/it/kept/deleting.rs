@@ -7,7 +7,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-const UP: &str = "up -d --nodes 1 --bare --blocks instant --no-sync --sdk-port 0";
+pub(super) const UP: &str = "up -d --nodes 1 --bare --blocks instant --no-sync --sdk-port 0";
 
 /// Starts a network without a name, and returns its id.
 fn up_without_name(home: &Home) -> String {
@@ -59,7 +59,7 @@ fn down_says_that_it_deletes() {
     assert!(said(&home.taonet(&["down", "--help"])).contains("Stop a network and delete it"));
 
     run(&home, &format!("{UP} --name lab"));
-    assert_eq!(said(&home.taonet(&["down"])), "lab: 1 process stopped, and the network removed");
+    assert_eq!(home.taonet(&["down"]).stdout, b"lab: 1 process stopped, and the network removed\n");
 
     // Nobody has asked to keep this one.
     let crashed = up_without_name(&home);

@@ -103,8 +103,9 @@ pub(super) fn assert_fits(screen: &str, width: usize) {
     println!("{}\n{screen}", "─".repeat(width));
 
     for line in screen.lines() {
-        let is_command =
-            ["taonet ", "cd "].iter().any(|start| line.trim_start_matches(['`', '(']).starts_with(start));
+        let is_command = ["taonet ", "cd ", "mv "]
+            .iter()
+            .any(|start| line.trim_start_matches(['`', '(']).starts_with(start));
         let must_stay_whole = is_command || !line.contains(' ');
         assert!(line.chars().count() <= width || must_stay_whole, "wider than {width}: {line}\n\n{screen}");
     }

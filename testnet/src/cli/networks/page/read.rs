@@ -45,8 +45,8 @@ use taonet_node::{
 };
 use taonet_p2p::NodeFaults;
 use taonet_simulator::{
-    HarnessError,
-    explain::{self, epoch::epoch, whole},
+    HarnessError, explain,
+    explain::{epoch::epoch, whole},
     scenario::record::{EpochRecord, Mark, Participant, marks},
 };
 use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
@@ -194,7 +194,7 @@ impl Live {
     }
 
     pub(super) fn is_dev(&self) -> bool {
-        let genesis = || load_genesis(&self.record().dir.join("genesis.toml"));
+        let genesis = || load_genesis(&self.record().folder().genesis());
         *self.is_dev.get_or_init(|| genesis().is_ok_and(|genesis| genesis.dev))
     }
 

@@ -25,7 +25,7 @@ use crate::{
         plan,
         record::{Home, NetworkRecord},
         state::StateFile,
-        stored::kept::{CREATED, Named},
+        stored::kept::Named,
         time::{Productions, TimeControl},
     },
     screen::Screen,
@@ -173,7 +173,11 @@ impl Up {
         if self.name.is_none() {
             return Ok(());
         }
-        Ok(record.keep().map_err(|error| system("the network's folder cannot be written", &error))?)
+        Ok(record
+            .folder()
+            .kept()
+            .set()
+            .map_err(|error| system("the network's folder cannot be written", &error))?)
     }
 
     /// Refuses options that contradict the existing network. An option that says what is true already is accepted, so
@@ -189,7 +193,7 @@ impl Up {
 
         // Three sets of values are compared: those at the creation, those that are typed now, and those that the
         // network has now. The last can differ from the first, for example after `taonet net add`.
-        let stored = files::read_own(&record.dir.join(CREATED)).unwrap_or_default();
+        let stored = files::read_own(&record.folder().creation_options()).unwrap_or_default();
         let stored: Values = serde_json::from_str(&stored).unwrap_or_default();
         let wanted = self.values(self.state.as_deref().map(StateFile::read).transpose()?.as_ref())?;
         let runtime = record.runtime().map(|runtime| runtime.number.to_string()).unwrap_or_default();

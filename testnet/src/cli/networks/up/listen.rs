@@ -12,8 +12,8 @@ use crate::{
     network::{
         record::NetworkRecord,
         remote::{
-            RPC_PORT,
-            visitors::{self, HIGHEST_PORT, Opening},
+            RPC_PORT, visitors,
+            visitors::{HIGHEST_PORT, Opening},
         },
     },
     screen::Screen,
@@ -72,7 +72,7 @@ impl Up {
         // A running network cannot change how it is shared, so the options must agree with it.
         let differs = match opening.listen {
             Some(address) if record.listen() != opening.listen => format!("does not listen on {address}"),
-            _ if opening.allows_all_origins && !record.allows_all_origins() => {
+            _ if opening.allows_all_origins && !record.folder().all_origins().is_set() => {
                 "was started without --rpc-cors".into()
             }
             _ => return Ok(()),

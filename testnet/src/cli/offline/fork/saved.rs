@@ -9,8 +9,10 @@
 
 use crate::{cli::input::toml_strings, network::record::Home};
 use std::{
-    fs::{self, File},
-    io::{self, Write},
+    fs,
+    fs::File,
+    io,
+    io::Write,
     path::{Path, PathBuf},
 };
 use taonet_chain::Genesis;
@@ -21,7 +23,7 @@ use taonet_runtime::Download;
 const MAX_PART_BYTES: u64 = 256 << 20;
 
 fn file(netuid: u16, ending: &str) -> PathBuf {
-    Home::find().path().join(format!("fork-of-subnet-{netuid}.{ending}"))
+    Home::find().folder().fork(netuid, ending)
 }
 
 /// How the name of a file with pages ends.

@@ -15,23 +15,18 @@ use super::first_running;
 use crate::network::{
     node::{NodeState, TIMEOUT, failure, request_failure, system_failure},
     ports::Ports,
-    stored::record::{NetworkRecord, NeuronRecord, NodeRecord},
+    stored::{
+        layout::NeuronDir,
+        record::{NetworkRecord, NeuronRecord, NodeRecord},
+    },
 };
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::BTreeMap,
-    fs::{self, File},
-    io,
-    path::Path,
-    time::Duration,
-};
+use std::{collections::BTreeMap, fs, fs::File, io, path::Path, time::Duration};
 use taonet_node::{
     ApiError, ErrorName, files, neuron_links,
     proto::{NeuronFaults, NeuronLink, NeuronLinkList},
 };
 use tokio::time::{sleep, timeout};
-
-const FILE: &str = "link.json";
 
 /// The maximum number of programs that get ports of their own when a network starts. Each takes open files.
 const MAX_PROGRAMS_WITH_PORTS: usize = 128;
@@ -62,12 +57,12 @@ impl OwnLink {
     }
 
     fn in_folder(dir: &Path) -> Option<OwnLink> {
-        serde_json::from_str(&files::read_own(&dir.join(FILE)).ok()?).ok()
+        serde_json::from_str(&files::read_own(&NeuronDir::at(dir).link()).ok()?).ok()
     }
 
     pub(super) fn write(&self, neuron: &NeuronRecord) -> Result<(), ApiError> {
         let text = serde_json::to_vec(self).map_err(io::Error::other);
-        text.and_then(|text| files::replace(&neuron.log.with_file_name(FILE), &text)).map_err(unwritable)
+        text.and_then(|text| files::replace(&neuron.folder().link(), &text)).map_err(unwritable)
     }
 
     pub(super) fn has_faults(&self) -> bool {
@@ -118,7 +113,7 @@ pub(super) fn sdk_node(record: &NetworkRecord) -> Option<(&str, &str)> {
 
 /// Takes the lock for changing the link files. It is held until the returned file is dropped.
 pub(super) async fn lock(record: &NetworkRecord) -> Result<File, ApiError> {
-    let file = files::append(&record.dir.join("neuron-links.lock")).map_err(unwritable)?;
+    let file = files::append(&record.folder().neuron_links_lock()).map_err(unwritable)?;
 
     let locking = async {
         while matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
@@ -149,7 +144,7 @@ pub(crate) async fn open_all(record: &NetworkRecord) -> Result<(), ApiError> {
     let with_ports: Vec<&NeuronRecord> =
         record.neurons.iter().filter(|neuron| OwnLink::of(neuron).is_some()).collect();
     for neuron in &with_ports {
-        fs::remove_file(neuron.log.with_file_name(FILE)).map_err(unwritable)?;
+        fs::remove_file(neuron.folder().link()).map_err(unwritable)?;
     }
     if !with_ports.is_empty() && are_possible(record).await? {
         send(record, |_, _| None).await?;
