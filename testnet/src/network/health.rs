@@ -226,7 +226,7 @@ impl Health {
         // A suspended command that stops the blocks has been reported above.
         verdict.problems.extend(self.suspended.clone().filter(|problem| !problem.stops_blocks()));
 
-        if let Some(lost_address) = self.record.lost_address() {
+        if let Some(lost_address) = self.record.sharing().lost_address() {
             // No node can restart until the network has an address again.
             verdict.rule_out_restarts(lost_address);
         }

@@ -1,6 +1,6 @@
 //! Adds nodes and neurons to a running network, and removes them.
 //!
-//! `nodes.rs` and `neurons.rs` add the members, and have the steps of `NetworkRecord::remove`. This file has what they
+//! `nodes.rs` and `neurons.rs` add the members, and have the steps of `Members::remove`. This file has what they
 //! share: `take_turn`, and `Chain`, which funds accounts and sends transactions.
 //!
 //! `take_turn` replaces the whole record, so indexes and unwritten changes from before it are void. A command that has
@@ -28,7 +28,13 @@ use super::{
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::Process,
-    stored::{folders::check_name, names::spelled, record::NetworkRecord, turn::Turn},
+    process_manager::ProcessManager,
+    stored::{
+        folders::check_name,
+        names::spelled,
+        record::{NetworkRecord, NodeRecord},
+        turn::Turn,
+    },
 };
 use std::{
     sync::{Arc, Weak},
@@ -53,40 +59,97 @@ const FEES: Tao = Tao::whole(1);
 /// How many slots a transaction may take, in addition to [`node::TIMEOUT`].
 const SLOTS: u64 = 4;
 
-impl NetworkRecord {
-    /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
-    ///
-    /// # Errors
-    /// Fails before anything changes if a name is unknown, or no node or too few authorities would remain. Fails before
-    /// anything is deleted if an authority cannot leave its seat.
-    pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        let turn = self.take_turn("removing nodes or neurons").await?;
+/// Changes which nodes and neurons a network has, and starts or stops their processes.
+struct Members<'r> {
+    record: &'r mut NetworkRecord,
+}
 
-        if let Some(name) = names.iter().find(|name| self.member_names().all(|known| known != **name)) {
-            let known: Vec<&str> = self.member_names().collect();
-            let sentence = format!("{} has no node or neuron {name}", self.id);
+impl Members<'_> {
+    fn of(record: &mut NetworkRecord) -> Members<'_> {
+        Members { record }
+    }
+
+    async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
+        let turn = self.record.take_turn("removing nodes or neurons").await?;
+
+        if let Some(name) = names.iter().find(|name| self.record.member_names().all(|known| known != **name))
+        {
+            let known: Vec<&str> = self.record.member_names().collect();
+            let sentence = format!("{} has no node or neuron {name}", self.record.id);
             return Err(ApiError::not_found(sentence, &format!("Name one of: {}", known.join(" "))));
         }
 
-        if self.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
+        if self.record.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
             let remedy =
                 "Add another first with `taonet net add --authority`, or delete all with `taonet down`.";
             return Err(ApiError::invalid("a network needs a node", remedy));
         }
 
         // Save the blocks and give up the seats first, so that nothing is deleted if that fails.
-        self.keep_chain_without(names).await?;
+        self.record.keep_chain_without(names).await?;
         self.dismiss_nodes(names, &turn).await?;
 
         for name in names {
-            if let Some(index) = self.neurons.iter().position(|neuron| neuron.name == *name) {
+            if let Some(index) = self.record.neurons.iter().position(|neuron| neuron.name == *name) {
                 self.remove_neuron(index)?;
-            } else if let Some(index) = self.nodes.iter().position(|node| node.name == *name) {
+            } else if let Some(index) = self.record.nodes.iter().position(|node| node.name == *name) {
                 self.remove_node(index, &turn).await?;
             }
         }
 
-        ports::refresh(self).await
+        ports::refresh(self.record).await
+    }
+
+    fn check_new_name(&self, name: &str) -> Result<(), ApiError> {
+        check_name(name).map_err(|why| ApiError::invalid(why, "Choose another name."))?;
+        if let Some(meaning) = other_meaning(name, 0) {
+            return Err(ApiError::invalid(
+                format!("the name `{name}` would mean {meaning}"),
+                "Choose another name.",
+            ));
+        }
+
+        // The folders of macOS ignore case.
+        if let Some(name) = self.record.member_names().find(|known| known.eq_ignore_ascii_case(name)) {
+            let remedy = format!("Choose another name, or remove it first: taonet net remove {name}");
+            return Err(ApiError::invalid(format!("{} already has {name}", self.record.id), &remedy));
+        }
+        Ok(())
+    }
+}
+
+impl NetworkRecord {
+    /// Starts another node, and waits until it follows the chain. By default it is named `n` and its number.
+    ///
+    /// # Errors
+    /// Fails if the name is taken, no node runs, or the new node does not start.
+    pub async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
+        Members::of(self).add_node(name).await
+    }
+
+    /// Gives a node a seat in the authority set, or takes it away. Returns when the change has happened.
+    ///
+    /// # Errors
+    /// Fails if the chain refuses the change, or makes no blocks.
+    pub async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
+        Members::of(self).set_authority(name, wanted).await
+    }
+
+    /// Registers a miner or a validator, starts it, and waits until it works.
+    ///
+    /// # Errors
+    /// Fails if the name is taken, the chain refuses the registration, or the program fails.
+    pub async fn add_neuron(&mut self, new: &NewNeuron) -> Result<AddedNeuron, ApiError> {
+        Members::of(self).add_neuron(new).await
+    }
+
+    /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
+    ///
+    /// # Errors
+    /// Fails before anything changes if a name is unknown, or no node or too few authorities would remain. Fails before
+    /// anything is deleted if an authority cannot leave its seat.
+    pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
+        Members::of(self).remove(names).await
     }
 
     /// Reads the record again if another command has added or removed a node or a neuron. Returns whether one has.
@@ -104,7 +167,7 @@ impl NetworkRecord {
     fn adopt(&mut self, read: NetworkRecord) {
         let old = std::mem::replace(self, read);
         self.binary = old.binary;
-        self.find_processes(&self.writers());
+        ProcessManager::of(self).find();
 
         // A process that will detach the network holds the lock too, but nothing ends with it.
         if self.supervisor == Some(Process::this()) {
@@ -129,23 +192,6 @@ impl NetworkRecord {
     /// What to do about a network that is stopped.
     pub(crate) fn how_to_resume(&self) -> String {
         format!("Resume it with `taonet up -d --name {}`.", self.id)
-    }
-
-    fn check_new_name(&self, name: &str) -> Result<(), ApiError> {
-        check_name(name).map_err(|why| ApiError::invalid(why, "Choose another name."))?;
-        if let Some(meaning) = other_meaning(name, 0) {
-            return Err(ApiError::invalid(
-                format!("the name `{name}` would mean {meaning}"),
-                "Choose another name.",
-            ));
-        }
-
-        // The folders of macOS ignore case.
-        if let Some(name) = self.member_names().find(|known| known.eq_ignore_ascii_case(name)) {
-            let remedy = format!("Choose another name, or remove it first: taonet net remove {name}");
-            return Err(ApiError::invalid(format!("{} already has {name}", self.id), &remedy));
-        }
-        Ok(())
     }
 }
 

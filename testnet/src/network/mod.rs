@@ -59,6 +59,7 @@ pub mod node;
 pub mod plan;
 mod ports;
 pub mod process;
+pub(crate) mod process_manager;
 pub(crate) mod programs;
 pub(crate) mod remote;
 pub(crate) mod stored;

@@ -22,16 +22,17 @@
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{
-    faults::neuron_links::{ports, ports::OwnLink},
+    faults::neuron_links::ports::{self, OwnLink},
     key,
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     ports::Ports,
     process::{Process, stop_all, wait_until},
+    process_manager::taonet,
     programs::{home_copy, proxy, sdk, shim, user_home, wallet, wrapper},
     stored::{
         folders::unwritable,
         layout::NeuronDir,
-        record::{NetworkRecord, NeuronRecord, NodeRecord, taonet},
+        record::{NetworkRecord, NeuronRecord, NodeRecord},
         syncs,
     },
     waits::{on_chain, version_key},
@@ -54,7 +55,10 @@ use taonet_chain::{
     roles::payments::customer_key,
 };
 use taonet_node::{ApiError, Client, client::Access};
-use taonet_simulator::harness::{MinerSpec, NetworkSpec, keys, keys::KeyName};
+use taonet_simulator::harness::{
+    MinerSpec, NetworkSpec,
+    keys::{self, KeyName},
+};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, registry::AnyTask},
@@ -263,7 +267,7 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
             // A home may also be left from an earlier program of this neuron.
             if neuron.sdk == Some(true) || neuron.folder().undecided().is_set() || user_home::of(dir).is_dir()
             {
-                network.prepare_home(neuron)?;
+                user_home::prepare(network, neuron)?;
             }
             command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);
             command.envs(proxy::environment(network));

@@ -17,17 +17,17 @@
 
 use super::{
     process::{Process, stop_all},
+    process_manager::taonet,
     stored::{
         layout::NodeDir,
-        record::{NetworkRecord, NodeRecord, taonet},
+        record::{NetworkRecord, NodeRecord},
         syncs,
     },
 };
 use std::{
-    fmt, fs,
-    fs::File,
-    io,
-    io::{ErrorKind, Write},
+    fmt,
+    fs::{self, File},
+    io::{self, ErrorKind, Write},
     path::Path,
     time::Duration,
 };
@@ -188,10 +188,7 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 
 /// Starts a node from its folder.
 pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Process> {
-    // On a network that is shared with other computers, update the files that tell the nodes where to listen for
-    // them. `write_team` passes on the instance id that `renew_instance` may have changed, so it comes second.
-    network.renew_instance(node)?;
-    network.write_team()?;
+    network.sharing().prepare_start(node)?;
 
     let mut command = taonet(network)?;
     command.arg("node").arg("--dir").arg(&node.dir);
@@ -410,7 +407,7 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
 pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, ApiError> {
     let system = |error| system_failure("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
-    record.check_address()?;
+    record.sharing().check_address()?;
 
     if !stop_all(node.process.as_slice()).is_empty() {
         return Err(stuck(&node.name, &node.log));

@@ -38,8 +38,8 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::{
-    AccountId, ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing, ethereum,
-    ethereum::DEV_KEYS,
+    AccountId, ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing,
+    ethereum::{self, DEV_KEYS},
     genesis::{DevOptions, GenesisAccount, MainnetOptions},
     keys::DEV_ACCOUNTS,
     params::{revisions::Revision, runtimes::Runtime},
@@ -50,7 +50,11 @@ use taonet_node::{
     store::Syncs,
 };
 use taonet_p2p::Address;
-use taonet_simulator::harness::{NetworkSpec, Preset as FilePreset, keys, keys::KeyName, spec::SDK_TEMPO};
+use taonet_simulator::harness::{
+    NetworkSpec, Preset as FilePreset,
+    keys::{self, KeyName},
+    spec::SDK_TEMPO,
+};
 use taonet_subnets::amount::Tao;
 
 /// The defaults of a new network.

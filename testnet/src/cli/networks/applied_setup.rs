@@ -11,7 +11,10 @@ use crate::{
     network::record::NetworkRecord,
 };
 use serde::{Deserialize, Serialize};
-use std::{io, path, path::Path};
+use std::{
+    io,
+    path::{self, Path},
+};
 use taonet_chain::{Domain, Hash, text::quoted};
 use taonet_node::files;
 

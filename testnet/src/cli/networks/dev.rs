@@ -210,7 +210,7 @@ impl Dev {
 /// the authorities of that time, but not the nodes that have been removed or have left since.
 async fn revert_warning(record: &NetworkRecord, name: &str) -> Option<String> {
     let checkpoint = record.nodes.first()?.folder().checkpoint_database(name);
-    let may_lack_nodes = record.folder().removed_nodes().exists() || record.listen().is_some();
+    let may_lack_nodes = record.folder().removed_nodes().exists() || record.sharing().listen().is_some();
     if !may_lack_nodes {
         return None;
     }

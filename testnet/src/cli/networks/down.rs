@@ -14,14 +14,17 @@
 use crate::{
     cli::{
         input::lookup::find_only,
-        output,
-        output::{CliError, CommandResult, Output, block_on},
+        output::{self, CliError, CommandResult, Output, block_on},
     },
     network::{
         process::stop_all,
         programs::user_home,
         record::{Home, NetworkRecord},
-        stored::{kept, ownership, syncs, trash, trash::Trashed, turn::Turn},
+        stored::{
+            kept, ownership, syncs,
+            trash::{self, Trashed},
+            turn::Turn,
+        },
     },
 };
 use clap::{ArgMatches, Args, parser::ValueSource};
@@ -153,7 +156,7 @@ fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     syncs::set(&record.dir, Syncs::On)
         .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
 
-    for home in record.homes() {
+    for home in user_home::all(record) {
         user_home::warn_of_files(&home);
     }
     Ok(())

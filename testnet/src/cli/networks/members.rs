@@ -210,7 +210,7 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
         output.warn(record.checkpoint_for_guests().await);
     }
 
-    let shared_address = record.visitors_addresses().first().copied();
+    let shared_address = record.sharing().visitors_addresses().first().copied();
     let removed = with_progress(
         &mut screen,
         " removing; an elected authority leaves at the end of its era",
@@ -242,7 +242,7 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
 
 /// Says so if `old`, the address that `taonet up --listen` has printed, belonged to a node that is gone.
 fn warn_of_closed_address(record: &NetworkRecord, old: Option<SocketAddrV4>, output: Output) {
-    let open = record.visitors_addresses();
+    let open = record.sharing().visitors_addresses();
     if let Some(old) = old
         && !open.contains(&old)
         && let Some(new) = open.first()

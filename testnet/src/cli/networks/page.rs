@@ -32,7 +32,8 @@ use crate::{
     },
     network::{
         process::{Writers, notes},
-        record::{NetworkRecord, taonet},
+        process_manager::taonet,
+        record::NetworkRecord,
     },
 };
 use clap::Args;
@@ -40,8 +41,7 @@ use read::Live;
 use serde::Serialize;
 use serde_json::json;
 use std::{
-    fs,
-    fs::File,
+    fs::{self, File},
     io,
     net::{Ipv4Addr, TcpListener},
     os::{

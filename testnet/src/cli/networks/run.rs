@@ -13,7 +13,7 @@ use crate::{
     network::{
         faults::neuron_links::ports,
         plan::Preset,
-        programs::{home_copy, proxy, sdk, shim},
+        programs::{home_copy, proxy, sdk, shim, user_home},
         record::NetworkRecord,
     },
 };
@@ -90,7 +90,7 @@ impl Run {
 
         // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
         let neuron = network.neurons.iter().find(|neuron| Some(&neuron.name) == self.neuron.as_ref());
-        let home = neuron.map(|neuron| network.prepare_home(neuron)).transpose();
+        let home = neuron.map(|neuron| user_home::prepare(&network, neuron)).transpose();
         let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
         let copy = home_copy::prepare(&network.dir)
             .map_err(|error| system("your home cannot be copied for the program", &error))?;

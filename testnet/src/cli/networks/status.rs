@@ -14,7 +14,7 @@ mod verdict;
 use crate::{
     cli::{
         chain::screens,
-        input::{lookup, lookup::find},
+        input::lookup::{self, find},
         output::{CliError, CommandResult, Output, block_on, grouped, prefix, table::Table},
     },
     network::{
@@ -31,7 +31,10 @@ use clap::Args;
 use members::Members;
 use processor::Processor;
 use serde_json::{Value, json};
-use std::{io, io::Write, process::ExitCode};
+use std::{
+    io::{self, Write},
+    process::ExitCode,
+};
 use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto};
 use taonet_simulator::layout;

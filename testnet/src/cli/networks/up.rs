@@ -350,7 +350,7 @@ impl Up {
         let height = network.agreement.height;
         let hash = &network.agreement.hash;
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
-            "resumed": start.resumed, "listen": network.record.visitors_addresses().first(),
+            "resumed": start.resumed, "listen": network.record.sharing().visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
             "ethereum": evm_keys::access(&network.record),
             "network": old_forms::with_binary(json!(network.record)) });

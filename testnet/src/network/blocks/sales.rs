@@ -18,9 +18,10 @@
 use crate::network::{
     node::system_failure,
     process::{Process, Writers},
+    process_manager::taonet,
     stored::{
         layout::MarketDir,
-        record::{NetworkRecord, NeuronRecord, taonet},
+        record::{NetworkRecord, NeuronRecord},
     },
 };
 use serde::{Deserialize, Serialize};

@@ -130,7 +130,7 @@ pub(crate) async fn will_depend(
     change: impl for<'a> FnOnce(QuorumForecast<'a>) -> QuorumForecast<'a>,
 ) -> Option<String> {
     // Only a network that listens for other computers can have guests.
-    record.listen()?;
+    record.sharing().listen()?;
 
     let before = QuorumForecast::of(record).await?;
     if record.dependence(&before.authorities).is_some() {

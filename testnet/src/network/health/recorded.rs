@@ -16,14 +16,14 @@ use crate::network::{
         seats::{BEFORE_SEATS, Vacancy},
         turn::Turn,
     },
-    waits::{state, state::State},
+    waits::state::{self, State},
 };
 use std::{collections::BTreeSet, fs};
 use taonet_chain::{AccountId, text::quoted};
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    Client, ErrorName, files, health,
-    health::{HealthSnapshot, Member, Problem, Process, Recorded},
+    Client, ErrorName, files,
+    health::{self, HealthSnapshot, Member, Problem, Process, Recorded},
     store::BLOCKS_PER_UNDO,
 };
 use taonet_p2p::Address;
@@ -67,7 +67,7 @@ pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: 
 
 /// The guest nodes that have joined a shared network, with their addresses, as the network's own nodes have saved them.
 fn guests(record: &NetworkRecord) -> Vec<(AccountId, String)> {
-    if record.listen().is_none() {
+    if record.sharing().listen().is_none() {
         return Vec::new();
     }
 

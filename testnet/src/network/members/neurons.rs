@@ -9,10 +9,10 @@
 //! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces one.
 //! 3. If its program fails at the start, the neuron is removed again. It keeps its UID for another attempt.
 
-use super::{Chain, replaced::Replaced, signing_key};
+use super::{Chain, Members, replaced::Replaced, signing_key};
 use crate::network::{
-    key, neurons,
-    neurons::VALIDATOR,
+    key,
+    neurons::{self, VALIDATOR},
     node::{failure, stuck},
     plan::limits::MAX_NEURON_PROCESSES,
     ports::Ports,
@@ -21,7 +21,7 @@ use crate::network::{
     stored::{
         folders::{remove_folder, set_aside, unwritable},
         names,
-        record::{NetworkRecord, NeuronRecord},
+        record::NeuronRecord,
     },
     waits::serving,
 };
@@ -29,7 +29,10 @@ use serde::Serialize;
 use std::path::PathBuf;
 use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS, roles::payments::customer_key};
 use taonet_node::{ApiError, proto::Metagraph};
-use taonet_simulator::harness::{MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec, keys, keys::KeyName};
+use taonet_simulator::harness::{
+    MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec,
+    keys::{self, KeyName},
+};
 use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
 
 /// What a new validator stakes by default.
@@ -136,26 +139,22 @@ pub struct AddedNeuron {
     pub height: u64,
 }
 
-impl NetworkRecord {
-    /// Registers a miner or a validator, starts it, and waits until it works.
-    ///
-    /// # Errors
-    /// Fails if the name is taken, the chain refuses the registration, or the program fails.
-    pub async fn add_neuron(&mut self, new: &NewNeuron) -> Result<AddedNeuron, ApiError> {
-        let turn = self.take_turn("adding a neuron").await?;
+impl Members<'_> {
+    pub(super) async fn add_neuron(&mut self, new: &NewNeuron) -> Result<AddedNeuron, ApiError> {
+        let turn = self.record.take_turn("adding a neuron").await?;
         self.check_new_name(&new.name)?;
-        let chain = Chain::in_turn(self, &turn).await?;
+        let chain = Chain::in_turn(self.record, &turn).await?;
 
-        let old = self.neurons.iter().find(|other| Some(&other.name) == new.replaces.as_ref());
+        let old = self.record.neurons.iter().find(|other| Some(&other.name) == new.replaces.as_ref());
         let netuid = chain.only_subnet(new.netuid.or(old.map(|old| old.netuid))).await?;
         let before = chain.client.metagraph(netuid).await?;
         let neuron = self.plan_neuron(new, netuid, &before)?;
 
-        if self.is_localnet_command() && !neuron.is_idle() {
+        if self.record.is_localnet_command() && !neuron.is_idle() {
             chain.accept_loopback().await?;
         }
         if !neuron.is_idle()
-            && self.neurons.iter().filter(|other| !other.is_idle()).count() >= MAX_NEURON_PROCESSES
+            && self.record.neurons.iter().filter(|other| !other.is_idle()).count() >= MAX_NEURON_PROCESSES
         {
             let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
             return Err(ApiError::invalid(
@@ -166,28 +165,29 @@ impl NetworkRecord {
 
         let added = chain.register(&neuron, new, &before).await?;
 
-        set_aside(&self.dir.join(&new.name)).map_err(unwritable)?;
-        let neuron = neurons::write(neuron, &self.dir, &mut Ports::default()).map_err(unwritable)?;
+        set_aside(&self.record.dir.join(&new.name)).map_err(unwritable)?;
+        let neuron = neurons::write(neuron, &self.record.dir, &mut Ports::default()).map_err(unwritable)?;
         if new.no_wait {
             neuron.folder().not_awaited().set().map_err(unwritable)?;
         }
 
         let owner = new.coldkey.clone().unwrap_or_else(|| format!("{}.cold", new.name));
-        let names = [(new.name.clone(), names::hotkey_uri(&neuron)), names::of_owner(&owner, &neuron, self)];
-        self.add_names(names.into()).map_err(unwritable)?;
+        let names =
+            [(new.name.clone(), names::hotkey_uri(&neuron)), names::of_owner(&owner, &neuron, self.record)];
+        self.record.add_names(names.into()).map_err(unwritable)?;
 
-        self.neurons.push(neuron);
-        let index = self.neurons.len() - 1;
+        self.record.neurons.push(neuron);
+        let index = self.record.neurons.len() - 1;
         // This also writes the record, and returns the nonce by which the wait recognises the first new
         // transaction.
-        let started = neurons::restart(self, index).await;
+        let started = neurons::restart(self.record, index).await;
 
         // Release the lock before the wait, so that several programs can be starting at the same time.
         drop(turn);
-        let neuron = &self.neurons[index];
+        let neuron = &self.record.neurons[index];
         let wait_until_serving = async {
             let started = started?;
-            serving::again(&chain.client, self, &[(index, started.1)], Vec::new()).await
+            serving::again(&chain.client, self.record, &[(index, started.1)], Vec::new()).await
         };
         let mut readiness = wait_until_serving.await;
 
@@ -234,7 +234,7 @@ impl NetworkRecord {
         }
 
         // A policy names other neurons by the hotkeys that a network file would give them. Put in the real ones.
-        for other in &self.neurons {
+        for other in &self.record.neurons {
             if let (Some(policy), Some(usual)) =
                 (&mut neuron.policy, keys::account(&other.name, KeyName::Hot))
             {
@@ -245,7 +245,7 @@ impl NetworkRecord {
         // A new validator gets the timeout and the questions of the subnet's other validators.
         let is_fellow_validator = |other: &&NeuronRecord| other.netuid == netuid && other.role == VALIDATOR;
         if new.is_validator {
-            for other in self.neurons.iter().filter(is_fellow_validator) {
+            for other in self.record.neurons.iter().filter(is_fellow_validator) {
                 neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
                 neuron.questions = assignment::questions(other)?.or(neuron.questions);
             }
@@ -256,17 +256,20 @@ impl NetworkRecord {
 
     pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
         // Store the neuron's names, so that commands still know its keys when its record is gone.
-        let names = names::with_neurons(self.read_names().map_err(unwritable)?, &self.neurons[index..=index]);
-        self.write_names(&names).map_err(unwritable)?;
+        let names = names::with_neurons(
+            self.record.read_names().map_err(unwritable)?,
+            &self.record.neurons[index..=index],
+        );
+        self.record.write_names(&names).map_err(unwritable)?;
 
         // The record changes first, so that no other command takes the end of the process for a crash.
-        let neuron = self.neurons.remove(index);
-        self.write().map_err(unwritable)?;
+        let neuron = self.record.neurons.remove(index);
+        self.record.write().map_err(unwritable)?;
 
         if !stop_all(neuron.process.as_slice()).is_empty() {
             return Err(stuck(&neuron.name, &neuron.log));
         }
-        remove_folder(&self.dir.join(&neuron.name)).map_err(unwritable)
+        remove_folder(&self.record.dir.join(&neuron.name)).map_err(unwritable)
     }
 }
 

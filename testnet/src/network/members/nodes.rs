@@ -1,7 +1,7 @@
 //! Adds nodes to a running network and removes them, authorities too.
 //!
 //! `add_node` starts a node that only follows the chain, and `set_authority` gives it a seat, that is, voting power in
-//! the authority set. `NetworkRecord::remove` in `members.rs` calls `dismiss_nodes`, and then `remove_node` for each
+//! the authority set. `Members::remove` in `members.rs` calls `dismiss_nodes`, and then `remove_node` for each
 //! node. `Chain`, also in `members.rs`, sends the transactions and mines their blocks if necessary.
 //!
 //! In the chain's `Authorities`, each account has a `Standing`. It has a seat now if its `power` is above 0, is on
@@ -18,18 +18,18 @@
 //! 4. A node runs before it becomes an authority, and stops after it has ceased to be one.
 //! 5. If the node with the endpoint for the SDK is removed, another node takes the endpoint over.
 
-use super::{Chain, signing_key};
+use super::{Chain, Members, signing_key};
 use crate::network::{
     faults::links::Faults,
     health::Health,
-    neurons, node,
-    node::{NodeState, failure, stuck},
+    neurons,
+    node::{self, NodeState, failure, stuck},
     plan::{limits::MAX_NODES, nodes as folders},
     ports::Ports,
     process::stop_all,
     stored::{
         folders::{copy_folder, remove_folder, set_aside, unwritable},
-        record::{NetworkRecord, NodeRecord},
+        record::NodeRecord,
         seats::KEYS,
         syncs,
         turn::Turn,
@@ -46,22 +46,18 @@ use taonet_subnets::amount::Tao;
 
 const STAKE: &str = "stake";
 
-impl NetworkRecord {
-    /// Starts another node, and waits until it follows the chain. By default it is named `n` and its number.
-    ///
-    /// # Errors
-    /// Fails if the name is taken, no node runs, or the new node does not start.
-    pub async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
-        let turn = self.take_turn("adding a node").await?;
-        let chain = Chain::in_turn(self, &turn).await?;
-        self.check_address()?;
+impl Members<'_> {
+    pub(super) async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
+        let turn = self.record.take_turn("adding a node").await?;
+        let chain = Chain::in_turn(self.record, &turn).await?;
+        self.record.sharing().check_address()?;
 
-        if self.nodes.len() >= MAX_NODES {
+        if self.record.nodes.len() >= MAX_NODES {
             let sentence = format!("at most {MAX_NODES} nodes run as processes");
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
         }
 
-        let vacancies = Health::of(self).await.vacancies();
+        let vacancies = Health::of(self.record).await.vacancies();
         let number = match vacancies.iter().find(|seat| Some(seat.name.as_str()) == name) {
             Some(seat) => seat.number,
             None => self.free_number(name, &chain.client.authorities().await?)?,
@@ -69,15 +65,16 @@ impl NetworkRecord {
         let name = name.map_or_else(|| format!("n{number}"), str::to_owned);
         self.check_new_name(&name)?;
 
-        set_aside(&self.dir.join(&name)).map_err(unwritable)?;
+        let folder = self.record.folder().node(&name);
+        set_aside(folder.path()).map_err(unwritable)?;
 
         // If the node does not start, leave nothing of it behind.
         let started = self.start_node(&name, &DevOptions::authority_uri(number)).await;
 
         if started.is_err() {
-            match self.nodes.iter().position(|node| node.name == name) {
+            match self.record.nodes.iter().position(|node| node.name == name) {
                 Some(index) => self.forget_node(index).map(drop)?,
-                None => remove_folder(&self.dir.join(&name)).map_err(unwritable)?,
+                None => remove_folder(folder.path()).map_err(unwritable)?,
             }
         }
         started
@@ -86,20 +83,21 @@ impl NetworkRecord {
     /// The number in a name such as `n7`, or else the next one whose key no node and no authority has. On a shared
     /// network, the number also decides the node's ports, so these must be free.
     fn free_number(&self, name: Option<&str>, chain: &Authorities) -> Result<u16, ApiError> {
-        let has_node =
-            |number: &u16| self.nodes.iter().any(|node| node.uri == DevOptions::authority_uri(*number));
+        let has_node = |number: &u16| {
+            self.record.nodes.iter().any(|node| node.uri == DevOptions::authority_uri(*number))
+        };
         let is_free = |number: &u16| {
             let account = signing_key(&DevOptions::authority_uri(*number), false).map(|key| key.account());
             let has_seat = |standing: &Standing| {
                 standing.power > 0 && standing.account.parse().ok() == account.clone().ok()
             };
             let is_name_taken =
-                name.is_none() && self.member_names().any(|taken| taken == format!("n{number}"));
+                name.is_none() && self.record.member_names().any(|taken| taken == format!("n{number}"));
 
             !has_node(number)
                 && !is_name_taken
                 && !chain.accounts.iter().any(has_seat)
-                && self.has_ports_for(*number)
+                && self.record.sharing().has_ports_for(*number)
         };
 
         // Try the number in the name, then those above the highest in use, and then the gaps below it.
@@ -114,34 +112,36 @@ impl NetworkRecord {
 
     /// Creates a node's folder with a copy of a running node's chain, starts the node, and waits until it has synced.
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
-        let source = self.source(|node| NodeState::of(node.process) == NodeState::Running).await?;
+        let source = self.record.source(|node| NodeState::of(node.process) == NodeState::Running).await?;
         let archive = source.settings().map_err(unwritable)?.storage.archive;
-        let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
+        let new = folders::write(&self.record.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
-        new.inherit_credentials(&self.nodes).map_err(unwritable)?;
+        new.inherit_credentials(&self.record.nodes).map_err(unwritable)?;
 
         // The node that had this seat may have voted at the height in progress.
         let seats = node::connect(&source).await?.client.status().await?.authorities;
         let has_seat = seats.iter().any(|seat| seat.account == new.authority);
-        let copied =
-            self.read_chain(&source, |copy| Saved::copy_database(copy, &new.folder().database(), has_seat))?;
+        let copied = self
+            .record
+            .read_chain(&source, |copy| Saved::copy_database(copy, &new.folder().database(), has_seat))?;
 
         let checkpoints = source.folder().checkpoints();
         if checkpoints.is_dir() {
             copy_folder(&checkpoints, &new.folder().checkpoints()).map_err(unwritable)?;
-            syncs::sync_folder(&self.dir, &new.dir).map_err(unwritable)?;
+            syncs::sync_folder(&self.record.dir, &new.dir).map_err(unwritable)?;
         }
 
         new.folder().added().set().map_err(unwritable)?;
-        self.nodes.push(new);
-        folders::introduce(&self.nodes, &[]).map_err(unwritable)?;
-        let started = node::restart(self, self.nodes.len() - 1).await?;
+        self.record.nodes.push(new);
+        folders::introduce(&self.record.nodes, &[]).map_err(unwritable)?;
+        let started = node::restart(self.record, self.record.nodes.len() - 1).await?;
         let source = node::connect(&source).await?;
 
         let height = source.client.status().await?.height;
 
         // The new node hears of transactions and mined blocks only through a connection.
-        let running = self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running);
+        let running =
+            self.record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running);
         started.connected_to(&Vec::from_iter(running)).await?;
 
         if height > copied {
@@ -150,31 +150,28 @@ impl NetworkRecord {
         Ok(started.record)
     }
 
-    /// Gives a node a seat in the authority set, or takes it away. Returns when the change has happened.
-    ///
-    /// # Errors
-    /// Fails if the chain refuses the change, or makes no blocks.
-    pub async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
-        let turn = self.take_turn("changing the authorities").await?;
-        let node = self.nodes.iter().find(|node| node.name == name);
+    pub(super) async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
+        let turn = self.record.take_turn("changing the authorities").await?;
+        let node = self.record.nodes.iter().find(|node| node.name == name);
         let node =
             node.ok_or_else(|| ApiError::not_found(format!("no node {name}"), "See `taonet status`."))?;
-        Chain::in_turn(self, &turn).await?.set_authority(node, wanted).await
+        Chain::in_turn(self.record, &turn).await?.set_authority(node, wanted).await
     }
 
     /// Takes their seats from the nodes among `names`. This is the step of a removal that the chain may refuse, so it
     /// comes before anything is deleted.
     pub(super) async fn dismiss_nodes(&self, names: &[&str], turn: &Arc<Turn>) -> Result<(), ApiError> {
-        let leaving = Vec::from_iter(self.nodes.iter().filter(|node| names.contains(&node.name.as_str())));
+        let leaving =
+            Vec::from_iter(self.record.nodes.iter().filter(|node| names.contains(&node.name.as_str())));
         if leaving.is_empty() {
             return Ok(());
         }
         // Another node restarts to take over the SDK's endpoint.
         if leaving.iter().any(|node| node.substrate.is_some()) {
-            self.check_address()?;
+            self.record.sharing().check_address()?;
         }
 
-        let chain = Chain::in_turn(self, turn).await?;
+        let chain = Chain::in_turn(self.record, turn).await?;
         chain.check_leaving(&leaving, &chain.client.authorities().await?).await?;
         for node in leaving {
             chain.set_authority(node, false).await?;
@@ -184,31 +181,31 @@ impl NetworkRecord {
 
     /// Stops and deletes a node that has no seat any more.
     pub(super) async fn remove_node(&mut self, index: usize, turn: &Arc<Turn>) -> Result<(), ApiError> {
-        let chain = Chain::in_turn(self, turn).await?;
+        let chain = Chain::in_turn(self.record, turn).await?;
         let height = chain.client.status().await?.height;
 
         // Give the other nodes time to get its blocks. Errors are ignored, because a node behind a cut link cannot.
-        self.ask_all(move |client| async move { client.wait_for_height(height).await }).await;
+        self.record.ask_all(move |client| async move { client.wait_for_height(height).await }).await;
 
-        self.keep_chain_without(&[&self.nodes[index].name]).await?;
-        self.note_removal(&self.nodes[index]).map_err(unwritable)?;
+        self.record.keep_chain_without(&[&self.record.nodes[index].name]).await?;
+        self.record.note_removal(&self.record.nodes[index]).map_err(unwritable)?;
         let gone = self.forget_node(index)?;
 
         // Write and send the link faults again, without those of the removed node.
-        let faults = Faults::read(self).and_then(|faults| faults.write(self).map(|()| faults));
-        faults.map_err(unwritable)?.send(self).await?;
+        let faults = Faults::read(self.record).and_then(|faults| faults.write(self.record).map(|()| faults));
+        faults.map_err(unwritable)?.send(self.record).await?;
         if let Some(url) = gone.substrate {
             self.hand_over_endpoint(url).await?;
         }
 
         // If only added nodes remain, the older neurons have no working address. A restart gives them the new ones.
-        if self.nodes.iter().all(|node| node.folder().added().is_set()) {
-            for index in 0..self.neurons.len() {
-                if self.neurons[index].is_running() {
-                    neurons::restart(self, index).await?;
+        if self.record.nodes.iter().all(|node| node.folder().added().is_set()) {
+            for index in 0..self.record.neurons.len() {
+                if self.record.neurons[index].is_running() {
+                    neurons::restart(self.record, index).await?;
                 }
             }
-            for node in &self.nodes {
+            for node in &self.record.nodes {
                 node.folder().added().clear().map_err(unwritable)?;
             }
         }
@@ -217,14 +214,14 @@ impl NetworkRecord {
 
     /// Removes a node from the record, stops it, and deletes its folder.
     fn forget_node(&mut self, index: usize) -> Result<NodeRecord, ApiError> {
-        let gone = self.nodes.remove(index);
-        self.write().map_err(unwritable)?;
+        let gone = self.record.nodes.remove(index);
+        self.record.write().map_err(unwritable)?;
 
         if !stop_all(gone.process.as_slice()).is_empty() {
             return Err(stuck(&gone.name, &gone.log));
         }
 
-        folders::introduce(&self.nodes, &gone.p2p)
+        folders::introduce(&self.record.nodes, &gone.p2p)
             .and_then(|()| remove_folder(&gone.dir))
             .map_err(unwritable)?;
         Ok(gone)
@@ -232,21 +229,21 @@ impl NetworkRecord {
 
     /// Gives the SDK endpoint of a removed node to a node that has none, preferably a running one.
     async fn hand_over_endpoint(&mut self, url: String) -> Result<(), ApiError> {
-        let free = (0..self.nodes.len()).filter(|index| self.nodes[*index].substrate.is_none());
+        let free = (0..self.record.nodes.len()).filter(|index| self.record.nodes[*index].substrate.is_none());
         let Some(index) =
-            free.min_by_key(|index| NodeState::of(self.nodes[*index].process) != NodeState::Running)
+            free.min_by_key(|index| NodeState::of(self.record.nodes[*index].process) != NodeState::Running)
         else {
             return Ok(());
         };
 
         let address = url.trim_start_matches("ws://").parse().ok();
-        self.nodes[index].change_settings(|file| file.rpc.substrate = address).map_err(unwritable)?;
-        self.nodes[index].substrate = Some(url);
+        self.record.nodes[index].change_settings(|file| file.rpc.substrate = address).map_err(unwritable)?;
+        self.record.nodes[index].substrate = Some(url);
 
-        if NodeState::of(self.nodes[index].process) == NodeState::Running {
-            return node::restart(self, index).await.map(drop);
+        if NodeState::of(self.record.nodes[index].process) == NodeState::Running {
+            return node::restart(self.record, index).await.map(drop);
         }
-        self.write().map_err(unwritable)
+        self.record.write().map_err(unwritable)
     }
 }
 

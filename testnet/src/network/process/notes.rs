@@ -12,10 +12,8 @@
 use super::OwnerLock;
 use crate::network::stored::layout::{NodeDir, ProcessDir};
 use std::{
-    fs,
-    fs::File,
-    io,
-    io::ErrorKind,
+    fs::{self, File},
+    io::{self, ErrorKind},
     path::{Path, PathBuf},
 };
 use taonet_node::pid_note;

@@ -3,8 +3,7 @@
 
 use super::{
     failure::{Diagnosis, of_program},
-    trouble,
-    trouble::Kind,
+    trouble::{self, Kind},
     wallet,
 };
 use crate::network::{

@@ -16,7 +16,10 @@
 //!    then: what the program has created stays in its home, and is deleted with it.
 
 use super::home_copy;
-use crate::screen::wrapping::print_stderr;
+use crate::{
+    network::stored::record::{NetworkRecord, NeuronRecord},
+    screen::wrapping::print_stderr,
+};
 use std::{
     env, fs, io,
     os::unix::fs::{DirBuilderExt, symlink},
@@ -37,6 +40,11 @@ pub(crate) fn of(dir: &Path) -> PathBuf {
     dir.join(FOLDER)
 }
 
+/// The folders that custom programs get as their `HOME`.
+pub(crate) fn all(record: &NetworkRecord) -> impl Iterator<Item = PathBuf> {
+    record.neurons.iter().map(|neuron| of(&record.dir.join(&neuron.name)))
+}
+
 /// Creates a symbolic link, unless something is at that place already.
 fn link(target: &Path, at: &Path) -> io::Result<()> {
     match symlink(target, at) {
@@ -46,11 +54,12 @@ fn link(target: &Path, at: &Path) -> io::Result<()> {
 }
 
 /// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
-pub(crate) fn prepare<'n>(
-    network: &Path,
-    neuron: &'n str,
-    with_wallet: impl Iterator<Item = &'n str>,
-) -> io::Result<PathBuf> {
+pub(crate) fn prepare(record: &NetworkRecord, neuron: &NeuronRecord) -> io::Result<PathBuf> {
+    let network = &record.dir;
+    let neuron = neuron.name.as_str();
+    let with_wallet =
+        record.neurons.iter().filter(|member| member.program.is_some()).map(|member| member.name.as_str());
+
     let home = of(&network.join(neuron));
     let wallets = home.join(OF_SDK).join("wallets");
     fs::create_dir_all(&wallets)?;

@@ -26,10 +26,8 @@ use crate::network::{
 use serde_json::json;
 use std::{
     collections::BTreeSet,
-    fs,
-    fs::File,
-    io,
-    io::{Read, Write},
+    fs::{self, File},
+    io::{self, Read, Write},
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},

@@ -30,7 +30,7 @@ use std::{
     process::{ExitCode, ExitStatus},
     time::Duration,
 };
-use taonet_node::{telemetry, telemetry::log_file};
+use taonet_node::telemetry::{self, log_file};
 use tokio::{
     signal::unix::{SignalKind, signal},
     time::sleep,

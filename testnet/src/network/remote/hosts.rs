@@ -24,14 +24,15 @@ use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     network::{
         faults::links::Quorum,
-        neurons, plan,
-        plan::{Options, invalid},
+        neurons,
+        plan::{self, Options, invalid},
         ports::Ports,
+        process_manager::taonet,
         programs::sdk,
         stored::{
             folders::clear_neuron_folder,
             layout::{NetworkDir, NodeDir},
-            record::{Home, NetworkRecord, NodeRecord, SCHEMA, taonet},
+            record::{Home, NetworkRecord, NodeRecord, SCHEMA},
         },
     },
     screen::Screen,

@@ -14,10 +14,9 @@
 
 use crate::{
     network::{
-        Options, Running, node,
-        node::system_failure,
-        plan,
-        plan::{Preset, fund_wallet},
+        Options, Running,
+        node::{self, system_failure},
+        plan::{self, Preset, fund_wallet},
         planning_error,
         process::{OwnerLock, Process},
         stored::{

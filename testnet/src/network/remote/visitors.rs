@@ -1,8 +1,7 @@
 //! Opens a network of this computer to others: `taonet up --listen`.
 //!
-//! `share` only stores the address. The nodes learn of it from `write_team`, which `node::start` calls before every
-//! start of a node, just after `renew_instance`. It writes a `Team` into each node's folder: the node's own address for
-//! visitors, the ports of all nodes, and the instance id.
+//! `share` only stores the address. Before a node starts, `Sharing::prepare_start` writes a `Team` into each node's
+//! folder: the node's own address for visitors, the ports of all nodes, and the instance id.
 //!
 //! Rules:
 //! 1. The nodes keep their loopback addresses, which the owner's commands and neurons use. Each also gets two ports for
@@ -112,15 +111,27 @@ pub(crate) fn check_free(
     Ok(())
 }
 
+/// How a network is shared with other computers.
+#[derive(Clone, Copy)]
+pub(crate) struct Sharing<'r> {
+    record: &'r NetworkRecord,
+}
+
 impl NetworkRecord {
+    pub(crate) fn sharing(&self) -> Sharing<'_> {
+        Sharing { record: self }
+    }
+}
+
+impl Sharing<'_> {
     /// The address of `--listen`, if the network is shared.
-    pub(crate) fn listen(&self) -> Option<SocketAddrV4> {
-        Listen::read(&self.dir).map(|listen| listen.address)
+    pub(crate) fn listen(self) -> Option<SocketAddrV4> {
+        Listen::read(&self.record.dir).map(|listen| listen.address)
     }
 
     /// The problem if this computer no longer has the shared address, as after DHCP has given it another one. No node
     /// can start until then.
-    pub(crate) fn lost_address(&self) -> Option<Problem> {
+    pub(crate) fn lost_address(self) -> Option<Problem> {
         let ip = *self.listen()?.ip();
         let is_lost =
             UdpSocket::bind((ip, 0)).is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable);
@@ -128,7 +139,7 @@ impl NetworkRecord {
             return None;
         }
 
-        let id = &self.id;
+        let id = &self.record.id;
         let sentence = format!("this computer no longer has the address {ip}, so others cannot reach {id}");
         // The second command has no backticks, because it cannot be run as it is.
         let remedy = format!(
@@ -139,24 +150,31 @@ impl NetworkRecord {
     }
 
     /// Fails if this computer no longer has the shared address.
-    pub(crate) fn check_address(&self) -> Result<(), ApiError> {
+    pub(crate) fn check_address(self) -> Result<(), ApiError> {
         self.lost_address().map_or(Ok(()), |problem| Err(problem.into()))
     }
 
     /// Whether a new node with this number could listen for visitors. That is always so if the network is not shared.
-    pub(crate) fn has_ports_for(&self, number: u16) -> bool {
+    pub(crate) fn has_ports_for(self, number: u16) -> bool {
         let Some(first) = self.listen() else { return true };
         let api_port = address_of(first, number).port();
 
         // The SDK's port is shared too, and stays reserved while its node is stopped.
-        let sdk_urls = self.nodes.iter().filter_map(|node| node.substrate.as_deref());
+        let sdk_urls = self.record.nodes.iter().filter_map(|node| node.substrate.as_deref());
         let mut sdk_ports = sdk_urls.filter_map(|url| url.rsplit(':').next()?.parse::<u16>().ok());
         !sdk_ports.any(|port| [api_port, api_port + 1].contains(&port)) && check_free(first, [number]).is_ok()
     }
 
+    /// Updates the files that tell the nodes where to listen for other computers, before `node` starts.
+    pub(crate) fn prepare_start(self, node: &NodeRecord) -> io::Result<()> {
+        // The files pass on the instance id, so they come second.
+        self.renew_instance(node)?;
+        self.write_team()
+    }
+
     /// Gives a shared network a new instance id if this node, which is about to start, will begin a new chain. That
     /// happens if it had blocks before, no node has any now, and it may vote at once.
-    pub(crate) fn renew_instance(&self, node: &NodeRecord) -> io::Result<()> {
+    fn renew_instance(self, node: &NodeRecord) -> io::Result<()> {
         let Some(address) = self.listen() else { return Ok(()) };
         if !node.folder().has_blocks().is_set() {
             return Ok(());
@@ -166,11 +184,11 @@ impl NetworkRecord {
             node.folder().never_signed().is_set() || node.settings().is_ok_and(|file| file.trust_empty);
         let has_blocks = |other: &NodeRecord| {
             let stored = Saved::branch_and_head_of(&other.folder().database());
-            stored.is_some_and(|(_, head)| head.id.to_string() != self.genesis)
+            stored.is_some_and(|(_, head)| head.id.to_string() != self.record.genesis)
         };
 
-        if votes && !self.nodes.iter().any(has_blocks) {
-            Listen::write(&self.dir, address, None)
+        if votes && !self.record.nodes.iter().any(has_blocks) {
+            Listen::write(&self.record.dir, address, None)
         } else {
             Ok(())
         }
@@ -178,23 +196,23 @@ impl NetworkRecord {
 
     /// The number of each node's development key, which decides its ports. A node from a state file may have another
     /// key, and then gets `KEYS` plus its index.
-    pub(crate) fn node_numbers(&self) -> impl Iterator<Item = u16> {
+    pub(crate) fn node_numbers(self) -> impl Iterator<Item = u16> {
         let number =
             |node: &NodeRecord| (0..KEYS).find(|number| DevOptions::authority_uri(*number) == node.uri);
-        self.nodes.iter().zip(KEYS..).map(move |(node, other)| number(node).unwrap_or(other))
+        self.record.nodes.iter().zip(KEYS..).map(move |(node, other)| number(node).unwrap_or(other))
     }
 
     /// The address at which visitors reach each node; none if the network is not shared.
-    pub(crate) fn visitors_addresses(&self) -> Vec<SocketAddrV4> {
+    pub(crate) fn visitors_addresses(self) -> Vec<SocketAddrV4> {
         let all = |first| self.node_numbers().map(move |number| address_of(first, number));
         self.listen().into_iter().flat_map(all).collect()
     }
 
     /// Tells every node where it listens for visitors, and where the others do. A running node reads the list anew.
-    pub(crate) fn write_team(&self) -> io::Result<()> {
-        let Some(Listen { instance, .. }) = Listen::read(&self.dir) else {
+    fn write_team(self) -> io::Result<()> {
+        let Some(Listen { instance, .. }) = Listen::read(&self.record.dir) else {
             // A copy of a shared network still has the files, but must not be shared.
-            let files = self.nodes.iter().map(|node| node.folder().team());
+            let files = self.record.nodes.iter().map(|node| node.folder().team());
             return files.filter(|file| file.exists()).try_for_each(fs::remove_file);
         };
 
@@ -205,10 +223,10 @@ impl NetworkRecord {
             p2p_port: api.port() + 1,
             api_port: api.port(),
         };
-        let members = self.nodes.iter().zip(&addresses).map(member).collect();
+        let members = self.record.nodes.iter().zip(&addresses).map(member).collect();
         let mut team = Team { instance, members, ..Team::default() };
 
-        for (node, address) in self.nodes.iter().zip(addresses) {
+        for (node, address) in self.record.nodes.iter().zip(addresses) {
             team.visitors = Some(address.into());
             if Team::load(&node.dir).ok().flatten().as_ref() != Some(&team) {
                 team.save(&node.dir)?;

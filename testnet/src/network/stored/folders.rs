@@ -7,7 +7,7 @@ use crate::{
 };
 use std::{collections::BTreeMap, fs, io, path::Path};
 use taonet_node::{ApiError, files};
-use taonet_simulator::harness::{keys, keys::KeyName};
+use taonet_simulator::harness::keys::{self, KeyName};
 
 /// How often the copy of a database that keeps changing is tried.
 const COPY_ATTEMPTS: usize = 200;

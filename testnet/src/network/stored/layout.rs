@@ -252,6 +252,10 @@ impl NodeDir {
         NodeDir(path.into())
     }
 
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+
     pub(crate) fn settings(&self) -> PathBuf {
         self.0.join(FILE_NAME)
     }

@@ -3,14 +3,18 @@
 //! A command that is killed while it creates or removes a network leaves one. So does a user who deletes the record, and
 //! then the folder still has its databases. That is why a leftover always goes to the trash.
 
-use super::{layout::NetworkDir, ownership, record::Home, trash, trash::Trashed};
+use super::{
+    layout::NetworkDir,
+    ownership,
+    record::Home,
+    trash::{self, Trashed},
+};
 use crate::{
     network::process::{OwnerLock, Writers},
     screen::wrapping::print_stderr,
 };
 use std::{
-    fs,
-    fs::File,
+    fs::{self, File},
     io,
     path::{Path, PathBuf},
 };

@@ -7,9 +7,12 @@
 //! 4. A neuron keeps its names when it is removed, because it keeps its UID.
 
 use super::record::{NetworkRecord, NeuronRecord};
-use std::collections::BTreeMap;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+};
 use taonet_chain::keys::DEV_ACCOUNTS;
-use taonet_node::config::OF_SDK;
+use taonet_node::{config::OF_SDK, files};
 
 /// Names with their URIs. Output shows the first name of an account.
 pub(crate) type Names = Vec<(String, String)>;
@@ -75,4 +78,52 @@ pub(crate) fn of_owner(name: &str, neuron: &NeuronRecord, network: &NetworkRecor
     let uri = neuron.coldkey_uri.as_str();
     let is_known = DEV_ACCOUNTS.contains(&uri) || network.exact_names().iter().any(|(_, known)| known == uri);
     (name.to_owned(), spelled(uri, neuron.sdk_coldkey && !is_known))
+}
+
+impl NetworkRecord {
+    /// The network's named accounts, as `(name, key URI)`. A URI does not tell whether its key is one of the SDK.
+    pub fn names(&self) -> Vec<(String, String)> {
+        let plain = |(name, uri): (String, String)| (name, uri.trim_start_matches(OF_SDK).to_owned());
+        self.exact_names().into_iter().map(plain).collect()
+    }
+
+    /// Like [`NetworkRecord::names`], with `sdk:` before the URI of an sr25519 key.
+    pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
+        self.read_names().unwrap_or_default()
+    }
+
+    /// The names for a caller that stores them again, and would lose them if an unreadable file counted as empty.
+    pub(crate) fn read_names(&self) -> io::Result<Vec<(String, String)>> {
+        let text = match files::read_own(&self.folder().names()) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+            read => read.map_err(|error| {
+                io::Error::new(error.kind(), format!("its file `names` cannot be read: {error}"))
+            })?,
+        };
+
+        let pairs = text
+            .lines()
+            .filter(|line| !line.contains(char::is_control))
+            .filter_map(|line| line.split_once(' '));
+        Ok(pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect())
+    }
+
+    /// Adds the names that are not stored yet.
+    ///
+    /// # Errors
+    /// Fails if the file of names cannot be written.
+    pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
+        let known = self.read_names()?;
+        let stored = BTreeSet::from_iter(&known);
+        names.retain(|name| !stored.contains(name));
+        if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
+    }
+
+    pub(crate) fn write_names(&self, names: &[(String, String)]) -> io::Result<()> {
+        let text: String = names.iter().map(|(name, uri)| format!("{name} {uri}\n")).collect();
+        files::replace(&self.folder().names(), text.as_bytes())?;
+        // Derive the new keys now, so that no later command waits for them.
+        self.named_accounts();
+        Ok(())
+    }
 }

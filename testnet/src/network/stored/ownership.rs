@@ -8,10 +8,8 @@
 use super::layout::{Marker, NetworkDir};
 use crate::network::programs::user_home;
 use std::{
-    fs,
-    fs::{DirBuilder, File},
-    io,
-    io::ErrorKind,
+    fs::{self, DirBuilder, File},
+    io::{self, ErrorKind},
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
 };

@@ -8,13 +8,13 @@
 //! 1. The file is read only from a folder that the current user owns. The paths in the file are ignored, and rebuilt
 //!    from that folder.
 //! 2. The process ids in the file are not trusted either. The operating system reports which processes belong to the
-//!    network ([`Writers`]).
+//!    network (`Writers`).
 //! 3. The file may contain the command of a user's own miner or validator (a *custom program*). That command is never
 //!    run if the network's folder is a copy.
 //!
 //! A record in memory is a snapshot. After `NetworkRecord::read`, it has no running process, so the network looks
-//! stopped. `Home::records` and `NetworkRecord::with_processes` also find the processes. A command that adds or removes
-//! members first calls `take_turn` (`members.rs`), which takes the network's lock and reads the record again.
+//! stopped. `ProcessManager` finds and stops the processes, `Members` adds and removes them, and `layout.rs` has the
+//! other files of the folder.
 //!
 //! Other tools read the file, and kept networks have files of earlier releases. So the names of the fields must stay,
 //! and a new field needs `#[serde(default)]`.
@@ -22,31 +22,23 @@
 use super::layout::{HomeDir, NetworkDir, NeuronDir, NodeDir};
 use crate::network::{
     key,
-    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, notes::OrphanMark, open_files, stop_all},
-    programs::user_home,
+    process::{OwnerLock, Process},
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::BTreeSet,
-    env, fs,
-    fs::DirBuilder,
+    env,
+    fs::{self, DirBuilder},
     io,
     net::UdpSocket,
     os::unix::fs::DirBuilderExt,
     path::{Component, Path, PathBuf},
-    process::Command,
 };
 use taonet_chain::{
     AccountId, Genesis,
     genesis::{DEV_NETUID, ParamTexts, extras::REVISION, runtime::read_toml},
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{
-    ApiError, Client,
-    client::Access,
-    config::{NodeFile, OF_SDK},
-    files, pid_note,
-};
+use taonet_node::{ApiError, Client, client::Access, config::NodeFile, files, pid_note};
 
 /// The version of the file format.
 pub const SCHEMA: u32 = 1;
@@ -232,13 +224,6 @@ impl NeuronRecord {
         !self.is_idle() && !self.folder().not_awaited().is_set()
     }
 
-    /// The neuron's network, as it is now.
-    pub(crate) fn network(&self) -> Result<NetworkRecord, ApiError> {
-        let gone =
-            || ApiError::not_found(format!("the network of {} is gone", self.name), "Start a new network.");
-        NetworkRecord::with_processes(self.folder().network().path()).ok_or_else(gone)
-    }
-
     pub(crate) fn coldkey(&self) -> Option<AccountId> {
         key::of_uri(&self.coldkey_uri, self.sdk_coldkey).ok().map(|key| key.account)
     }
@@ -351,15 +336,8 @@ impl NetworkRecord {
         NetworkRecord::read_with_pids(dir).map(|(record, _)| record)
     }
 
-    /// The network in `dir` as it is now; `None` if it has been removed.
-    pub(crate) fn with_processes(dir: &Path) -> Option<NetworkRecord> {
-        let mut record = NetworkRecord::read(dir).ok()?;
-        record.find_restarted();
-        Some(record)
-    }
-
     /// Like [`NetworkRecord::read`]. Also returns the PIDs in the file, which may belong to any process.
-    fn read_with_pids(dir: &Path) -> io::Result<(NetworkRecord, Vec<u32>)> {
+    pub(crate) fn read_with_pids(dir: &Path) -> io::Result<(NetworkRecord, Vec<u32>)> {
         files::check_own_folder(dir)?;
         let text = files::read_own(&NetworkDir::at(dir).record())?;
         let mut record: NetworkRecord = serde_json::from_str(&text).map_err(invalid)?;
@@ -400,113 +378,6 @@ impl NetworkRecord {
     /// Fails if the file cannot be written.
     pub fn write(&self) -> io::Result<()> {
         files::replace(&self.folder().record(), &serde_json::to_vec_pretty(self)?)
-    }
-
-    /// The network's named accounts, as `(name, key URI)`. A URI does not tell whether its key is one of the SDK.
-    pub fn names(&self) -> Vec<(String, String)> {
-        let plain = |(name, uri): (String, String)| (name, uri.trim_start_matches(OF_SDK).to_owned());
-        self.exact_names().into_iter().map(plain).collect()
-    }
-
-    /// Like [`NetworkRecord::names`], with `sdk:` before the URI of an sr25519 key.
-    pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
-        self.read_names().unwrap_or_default()
-    }
-
-    /// The names for a caller that stores them again, and would lose them if an unreadable file counted as empty.
-    pub(crate) fn read_names(&self) -> io::Result<Vec<(String, String)>> {
-        let text = match files::read_own(&self.folder().names()) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-            read => read.map_err(|error| {
-                io::Error::new(error.kind(), format!("its file `names` cannot be read: {error}"))
-            })?,
-        };
-
-        let pairs = text
-            .lines()
-            .filter(|line| !line.contains(char::is_control))
-            .filter_map(|line| line.split_once(' '));
-        Ok(pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect())
-    }
-
-    /// Adds the names that are not stored yet.
-    ///
-    /// # Errors
-    /// Fails if the file of names cannot be written.
-    pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
-        let known = self.read_names()?;
-        let stored = BTreeSet::from_iter(&known);
-        names.retain(|name| !stored.contains(name));
-        if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
-    }
-
-    pub(crate) fn write_names(&self, names: &[(String, String)]) -> io::Result<()> {
-        let text: String = names.iter().map(|(name, uri)| format!("{name} {uri}\n")).collect();
-        files::replace(&self.folder().names(), text.as_bytes())?;
-        // Derive the new keys now, so that no later command waits for them.
-        self.named_accounts();
-        Ok(())
-    }
-
-    /// Finds the processes that write to the network's files.
-    pub fn find_processes(&mut self, writers: &Writers) {
-        self.supervisor = writers.of(&[OwnerLock::file(&self.dir)]).or(self.supervisor);
-        for node in &mut self.nodes {
-            let lock = node.folder().database_lock();
-            node.process = writers.of(&[node.log.clone(), lock]).or(node.process);
-        }
-        for neuron in &mut self.neurons {
-            neuron.process = writers.of(std::slice::from_ref(&neuron.log)).or(neuron.process);
-        }
-    }
-
-    /// Finds nodes and neurons that were restarted since the last call.
-    pub fn find_restarted(&mut self) {
-        if self.lacks_a_process() {
-            self.find_processes(&self.writers());
-        }
-    }
-
-    /// The processes that write to the network's files now.
-    pub(crate) fn writers(&self) -> Writers {
-        // If version 0.5.0 restarts a neuron, only the record has its new PID.
-        let recorded = NetworkRecord::read_with_pids(&self.dir).map(|(_, pids)| pids).unwrap_or_default();
-        Writers::noted(&self.dir, &[&self.dir], &recorded)
-    }
-
-    fn lacks_a_process(&self) -> bool {
-        let neurons_run = self.neurons.iter().all(|member| member.is_running() || member.is_finished());
-        !neurons_run || !self.nodes.iter().all(NodeRecord::is_running)
-    }
-
-    /// Stops all processes of the network, and returns any processes that are still running afterwards.
-    pub fn stop(&mut self) -> Vec<Process> {
-        self.find_processes(&self.writers());
-        let stuck = stop_all(&self.processes());
-
-        // Also stop any other process that writes to the logs: the page, the market's sellers, and what is left of a
-        // custom program whose wrapper was killed. The notes lead to the latter only when the members have ended.
-        let others = if stuck.is_empty() { self.writers() } else { Writers::below(&self.dir) };
-        let left = stop_all(&others.others());
-        if left.is_empty() {
-            OrphanMark::remove_all(&self.dir);
-        }
-
-        for home in self.homes() {
-            user_home::unlink(&home);
-        }
-        left
-    }
-
-    /// The folders that custom programs get as their `HOME`.
-    pub(crate) fn homes(&self) -> impl Iterator<Item = PathBuf> {
-        self.neurons.iter().map(|neuron| user_home::of(&self.dir.join(&neuron.name)))
-    }
-
-    /// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
-    pub(crate) fn prepare_home(&self, neuron: &NeuronRecord) -> io::Result<PathBuf> {
-        let with_wallet = self.neurons.iter().filter(|member| member.program.is_some());
-        user_home::prepare(&self.dir, &neuron.name, with_wallet.map(|member| member.name.as_str()))
     }
 
     /// Lists all processes. The neurons come first, because they must stop before the nodes.
@@ -566,43 +437,6 @@ impl Home {
         Ok(dir)
     }
 
-    /// All networks with a valid record, sorted by id.
-    pub fn records(&self) -> Vec<NetworkRecord> {
-        let (mut records, pids): (Vec<NetworkRecord>, Vec<Vec<u32>>) =
-            self.folders().filter_map(|dir| NetworkRecord::read_with_pids(&dir).ok()).unzip();
-        let home = self.0.canonicalize().unwrap_or_default();
-
-        // Usually the recorded processes are all that a network has.
-        let pids = pids.concat();
-        let recorded = Writers::among(&home, &pids);
-        let mut incomplete = Vec::new();
-        for record in &mut records {
-            record.find_processes(&recorded);
-            if record.lacks_a_process() || (record.supervisor.is_none() && OwnerLock::is_taken(&record.dir)) {
-                incomplete.push(record);
-            }
-        }
-
-        if !incomplete.is_empty() {
-            let dirs: Vec<&Path> = incomplete.iter().map(|record| record.dir.as_path()).collect();
-            let writers = Writers::noted(&home, &dirs, &pids);
-            for record in incomplete {
-                record.find_processes(&writers);
-            }
-        }
-
-        for record in &records {
-            // Killed processes leave their links, and so did version 0.2.0.
-            if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
-                for home in record.homes() {
-                    user_home::unlink(&home);
-                }
-            }
-        }
-        records.sort_by(|a, b| a.id.cmp(&b.id));
-        records
-    }
-
     /// Folders with an invalid record, each with the reason.
     pub fn refused(&self) -> Vec<(PathBuf, io::Error)> {
         let nothing_there = [io::ErrorKind::NotFound, io::ErrorKind::NotADirectory];
@@ -622,18 +456,4 @@ impl Home {
     pub fn path(&self) -> &Path {
         &self.0
     }
-}
-
-/// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
-pub(crate) fn taonet(network: &NetworkRecord) -> io::Result<Command> {
-    let own = network.binary == PathBuf::new();
-    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
-    command.envs(open_files::for_child());
-
-    if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
-        command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
-    } else {
-        command.env_remove(SUPERVISOR_VARIABLE);
-    }
-    Ok(command)
 }

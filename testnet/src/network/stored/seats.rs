@@ -5,7 +5,7 @@
 
 use super::record::{NetworkRecord, NodeRecord};
 use crate::network::faults::links::Quorum;
-use std::{io, io::Write};
+use std::io::{self, Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
 use taonet_node::files;
 

@@ -22,18 +22,22 @@ use super::{
     syncs,
 };
 use crate::{
-    network,
     network::{
-        Options, Running,
+        self, Options, Running,
         blocks::held::Held,
         faults::links::Quorum,
         health::{Health, no_quorum},
-        key, neurons,
-        neurons::{MINER, VALIDATOR},
-        plan,
-        plan::limits::{MAX_NEURON_PROCESSES, MAX_NODES},
+        key,
+        neurons::{self, MINER, VALIDATOR},
+        plan::{
+            self,
+            limits::{MAX_NEURON_PROCESSES, MAX_NODES},
+        },
         ports::Ports,
-        programs::{assignment, assignment::Programs, failure},
+        programs::{
+            assignment::{self, Programs},
+            failure,
+        },
         remote::visitors::{Opening, share},
     },
     screen::Screen,

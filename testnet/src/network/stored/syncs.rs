@@ -7,10 +7,8 @@
 
 use super::layout::NetworkDir;
 use std::{
-    fs,
-    fs::File,
-    io,
-    io::{ErrorKind, Write},
+    fs::{self, File},
+    io::{self, ErrorKind, Write},
     os::unix::fs::OpenOptionsExt,
     path::Path,
 };

@@ -10,8 +10,7 @@ use super::{layout::NetworkDir, ownership};
 use crate::{network::programs::user_home, screen::wrapping::print_stderr};
 use std::{
     cmp::Reverse,
-    fs,
-    fs::{DirBuilder, File},
+    fs::{self, DirBuilder, File},
     io,
     os::unix::fs::{DirBuilderExt, MetadataExt},
     path::{Path, PathBuf},

@@ -14,8 +14,7 @@ use serde_json::json;
 use std::{
     fmt,
     fs::{File, TryLockError},
-    io,
-    io::Write,
+    io::{self, Write},
     path::Path,
     time::{Duration, Instant},
 };

@@ -16,7 +16,7 @@
 use super::read::Live;
 use crate::{
     cli::output::{block_on, system},
-    network::record::{NetworkRecord, taonet},
+    network::{process_manager::taonet, record::NetworkRecord},
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;

@@ -45,8 +45,8 @@ use taonet_node::{
 };
 use taonet_p2p::NodeFaults;
 use taonet_simulator::{
-    HarnessError, explain,
-    explain::{epoch::epoch, whole},
+    HarnessError,
+    explain::{self, epoch::epoch, whole},
     scenario::record::{EpochRecord, Mark, Participant, marks},
 };
 use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};

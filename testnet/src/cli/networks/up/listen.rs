@@ -12,8 +12,8 @@ use crate::{
     network::{
         record::NetworkRecord,
         remote::{
-            RPC_PORT, visitors,
-            visitors::{HIGHEST_PORT, Opening},
+            RPC_PORT,
+            visitors::{self, HIGHEST_PORT, Opening},
         },
     },
     screen::Screen,
@@ -56,7 +56,7 @@ impl Up {
 
     /// Shares a network that is resumed. Without `--listen`, it is shared as before.
     pub(super) fn share_again(&self, record: &NetworkRecord) -> Result<(), CliError> {
-        let opening = Opening { listen: self.listen.or(record.listen()), ..self.opening() };
+        let opening = Opening { listen: self.listen.or(record.sharing().listen()), ..self.opening() };
 
         if !record.is_running() {
             if let Some(address) = opening.listen {
@@ -64,14 +64,16 @@ impl Up {
                 let stored = substrate(record).and_then(|url| url.rsplit(':').next()?.parse().ok());
                 let sdk_port =
                     if self.has("sdk_port") { self.sdk_port } else { stored.unwrap_or(self.sdk_port) };
-                check_free(address, record.node_numbers().collect(), sdk_port)?;
+                check_free(address, record.sharing().node_numbers().collect(), sdk_port)?;
             }
             return Ok(visitors::share(&record.dir, opening)?);
         }
 
         // A running network cannot change how it is shared, so the options must agree with it.
         let differs = match opening.listen {
-            Some(address) if record.listen() != opening.listen => format!("does not listen on {address}"),
+            Some(address) if record.sharing().listen() != opening.listen => {
+                format!("does not listen on {address}")
+            }
             _ if opening.allows_all_origins && !record.folder().all_origins().is_set() => {
                 "was started without --rpc-cors".into()
             }
@@ -106,7 +108,7 @@ fn host_for_others(ip: Ipv4Addr) -> String {
 
 /// Says how others use a shared network, and what they can do.
 pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
-    let all = record.visitors_addresses();
+    let all = record.sharing().visitors_addresses();
     let ports = || all.iter().map(SocketAddrV4::port);
     let (Some(first), Some(lowest), Some(highest)) = (all.first(), ports().min(), ports().max()) else {
         return;

@@ -9,10 +9,8 @@
 
 use crate::{cli::input::toml_strings, network::record::Home};
 use std::{
-    fs,
-    fs::File,
-    io,
-    io::Write,
+    fs::{self, File},
+    io::{self, Write},
     path::{Path, PathBuf},
 };
 use taonet_chain::Genesis;

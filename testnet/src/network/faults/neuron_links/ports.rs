@@ -21,7 +21,13 @@ use crate::network::{
     },
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fs, fs::File, io, path::Path, time::Duration};
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io,
+    path::Path,
+    time::Duration,
+};
 use taonet_node::{
     ApiError, ErrorName, files, neuron_links,
     proto::{NeuronFaults, NeuronLink, NeuronLinkList},
