@@ -26,9 +26,10 @@ if notes := os.environ.get("TAONET_FAILURE_FILE"):
     import taonet_sleeps
     import taonet_versions
 
+    folder = os.path.dirname(notes)
     taonet_failures.install(notes)
-    taonet_versions.install(os.path.dirname(notes))
-    taonet_sleeps.install(os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
+    taonet_versions.install(folder)
+    taonet_sleeps.install(folder, os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
 
 # This is set for a neuron's program too, if the neuron has its own port at the node.
 if ports := os.environ.get("TAONET_SDK_PORTS"):
@@ -36,9 +37,6 @@ if ports := os.environ.get("TAONET_SDK_PORTS"):
 
     taonet_address.install(ports)
 
-# The patch is needed even without a block time, because this process may start a test's network later.
 taonet_durations.install(os.environ.get("TAONET_SDK_URL"), os.environ.get("TAONET_TIMELOCK_SLOT_MS"))
-
-# This must follow the calls above, because it applies the patches that they have added.
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
 run_hidden()

@@ -10,29 +10,20 @@ The port is swapped in `socket.connect`, so no client library needs a patch of i
 
 from __future__ import annotations
 
-import threading
 from typing import Any
 
-import taonet_shim
+from taonet_chains import is_asking
+from taonet_patches import apply_patches, imported
 
 THIS_COMPUTER = ("127.0.0.1", "localhost", "0.0.0.0")
 
 
 def install(ports: str) -> None:
-    """`ports` has the common port and the neuron's own, as in `9944:40123`. Call it before `taonet_shim.install`."""
+    """`ports` has the common port and the neuron's own, as in `9944:40123`."""
     common, own = both = ports.split(":")
-    thread, ask = threading.local(), taonet_shim.height_of
-
-    def height_of(url: str) -> int | None:
-        # Tell `led` that the connections which this thread opens now are the shim's own.
-        thread.is_shim = True
-        try:
-            return ask(url)
-        finally:
-            thread.is_shim = False
 
     def led(address: Any) -> Any:
-        wrong, right = (own, common) if getattr(thread, "is_shim", False) else (common, own)
+        wrong, right = (own, common) if is_asking() else (common, own)
         is_here = isinstance(address, tuple) and len(address) == 2 and address[0] in THIS_COMPUTER
         return (address[0], int(right)) if is_here and str(address[1]) == wrong else address
 
@@ -51,6 +42,4 @@ def install(ports: str) -> None:
 
         return archives
 
-    taonet_shim.height_of = height_of
-    taonet_shim.PATCHES["bittensor.client"].append(taonet_shim.imported("default_archive_endpoints", with_archive))
-    taonet_shim.PATCHES["socket"] = [patch]
+    apply_patches({"socket": [patch], "bittensor.client": [imported("default_archive_endpoints", with_archive)]})

@@ -10,22 +10,21 @@ stays as it is, so decryption without the chain still follows the computer's clo
 from __future__ import annotations
 
 import math
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-import taonet_shim
+from taonet_chains import CHAINS
+from taonet_patches import methods
+
+if TYPE_CHECKING:
+    from taonet_patches import Patches
 
 #: The block time in milliseconds of each network that makes blocks on request, by its endpoint.
-SLOTS_MS: dict[str | None, int] = {}
+_SLOTS_MS: dict[str | None, int] = {}
 
 
 def current_slot_ms() -> int | None:
     """The block time of the network that was used last, or else of the newest one."""
-    chains = taonet_shim.CHAINS
-    if not chains.networks:
-        return None
-    if chains.last is not None and chains.last in chains.networks:
-        return SLOTS_MS.get(chains.last)
-    return SLOTS_MS.get(chains.networks[-1])
+    return _SLOTS_MS.get(CHAINS.current_network()) if CHAINS.is_active() else None
 
 
 def patch_encrypt(timelock: Any) -> None:
@@ -38,7 +37,7 @@ def patch_encrypt(timelock: Any) -> None:
             return sealed
 
         duration_ms = round(1000 * timelock.parse_duration(reveal_in))
-        block = taonet_shim.CHAINS.height() + math.ceil(duration_ms / slot_ms)
+        block = CHAINS.height() + math.ceil(duration_ms / slot_ms)
         return timelock.Timelocked(sealed.ciphertext, block)
 
     timelock.encrypt = encrypt
@@ -50,11 +49,13 @@ def with_round_of_ciphertext(real: Any) -> Any:
 
 
 def install(url: str | None, slot_ms: str | None) -> None:
-    """Call this before `taonet_shim.install`. Without `slot_ms`, the network's timelocks follow the clock."""
+    """Notes a network's block time. Without `slot_ms`, the network's timelocks follow the clock."""
     if slot_ms:
-        SLOTS_MS[url] = int(slot_ms)
+        _SLOTS_MS[url] = int(slot_ms)
     else:
-        SLOTS_MS.pop(url, None)
+        _SLOTS_MS.pop(url, None)
 
-    patch_properties = taonet_shim.methods("Timelocked", "reveal_at revealed", with_round_of_ciphertext)
-    taonet_shim.PATCHES["bittensor.timelock"] = [patch_encrypt, patch_properties]
+
+PATCHES: Patches = {
+    "bittensor.timelock": [patch_encrypt, methods("Timelocked", "reveal_at revealed", with_round_of_ciphertext)],
+}

@@ -31,10 +31,10 @@ from contextvars import ContextVar
 from functools import wraps
 from typing import TYPE_CHECKING, Any
 
-from taonet_shim import PATCHES, imported, methods
+from taonet_patches import apply_patches, imported, methods
 
 if TYPE_CHECKING:
-    from taonet_shim import Function
+    from taonet_patches import Function
 
 #: The seconds between two looks at the workers that have had a traceback.
 POLL_INTERVAL = 0.5
@@ -302,7 +302,7 @@ def noted_coroutine(real: Function) -> Function:
 
 
 def install(file: str) -> None:
-    """Must be called before `taonet_shim.install`, which applies the patches."""
+    """`file` gets the note for the wrapper."""
     PROGRAM.file = file
 
     on_pipe = before(lambda _, request, /, **__: PROGRAM.talk(request == "send"))
@@ -329,5 +329,4 @@ def install(file: str) -> None:
         "bittensor.sync": [methods("_Loop", "call", for_caller)],
     }
 
-    for module, own in patches.items():
-        PATCHES.setdefault(module, []).extend(own)
+    apply_patches(patches)

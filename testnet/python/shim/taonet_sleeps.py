@@ -31,11 +31,11 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary, ref
 
-from taonet_failures import PROGRAM, current
-from taonet_shim import PATCHES, imported, methods
+from taonet_failures import current
+from taonet_patches import apply_patches, imported, methods
 
 if TYPE_CHECKING:
-    from taonet_shim import Function
+    from taonet_patches import Function
 
 #: The first wait for an event that somebody could set is never cut below this many seconds (rule 3).
 FIRST_WAIT = 60
@@ -216,17 +216,16 @@ class Sleeps:
         return wait_for
 
 
-def install(milliseconds: str | None, file: str | None) -> None:
-    """Must be called before `taonet_shim.install`. Without a limit, it only notes when each sleep ends.
+def install(folder: str, milliseconds: str | None, file: str | None) -> None:
+    """`folder` is the neuron's. Without a limit, it only notes when each sleep ends.
 
     A limit that is stored in a `file` applies only while that exists.
     """
-    sleeps = Sleeps(int(milliseconds) / 1000 if milliseconds else math.inf, file, os.path.dirname(PROGRAM.file))
+    sleeps = Sleeps(int(milliseconds) / 1000 if milliseconds else math.inf, file, folder)
 
     patches = {"time": [imported("sleep", sleeps.blocking_sleep)]}
     if milliseconds:
         patches["threading"] = [methods("Event", "wait", sleeps.blocking_wait)]
         patches["asyncio"] = [imported("sleep", sleeps.async_sleep), imported("wait_for", sleeps.async_wait)]
 
-    for module, own in patches.items():
-        PATCHES.setdefault(module, []).extend(own)
+    apply_patches(patches)

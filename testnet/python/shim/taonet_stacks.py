@@ -10,18 +10,19 @@ call of the SDK that says so: a transaction, a subscription, `wait_for_block`. N
 Both are guesses, so each counts only after some seconds.
 
 `SdkBlocks` in the package `taonet` calls `waiting_call` from its own thread, to inspect the thread of the test.
-`taonet_shim.note_height` calls `Polls.is_waiting` in whichever thread has read the height.
+`taonet_pacing.note_height` calls `Polls.is_waiting` in whichever thread has read the height.
 """
 
 from __future__ import annotations
 
+import os
 import sys
 import threading
 import time
 from types import FrameType
 
 #: The packages in which a test waits for the chain, a thread or a program.
-WAITING_PACKAGES = {"async_substrate_interface", "bittensor", "taonet_shim", "websockets"}
+WAITING_PACKAGES = {"async_substrate_interface", "bittensor", "websockets"}
 WAITING_PACKAGES |= {"asyncio", "concurrent", "multiprocessing", "queue", "selectors", "subprocess", "threading"}
 
 #: The functions of the SDK that only pass on a read of the height.
@@ -38,10 +39,14 @@ def package_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__")).split(".")[0]
 
 
+def is_shim(frame: FrameType) -> bool:
+    return frame.f_code.co_filename.startswith(os.path.join(os.path.dirname(__file__), "taonet_"))
+
+
 def waiting_call(thread: int) -> FrameType | None:
     """The call with which a thread has entered `WAITING_PACKAGES`, if it is inside them (case 1)."""
     frame, call = sys._current_frames().get(thread), None
-    while frame and package_of(frame) in WAITING_PACKAGES:
+    while frame and (package_of(frame) in WAITING_PACKAGES or is_shim(frame)):
         frame, call = frame.f_back, frame
     return call
 
@@ -58,7 +63,7 @@ class Polls(threading.local):
         """Notes that the caller of the SDK has read this height, and says whether it waits for the next."""
         # Skip the shim's wrappers and the SDK's getters, to reach the code that wants the height.
         frame = sys._getframe(1)
-        while frame.f_back and (package_of(frame) == "taonet_shim" or frame.f_code.co_name in GETTERS):
+        while frame.f_back and (is_shim(frame) or frame.f_code.co_name in GETTERS):
             frame = frame.f_back
 
         # The event loop of a blocking client runs the reads of all its callers. They are noted in the caller's thread.

@@ -6,7 +6,7 @@ import os
 from contextlib import suppress
 from types import ModuleType
 
-from taonet_shim import PATCHES
+from taonet_patches import apply_patches
 
 #: The oldest release of each package that can encode a netuid for mainnet's runtime.
 OLDEST = {"bittensor": (10, 3), "async-substrate-interface": (2, 0)}
@@ -27,7 +27,7 @@ def outdated_package() -> str | None:
 
 
 def install(folder: str) -> None:
-    """Must be called before `taonet_shim.install`. `folder` is the neuron's."""
+    """`folder` is the neuron's."""
 
     def check(_: ModuleType) -> None:
         if package := outdated_package():
@@ -36,5 +36,4 @@ def install(folder: str) -> None:
                 file.write(package)
 
     # SDK 11 loads neither module.
-    for module in ("bittensor.core.subtensor", "async_substrate_interface.sync_substrate"):
-        PATCHES.setdefault(module, []).append(check)
+    apply_patches({"bittensor.core.subtensor": [check], "async_substrate_interface.sync_substrate": [check]})

@@ -17,7 +17,7 @@ Each `Network` has one `SdkBlocks`, and `Taonet.up` keeps it `running`. Two kind
   and makes blocks when the pipe is quiet. Only this thread touches `_due` and `_wishes`.
 - The test's threads enter `paused` around the commands of the `Network` that may make blocks or wait for them.
 
-`tell_tests` in `shim/taonet_shim.py` writes the lines, and describes each kind. Nothing is sent back: a client just
+`tell_tests` in `shim/taonet_pacing.py` writes the lines, and describes each kind. Nothing is sent back: a client just
 sees its block arrive.
 """
 

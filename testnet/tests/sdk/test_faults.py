@@ -209,4 +209,4 @@ def test_a_program_that_names_the_common_address_is_led_to_its_own(net, url):
 
 def test_the_questions_of_the_shim_meet_no_fault(net, url):
     net.link("judge", cut=True)
-    assert int(as_judge(net, "python", "-c", f"import taonet_shim; print(taonet_shim.height_of({url!r}))")) > 0
+    assert int(as_judge(net, "python", "-c", f"import taonet_chains; print(taonet_chains.height_of({url!r}))")) > 0

@@ -70,12 +70,12 @@ def test_a_blocking_wait_needs_no_look_at_the_stack(net, monkeypatch):
 
 
 def test_the_shim_says_which_clients_read_every_notice(net):
-    shim = import_module("taonet_shim")
+    chains = import_module("taonet_chains").CHAINS
     # Other tests may have left connections open.
-    older = list(shim.CHAINS.connections)
+    older = chains.open_connections()
 
     def headers():
-        new = [one for one in shim.CHAINS.connections if one not in older and shim.is_open(one)]
+        new = [one for one in chains.open_connections() if one not in older]
         return [one.request.headers.get("Taonet-Shim") for one in new]
 
     async def of_an_asynchronous_client():

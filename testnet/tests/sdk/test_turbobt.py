@@ -79,7 +79,7 @@ def test_an_old_block_has_its_own_hash_and_then_loses_its_state(start):
 
 async def check_header(client):
     await client.head.get()
-    [connection] = import_module("taonet_shim").CHAINS.connections
+    [connection] = import_module("taonet_chains").CHAINS.open_connections()
     assert connection.request.headers["Taonet-Shim"] == "reads-every-notice"
 
 

@@ -11,13 +11,21 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 8] = [
+const FILES: [(&str, &str); 16] = [
     ("taonet_stacks.py", include_str!("../../../python/shim/taonet_stacks.py")),
+    ("taonet_patches.py", include_str!("../../../python/shim/taonet_patches.py")),
+    ("taonet_websockets.py", include_str!("../../../python/shim/taonet_websockets.py")),
+    ("taonet_chains.py", include_str!("../../../python/shim/taonet_chains.py")),
+    ("taonet_leak_guard.py", include_str!("../../../python/shim/taonet_leak_guard.py")),
+    ("taonet_pacing.py", include_str!("../../../python/shim/taonet_pacing.py")),
+    ("taonet_timelocks.py", include_str!("../../../python/shim/taonet_timelocks.py")),
+    ("taonet_durations.py", include_str!("../../../python/shim/taonet_durations.py")),
+    ("taonet_finality.py", include_str!("../../../python/shim/taonet_finality.py")),
+    ("taonet_external_ip.py", include_str!("../../../python/shim/taonet_external_ip.py")),
     ("taonet_shim.py", include_str!("../../../python/shim/taonet_shim.py")),
     ("taonet_failures.py", include_str!("../../../python/shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../python/shim/taonet_sleeps.py")),
     ("taonet_address.py", include_str!("../../../python/shim/taonet_address.py")),
-    ("taonet_durations.py", include_str!("../../../python/shim/taonet_durations.py")),
     ("taonet_versions.py", include_str!("../../../python/shim/taonet_versions.py")),
     ("sitecustomize.py", include_str!("../../../python/shim/sitecustomize.py")),
 ];

@@ -1,0 +1,174 @@
+"""Tells a test when a client waits for the block of an extrinsic, or for the next block, so that it can make it.
+
+The test is also told when a thread enters and exits a blocking wait of the SDK, such as `wait_for_block`. `tell_tests`
+describes the protocol.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import AsyncIterator
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
+
+from taonet_chains import CHAINS
+from taonet_patches import methods
+from taonet_stacks import Polls
+
+if TYPE_CHECKING:
+    from taonet_patches import Function, Patches
+
+
+def tell_tests(*words: object) -> None:
+    """Writes the line `PID KIND ARGUMENTS...` to each named pipe in `TAONET_TEST_PIPES`, one for each test network.
+
+    `SdkBlocks._note` in `taonet/_sdk_blocks.py` reads these lines, and decides whether to make a block:
+
+    - `sends DIGITS`: the client submits an extrinsic that starts with these hex digits.
+    - `waits KEY PORT HEIGHT`: it waits for the block after HEIGHT from the node on PORT. KEY is the id of a
+      `Subscriber`, or `loop` if a thread other than the main one polls the height.
+    - `polls loop PORT HEIGHT`: the same, for a polling loop in the main thread.
+    - `leaves KEY`: that subscription has ended.
+    - `enters THREAD`, `exits THREAD`: a thread starts or ends one of the SDK's `WAITS`.
+
+    Nothing is sent back, and the write never blocks. Many processes share a pipe, so a line must stay below 512 bytes,
+    which a pipe writes atomically. Outside a test, and in neurons, there are no pipes.
+    """
+    for path in os.environ.get("TAONET_TEST_PIPES", "").splitlines():
+        # The test may have ended.
+        with suppress(OSError), open(os.open(path, os.O_WRONLY | os.O_NONBLOCK), "w") as pipe:
+            print(os.getpid(), *words, file=pipe)
+
+
+def announce_extrinsics(request: str) -> None:
+    """Tells the tests about each extrinsic whose block the client will wait for. A batch may have several."""
+    for submission in request.lower().split('"author_submitandwatchextrinsic"')[1:]:
+        import re
+
+        # The first digits include the signature, so they are enough to find the extrinsic in the mempool.
+        for digits in re.findall("[0-9a-f]{16,400}", submission)[:1]:
+            tell_tests("sends", digits)
+
+
+class Subscriber:
+    """A subscription to headers. It waits for a block when it has dealt with one header and wants another."""
+
+    def __init__(self) -> None:
+        self.port = ""
+
+    def __enter__(self) -> Subscriber:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        tell_tests("leaves", id(self))
+
+    def handled(self, block: Any, result: Any = None) -> Any:
+        # The client may talk to other chains later, so keep the port that was current at the first header.
+        self.port = self.port or CHAINS.port()
+
+        # In SDK 9 and 10, a handler ends its subscription by returning anything but `None`.
+        if result is None:
+            tell_tests("waits", id(self), self.port, block["header"]["number"])
+        return result
+
+
+_HEIGHT_POLLS = Polls()
+
+
+def note_height(height: int) -> int:
+    """Passes on a height that the program has read, and tells the tests if the program seems to poll for the next."""
+    if "TAONET_TEST_PIPES" in os.environ and _HEIGHT_POLLS.is_waiting(height):
+        is_main = threading.current_thread() is threading.main_thread()
+        tell_tests("polls" if is_main else "waits", "loop", CHAINS.port(), height)
+    return height
+
+
+def blocking_wait(real: Function) -> Function:
+    """Wraps one of the SDK's `WAITS`, to tell the tests while a thread is inside it."""
+
+    def method(*values: Any, **named: Any) -> Any:
+        tell_tests("enters", threading.get_ident())
+        try:
+            return real(*values, **named)
+        finally:
+            tell_tests("exits", threading.get_ident())
+
+    return method
+
+
+def blocking_handler(real: Function) -> Function:
+    """Wraps a block subscription of SDK 9 and 10, to report each header that its handler has finished with."""
+
+    def method(*values: Any, **named: Any) -> Any:
+        if not (handler := named.pop("subscription_handler", None)):
+            return real(*values, **named)
+
+        with Subscriber() as one:
+            return real(*values, subscription_handler=lambda block: one.handled(block, handler(block)), **named)
+
+    return method
+
+
+def async_handler(real: Function) -> Function:
+    """Like `blocking_handler`, for the async client."""
+
+    async def method(*values: Any, **named: Any) -> Any:
+        if not (handler := named.pop("subscription_handler", None)):
+            return await real(*values, **named)
+
+        async def handle(block: Any) -> Any:
+            return one.handled(block, await handler(block))
+
+        with Subscriber() as one:
+            return await real(*values, subscription_handler=handle, **named)
+
+    return method
+
+
+def header_stream(real: Function) -> Function:
+    """Wraps SDK 11's stream of headers. The code after `yield` runs when the consumer asks for the next one."""
+
+    async def method(*values: Any, **named: Any) -> AsyncIterator[Any]:
+        blocks = real(*values, **named)
+        try:
+            with Subscriber() as one:
+                async for block in blocks:
+                    yield block
+                    one.handled(block)
+        finally:
+            await blocks.aclose()
+
+    return method
+
+
+def blocking_height(real: Function) -> Function:
+    return lambda *values, **named: note_height(real(*values, **named))
+
+
+def async_height(real: Function) -> Function:
+    async def method(*values: Any, **named: Any) -> int:
+        return note_height(await real(*values, **named))
+
+    return method
+
+
+# Lists of method names for `methods`, which skips those that a release lacks. Block subscriptions of SDK 9 and 10 go
+# through `HANDLERS`. `WAITS` are the calls of the blocking clients that return only after further blocks.
+HANDLERS = "get_block_handler _get_block_handler"
+WAITS = "wait_for_block wait_for_epoch wait_for_timestamp"
+
+PATCHES: Patches = {
+    # SDK 9 and 10.
+    "async_substrate_interface.sync_substrate": [methods("SubstrateInterface", HANDLERS, blocking_handler)],
+    "async_substrate_interface.async_substrate": [methods("AsyncSubstrateInterface", HANDLERS, async_handler)],
+    "bittensor.core.subtensor": [
+        methods("Subtensor", "get_current_block", blocking_height),
+        methods("Subtensor", WAITS, blocking_wait),
+    ],
+    "bittensor.core.async_subtensor": [methods("AsyncSubtensor", "get_current_block", async_height)],
+    # SDK 11.
+    "bittensor._substrate": [methods("RpcSubstrate", "blocks", header_stream)],
+    "bittensor.sync": [methods("SyncClient", "block", blocking_height), methods("SyncClient", WAITS, blocking_wait)],
+    "bittensor.client": [methods("Client", "block", async_height)],
+}
