@@ -29,11 +29,12 @@ use crate::{
     error::Error,
     system::connections::{listen, locked},
 };
-use axum::{http::Uri, response::IntoResponse};
+use axum::response::IntoResponse;
 use futures::{StreamExt, stream::FuturesUnordered};
-use model::FIELDS_VARIABLE;
+use model::{FIELDS_VARIABLE, base_url};
 use std::{collections::VecDeque, env, net::SocketAddr};
 use taonet_chain::{AccountId, Call, roles::axon_info};
+use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
 use tokio::net::TcpListener;
 
@@ -67,14 +68,6 @@ pub struct MinerArgs {
     pub external: Option<SocketAddr>,
 }
 
-/// Checks the URL of a model server. A URL without a path gets the usual `/v1`.
-fn base_url(text: &str) -> Result<String, &'static str> {
-    let base = text.trim_end_matches('/').trim_end_matches("/chat/completions");
-    let url = base.parse().ok().filter(|url: &Uri| matches!(url.scheme_str(), Some("http" | "https")));
-    let url = url.ok_or("use a URL such as http://127.0.0.1:11434/v1")?;
-    Ok(if url.path() == "/" { format!("{base}/v1") } else { base.to_owned() })
-}
-
 impl MinerArgs {
     /// Returns the miner's policy, and the source from which the miner gets its answers. If the policy names no method,
     /// this function sets the method. `subnet` is the name of the subnet.
@@ -101,7 +94,7 @@ impl MinerArgs {
             };
 
             policy.method = model.unwrap_or_else(|| "default".to_owned());
-            let mut endpoint = Endpoint::new(base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
+            let mut endpoint = Endpoint::new(&base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
             endpoint.subnet = BuiltIn::named(subnet);
 
             if let Some(fields) = env::var(FIELDS_VARIABLE).ok().filter(|fields| !fields.is_empty()) {
@@ -158,7 +151,7 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
 async fn follow<C: Chain>(chain: &C, server: &Server) {
     /// The maximum number of payments that are collected concurrently. Each collection needs a transaction. The limit
     /// is half of the number of transactions that the mempool accepts from one account.
-    const MAX_COLLECTIONS: usize = 32;
+    const MAX_COLLECTIONS: usize = MAX_PER_ACCOUNT / 2;
 
     let mut follower = HeadFollower::new(chain);
     // The customers whose payments are waiting to be collected.

@@ -308,7 +308,8 @@ pub(super) async fn exchange(
 ) -> Result<Response<Bytes>, String> {
     let exchange = async {
         let url = request.uri_ref().ok_or("invalid URL or header")?.clone();
-        let request = request.uri(url.path()).header("host", url.authority().ok_or("invalid URL")?.as_str());
+        let target = url.path_and_query().ok_or("invalid URL")?.as_str();
+        let request = request.uri(target).header("host", url.authority().ok_or("invalid URL")?.as_str());
 
         let stream = connect(&url, url.scheme_str() == Some("https")).await?;
         let (mut sender, connection) = client::conn::http1::handshake(TokioIo::new(stream)).await?;

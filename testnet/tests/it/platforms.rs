@@ -6,10 +6,12 @@ mod setup;
 use crate::home::{Home, nodes, text, until};
 use serde_json::{Value, json};
 use std::{
+    collections::BTreeSet,
     fs,
     io::{BufRead, BufReader, Read, Write},
     net::{TcpListener, TcpStream},
     path::Path,
+    sync::mpsc,
     thread,
 };
 
@@ -117,6 +119,36 @@ fn answer(mut stream: &TcpStream) -> Option<()> {
     let (status, body) = reply(&serde_json::from_reader(reader.take(length)).ok()?);
     let body = body.to_string();
     write!(stream, "HTTP/1.1 {status} \r\ncontent-length: {}\r\n\r\n{body}", body.len()).ok()
+}
+
+#[test]
+fn a_miner_keeps_the_query_of_its_model_server() {
+    let server = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = server.local_addr().expect("an address");
+    let (sender, request_lines) = mpsc::channel();
+    thread::spawn(move || {
+        let mut lines =
+            server.incoming().flatten().filter_map(|stream| BufReader::new(stream).lines().next()?.ok());
+        lines.try_for_each(|line| sender.send(line))
+    });
+
+    let table = [
+        ("text-1", "/openai/?api-version=1", "/openai/chat/completions?api-version=1"),
+        ("text-2", "?to=a/", "/v1/chat/completions?to=a/"),
+        ("text-3", "/v2/chat/completions?a=1&b=2#top", "/v2/chat/completions?a=1&b=2"),
+    ];
+    let runs = table
+        .map(|(name, given, _)| format!("--run={name}=taonet miner --endpoint 'http://{address}{given}'"));
+    let home = Home::new();
+    home.up_in_real_time(&["--subnets", "text", "--nodes", "1", &runs[0], &runs[1], &runs[2]]);
+
+    let expected = BTreeSet::from(table.map(|(.., target)| format!("POST {target} HTTP/1.1")));
+    let mut seen = BTreeSet::new();
+    until("each miner has asked its model", || {
+        seen.extend(request_lines.try_iter());
+        assert!(seen.is_subset(&expected), "{seen:?}");
+        seen == expected
+    });
 }
 
 #[test]

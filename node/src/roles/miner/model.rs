@@ -46,8 +46,10 @@ pub(super) const FIELDS_VARIABLE: &str = "TAONET_MODEL_FIELDS";
 
 /// A server with a model.
 pub(crate) struct Endpoint {
-    /// The URL without `/chat/completions`.
-    pub(crate) base: String,
+    /// The URL without `/chat/completions` and without its query.
+    base: String,
+    /// The query with its `?`, or nothing. It may contain a key, so it is not logged.
+    query: String,
     pub(crate) model: String,
     pub(crate) api_key: Option<String>,
     /// The built-in subnet that the miner serves. A built-in subnet has a standard question, which is put at the start
@@ -68,11 +70,36 @@ struct Negotiation {
     is_settled: bool,
 }
 
+/// Checks the URL of a model server. A URL without a path gets the usual `/v1`, and a query is kept.
+pub(super) fn base_url(text: &str) -> Result<String, &'static str> {
+    const HINT: &str = "use a URL such as http://127.0.0.1:11434/v1";
+
+    // A fragment is never sent to a server.
+    let text = text.split_once('#').map_or(text, |(url, _)| url);
+    let (base, query) = split_query(text);
+    let base = base.trim_end_matches('/').trim_end_matches("/chat/completions");
+
+    let url: http::Uri = format!("{base}{query}").parse().map_err(|_| HINT)?;
+    if !matches!(url.scheme_str(), Some("http" | "https")) {
+        return Err(HINT);
+    }
+
+    let default_path = if url.path() == "/" { "/v1" } else { "" };
+    Ok(format!("{base}{default_path}{query}"))
+}
+
+/// Splits a URL before its `?`.
+fn split_query(url: &str) -> (&str, &str) {
+    url.split_at(url.find('?').unwrap_or(url.len()))
+}
+
 impl Endpoint {
-    /// A model on a subnet that is not built in.
-    pub(crate) fn new(base: String, model: String, api_key: Option<String>) -> Endpoint {
+    /// A model on a subnet that is not built in. `url` comes from [`base_url`].
+    pub(crate) fn new(url: &str, model: String, api_key: Option<String>) -> Endpoint {
+        let (base, query) = split_query(url);
         Endpoint {
-            base,
+            base: base.to_owned(),
+            query: query.to_owned(),
             model,
             api_key,
             subnet: None,
@@ -211,7 +238,7 @@ impl Endpoint {
             fields.retain(|_, value| !value.is_null());
         }
 
-        let mut request = http::Request::post(format!("{}/chat/completions", self.base));
+        let mut request = http::Request::post(format!("{}/chat/completions{}", self.base, self.query));
         if let Some(key) = &self.api_key {
             request = request.header("authorization", format!("Bearer {key}"));
         }

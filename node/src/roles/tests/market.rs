@@ -184,7 +184,7 @@ async fn a_slow_failing_or_babbling_model_loses_only_those_questions() {
         }
     };
     let (base, api_key) = (format!("http://{address}/v1"), Some("secret".to_owned()));
-    let endpoint = Endpoint::new(base, "any".to_owned(), api_key);
+    let endpoint = Endpoint::new(&base, "any".to_owned(), api_key);
     let question = |input| json!({ "input": input, "options": ["no", "yes"] });
     let challenge = json!(["late", "long", "fail", "babble", "good"].map(question)).to_string();
     tokio::select! {
@@ -241,7 +241,7 @@ async fn a_validator_pays_no_miner_without_incentive() {
 async fn a_customer_who_waits_in_vain_for_the_model_pays_nothing() {
     let (model, axon) = (listener().await, listener().await);
     let base = format!("http://{}/v1", model.1);
-    let source = Source::Endpoint(Endpoint::new(base, "any".to_owned(), None));
+    let source = Source::Endpoint(Endpoint::new(&base, "any".to_owned(), None));
     let server = Server::new(key(0), NETUID, axon.1, MinerPolicy::by("any"), source);
     let miner = Neuron { axon: Some(axon.1), ..neuron(0, &key(0), false) };
     let chain = World::new(Vec::new()).0.seen_by(&key(0));
@@ -272,7 +272,7 @@ async fn a_model_works_for_one_customer_at_a_time() {
         StatusCode::OK.into_response()
     };
     let base = format!("http://{}/v1", model.1);
-    let source = Source::Endpoint(Endpoint::new(base, "any".to_owned(), None));
+    let source = Source::Endpoint(Endpoint::new(&base, "any".to_owned(), None));
     let server = Server::new(key(0), NETUID, axon.1, MinerPolicy::by("any"), source);
     let miner = Neuron { axon: Some(axon.1), ..neuron(0, &key(0), false) };
     let chain = World::new(Vec::new()).0.seen_by(&key(0));
