@@ -52,6 +52,10 @@ enum Flag {
     Safe,
     /// The call is administrative. In safe mode, only governance (the sudo account) can make it.
     Governing,
+    /// A neuron signs the call with its hotkey.
+    Hotkey,
+    /// The call sets, commits or reveals a validator's weights. This implies `Hotkey`.
+    Weights,
 }
 
 /// Generates the enum `Call` and its methods from a table. A row has this form:
@@ -99,6 +103,13 @@ macro_rules! calls {
             fn has(&self, flag: Flag) -> bool {
                 let flags: &[Flag] = match self { $(Call::$call { .. } => &[$(Flag::$flag),*]),* };
                 flags.contains(&flag)
+            }
+
+            /// Whether the call with this name sets, commits or reveals a validator's weights.
+            #[doc(hidden)]
+            pub fn is_about_weights(name: &str) -> bool {
+                let flags: &[Flag] = match name { $(stringify!($name) => &[$(Flag::$flag),*],)* _ => &[] };
+                flags.contains(&Flag::Weights)
             }
 
             /// Decodes the arguments of the call with this number. The call is inside `depth` other calls.
@@ -226,40 +237,42 @@ calls! {
     42 register_limit RegisterLimit { netuid: u16, hotkey: AccountId, limit: Tao } costs 1_000, by REGISTRATION;
     /// Registers the signing hotkey by proof of work on a recent block. `coldkey` becomes the hotkey's owner.
     43 register Register { netuid: u16, block_number: u64, nonce: u64, work: Hash, coldkey: AccountId }
-        costs 1_000, by WORK, Free;
+        costs 1_000, by WORK, Free, Hotkey;
     /// Publishes the address of the signer's axon.
-    50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, by VALIDATE, Free, Safe;
+    50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, by VALIDATE, Free, Safe, Hotkey;
     /// Publishes the address at which the signer serves Prometheus metrics.
-    51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo } costs 100, by VALIDATE, Free, Safe;
+    51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo }
+        costs 100, by VALIDATE, Free, Safe, Hotkey;
     /// Like `ServeAxon`, but also publishes a certificate: one byte for the algorithm, followed by the public key.
     52 serve_axon_tls ServeAxonTls { netuid: u16, axon: AxonInfo, certificate: Vec<u8> }
-        costs 100, by VALIDATE, Free, Safe;
+        costs 100, by VALIDATE, Free, Safe, Hotkey;
 
     // Weights (yuma.md sections 9 and 10), signed by the validator's hotkey.
 
     /// Sets weights: a value for each UID. Only their proportions count.
     60 set_weights SetWeights { netuid: u16, uids: Vec<u16>, values: Vec<u16>, version_key: u64 }
-        costs 200 + uids.len() as u64, by WEIGHTS, Free, Safe;
+        costs 200 + uids.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Sets weights in one of several mechanisms.
     61 set_mechanism_weights SetMechanismWeights {
         netuid: u16, mechanism: u8, uids: Vec<u16>, values: Vec<u16>, version_key: u64
-    } costs 200 + uids.len() as u64, by WEIGHTS, Free, Safe;
+    } costs 200 + uids.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Commits to weights by the hash of a [`Commitment`](taonet_subnets::yuma::submission::Commitment).
-    62 commit_weights CommitWeights { netuid: u16, mechanism: u8, hash: Hash } costs 200, by WEIGHTS, Free, Safe;
+    62 commit_weights CommitWeights { netuid: u16, mechanism: u8, hash: Hash }
+        costs 200, by WEIGHTS, Free, Safe, Weights;
     /// Reveals committed weights.
     63 reveal_weights RevealWeights { netuid: u16, mechanism: u8, reveal: Reveal }
-        costs 300 + reveal.uids.len() as u64, by WEIGHTS, Free, Safe;
+        costs 300 + reveal.uids.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Reveals several commits in mechanism 0. If one reveal fails, all fail. Each reveal is priced as if it had a
     /// weight for every UID. The call fails early if it has more reveals than the signer has commits.
     64 batch_reveal_weights BatchRevealWeights { netuid: u16, reveals: Vec<Reveal> }
-        costs 200 + 400 * reveals.len() as u64, by WEIGHTS, Free, Safe;
+        costs 200 + 400 * reveals.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Commits to encrypted weights, which the chain decrypts by itself later. `commit` is a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), encrypted for `round` of the
     /// [`beacon`](crate::beacon) or in the format of [`drand`]. The cost includes the later decryption.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
     } costs 700 + commit.len() as u64 / 16 + drand::Ciphertext::read(commit).map_or(0, |_| drand::COST),
-        by WEIGHTS, Free, Safe;
+        by WEIGHTS, Free, Safe, Weights;
     /// Lets the owner of a subnet divide its emission among its mechanisms. The parts are in 65,535ths; `None` means
     /// equal parts.
     66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, by OWNER, Governing;
@@ -376,14 +389,14 @@ calls! {
     /// of every validator. So does a timelocked field, which must be decrypted.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
         costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 } + timelock_cost(fields),
-        by VALIDATE, Free, Safe;
+        by VALIDATE, Free, Safe, Hotkey;
 
     // Payment channels, which subtensor does not have.
 
     /// Lets a miner's hotkey collect what `payer` owes it. The collected TAO buys alpha, up to the price `limit`. The
     /// fee is taken from the collected amount.
     130 collect_payment CollectPayment { payer: AccountId, netuid: u16, voucher: Box<Voucher>, limit: u64 }
-        costs COLLECT_COST, by ONLY_ANY, Free;
+        costs COLLECT_COST, by ONLY_ANY, Free, Hotkey;
     /// Closes the signer's channel to a miner. Call it once to start a notice period, and again to withdraw the TAO.
     131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300, by ONLY_ANY;
 
@@ -456,14 +469,14 @@ calls! {
 
     /// Sets weights on several subnets. Each weight is a UID with a value.
     177 batch_set_weights BatchSetWeights { netuids: Vec<u16>, weights: Vec<Vec<(u16, u16)>>, version_keys: Vec<u64> }
-        costs 100 + weights.iter().map(|row| 200 + row.len() as u64).sum::<u64>(), by WEIGHTS, Free, Safe;
+        costs 100 + weights.iter().map(|row| 200 + row.len() as u64).sum::<u64>(), by WEIGHTS, Free, Safe, Weights;
     /// Commits to weights on several subnets.
     178 batch_commit_weights BatchCommitWeights { netuids: Vec<u16>, commit_hashes: Vec<Hash> }
-        costs 100 + 200 * commit_hashes.len() as u64, by WEIGHTS, Free, Safe;
+        costs 100 + 200 * commit_hashes.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Associates an Ethereum address with the signing hotkey. The address's key has signed the hotkey and
     /// `block_number` ([`signed_hash`](crate::ledger::evm_keys::signed_hash)).
     179 associate_evm_key AssociateEvmKey { netuid: u16, evm_key: Address, block_number: u64, signature: Vec<u8> }
-        costs 400, by VALIDATE, Free, Safe;
+        costs 400, by VALIDATE, Free, Safe, Hotkey;
     /// Lets the owner of a subnet have the voting power of its validators tracked.
     180 enable_voting_power_tracking EnableVotingPowerTracking { netuid: u16 } costs 200, by BROAD, Governing;
     /// Lets the owner of a subnet end the tracking of voting power, after a delay.
@@ -558,6 +571,12 @@ impl Call {
     /// Whether the call exists on development networks only.
     pub fn is_development(&self) -> bool {
         self.has(Flag::Development)
+    }
+
+    /// Whether a neuron signs the call with its hotkey, and not with its coldkey.
+    #[doc(hidden)]
+    pub fn is_signed_by_hotkey(&self) -> bool {
+        self.has(Flag::Hotkey) || self.has(Flag::Weights)
     }
 
     /// Whether a coldkey can make the call after it has announced a swap.

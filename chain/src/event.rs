@@ -23,12 +23,40 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// Something that happened in a block.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
-#[borsh(use_discriminant = true)]
-#[repr(u8)]
-#[allow(missing_docs)]
-pub enum Event {
+/// Generates the enums `Event` and `EventKind`. A row is written like a variant of an enum.
+macro_rules! events {
+    ($($(#[$doc:meta])* $event:ident $({ $($fields:tt)* })? $(($inner:ty))? = $number:literal,)*) => {
+        /// Something that happened in a block.
+        #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+        #[borsh(use_discriminant = true)]
+        #[repr(u8)]
+        #[allow(missing_docs)]
+        pub enum Event {
+            $($(#[$doc])* $event $({ $($fields)* })? $(($inner))? = $number),*
+        }
+
+        /// An event without its fields, for code that gets or requests events by their names or numbers.
+        #[doc(hidden)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum EventKind {
+            $($event = $number),*
+        }
+
+        impl EventKind {
+            pub const ALL: &[EventKind] = &[$(EventKind::$event),*];
+
+            pub const fn name(self) -> &'static str {
+                match self { $(EventKind::$event => stringify!($event)),* }
+            }
+
+            pub const fn number(self) -> u8 {
+                self as u8
+            }
+        }
+    };
+}
+
+events! {
     /// TAO moved between two accounts.
     Transfer { from: AccountId, to: AccountId, amount: Tao } = 0,
     /// A call of a batch failed, so the calls after it were not made.

@@ -39,6 +39,14 @@ pub const ROOT: u16 = 0;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct ParamId(pub u16);
 
+impl ParamId {
+    /// The parameter's name in files, commands and the API. Each constant of this type has one.
+    #[doc(hidden)]
+    pub fn name(self) -> &'static str {
+        Param::by_id(self).map_or("an unknown parameter", |param| param.name)
+    }
+}
+
 /// The accounts that can set a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WhoMaySet {

@@ -17,6 +17,7 @@
 mod blocking;
 mod facts;
 mod light;
+mod parameters;
 mod recovery;
 mod signer;
 

@@ -12,7 +12,7 @@ type Entry = (u8, String, Vec<String>, String);
 /// All events, read from the source of the enum.
 fn events() -> Vec<Entry> {
     let source = include_str!("../event.rs");
-    let (_, variants) = source.split_once("pub enum Event {\n").expect("the source declares `Event`");
+    let (_, variants) = source.split_once("\nevents! {\n").expect("the source declares `Event`");
     let (variants, _) = variants.split_once("\n}\n").expect("the enum has a closing brace");
     let (mut events, mut doc, mut code) = (Vec::new(), Vec::new(), String::new());
     for line in variants

@@ -24,6 +24,7 @@ pub(crate) use taonet_chain::roles::{Neuron, Rules, Subnet};
 use taonet_chain::{
     AccountId, Call, Hash, Keypair, SigningKey, beacon,
     ledger::channels::Channel,
+    params::ParamId,
     roles::payments::{ChannelView, customer_key},
 };
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
@@ -263,21 +264,14 @@ async fn in_time<T>(read: impl Future<Output = Result<T, ApiError>>) -> Result<T
     })
 }
 
-/// Picks the rules for weights from the parameters of a subnet, which arrive as text.
+/// Picks the rules for weights from the parameters of a subnet.
 fn rules(parameters: &proto::Parameters) -> Result<Rules, ApiError> {
-    let text = |name: &str| {
-        let found = parameters.parameters.iter().find(|parameter| parameter.name == name);
-        found.map(|parameter| parameter.value.as_str()).ok_or_else(|| bad_answer(name))
-    };
-
-    let number = |name: &str| text(name)?.parse().map_err(|_| bad_answer(name));
-    let is_hidden: bool =
-        text("commit_reveal_enabled")?.parse().map_err(|_| bad_answer("commit_reveal_enabled"))?;
-    let reveal_period = number("reveal_period")?;
+    let is_hidden: bool = parameters.value(ParamId::commit_reveal_enabled)?;
+    let reveal_period = parameters.value(ParamId::reveal_period)?;
 
     Ok(Rules {
-        weights_rate_limit: number("weights_set_rate_limit")?,
-        weights_version: number("weights_version_key")?,
+        weights_rate_limit: parameters.value(ParamId::weights_set_rate_limit)?,
+        weights_version: parameters.value(ParamId::weights_version_key)?,
         reveal_period: is_hidden.then_some(reveal_period),
     })
 }
@@ -475,16 +469,16 @@ mod tests {
     #[test]
     fn parameters_become_rules() {
         let parameters = |hidden: &str| {
-            let one = |(name, value): (&str, &str)| proto::Parameter {
-                name: name.into(),
+            let one = |(id, value): (ParamId, &str)| proto::Parameter {
+                number: id.0.into(),
                 value: value.into(),
                 ..Default::default()
             };
             let all = [
-                ("weights_set_rate_limit", "100"),
-                ("weights_version_key", "7"),
-                ("reveal_period", "2"),
-                ("commit_reveal_enabled", hidden),
+                (ParamId::weights_set_rate_limit, "100"),
+                (ParamId::weights_version_key, "7"),
+                (ParamId::reveal_period, "2"),
+                (ParamId::commit_reveal_enabled, hidden),
             ];
             proto::Parameters { parameters: all.map(one).into(), ..Default::default() }
         };

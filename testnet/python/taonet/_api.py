@@ -1,8 +1,7 @@
 """What a network of processes and a `Sim` have in common.
 
 Queries go through `_pipe` to the child process `taonet pipe`, whose `cli/pipe/reads.rs` answers for a node and for a
-simulated chain alike. Rows that are built with `*row` depend on the order of its lists. Transactions are the words of a
-`taonet` command, which `send` of the subclass runs.
+simulated chain alike. Transactions are the words of a `taonet` command, which `send` of the subclass runs.
 
 A method that takes a `netuid` passes it through `_netuid`. One that takes a name resolves it with `_coldkey`, `_hotkey`
 or `_signing_hotkey`. The public docstrings and the `#:` comments are published in `docs/book/python-reference.md`.
@@ -237,31 +236,29 @@ class AnyNetwork(ABC):
     def stakes(self, netuid: int = 1) -> list[Stake]:
         """All stakes on a subnet."""
         netuid = self._netuid(netuid)
-        return [Stake(*row) for row in self._pipe.ask("get.state.stakes", netuid=netuid)]
+        return [Stake(**row) for row in self._pipe.ask("get.state.stakes", netuid=netuid)]
 
     def params(self, netuid: int | None = 1) -> dict[str, Value]:
         """The parameters of a subnet, or with `None` those of the network."""
         netuid = netuid and self._netuid(netuid)
-        return {name: from_chain(*value) for name, *value in self._pipe.ask("get.state.params", netuid=netuid)}
+        rows = self._pipe.ask("get.state.params", netuid=netuid)
+        return {row["name"]: from_chain(row["unit"], row["one"], row["text"]) for row in rows}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
-        """The events from block `since` onwards, optionally only those with this name."""
-        return [Event(*row) for row in self._pipe.ask("get.events", name=name, since=since)]
+        """The events from block `since` onwards, optionally only those with this name. An unknown name warns."""
+        answer = self._pipe.ask("get.events", name=name, since=since)
+        if answer["warning"]:
+            warnings.warn(answer["warning"], stacklevel=2)
+        return [Event(**row) for row in answer["events"]]
 
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps 1,000 blocks."""
         netuid = self._netuid(netuid)
-        # A row has the fields of `Neuron` in order: 0 to 2 are the UID, the name and the hotkey, and 7 to 12 go from
-        # `stake` to `validator_trust`. `paid` has the last three fields of `EpochRow` by hotkey.
-        return [
-            EpochRow(epoch, height, price, *row[:2], *row[7:13], *paid.get(row[2], ()))
-            for (height, epoch, price, rows, _), paid in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)
-            for row in rows
-        ]
+        return [EpochRow(**row) for row in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)]
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
         """The rewards of the last epochs, oldest first. Those marked `received` add up to the growth in total stake."""
-        return [Payment(*row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
+        return [Payment(**row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:
         """What each coldkey has paid and earned, by name. After 1,000 blocks, a `Network` needs `--archive`."""
@@ -382,12 +379,13 @@ class AnyNetwork(ABC):
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
         netuid = self._netuid(netuid)
-        # There is one row for each UID, in order: its name, and pairs of a UID and a value of 16 bits.
+        # There is one row for each UID, in order.
         rows = self._pipe.ask(f"get.state.{kind}", netuid=netuid, mechanism=mechanism)
+        names = [row["name"] for row in rows]
         return {
-            name: {rows[uid][0]: value / 65_535 for uid, value in row if value and uid < len(rows)}
-            for name, row in rows
-            if row
+            row["name"]: {names[uid]: value / 65_535 for uid, value in row["values"] if value and uid < len(rows)}
+            for row in rows
+            if row["values"]
         }
 
     def _uri(self, name: str) -> str:

@@ -87,12 +87,11 @@ class Metagraph:
 
 
 def from_rows(answer: Any) -> Metagraph:
-    height, epochs, price, rows, extras = answer
-    for extra in extras.values():
-        if one := extra["commitment"]:
-            revealed = tuple((block, bytes.fromhex(data)) for block, data in one["revealed"])
-            extra["commitment"] = Commitment(one["block"], bytes.fromhex(one["data"]), one["sealed_until"], revealed)
-    return Metagraph(height, epochs, price, [Neuron(*row, **extras.get(row[2], {})) for row in rows])
+    for row in answer["neurons"]:
+        if one := row.get("commitment"):
+            revealed = tuple((payload["block"], bytes.fromhex(payload["data"])) for payload in one["revealed"])
+            row["commitment"] = Commitment(**one | {"data": bytes.fromhex(one["data"]), "revealed": revealed})
+    return Metagraph(**answer | {"neurons": [Neuron(**row) for row in answer["neurons"]]})
 
 
 def commit_command(netuid: int, data: str | bytes, reveal_at: int | None) -> list[object]:

@@ -267,7 +267,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         if self._is_down:
             return []
         ended = [name for name, state in self._states().items() if state == "stopped" and name not in self._nodes]
-        return ended + [name for name, _ in self._ask("troubles")["dead"]]
+        return ended + [one["name"] for one in self._ask("troubles")["dead"]]
 
     def folder(self, name: str) -> Path:
         """The folder of a node or a neuron. A neuron's contains its log, its wallet, and `home`, its `HOME`."""
@@ -302,7 +302,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
         for name in crashed:
             if name not in self._may_crash | self._killed:
-                death = dict(troubles["dead"]).get(name)
+                death = next((one for one in troubles["dead"] if one["name"] == name), None)
                 sentence = death["sentence"] if death else f"{name}: its program has ended\n{self.logs(name)}"
                 remedy = f'Fix the program. If the test expects this, call may_crash("{name}") first.'
                 raise TaonetError("CommandFailed", sentence, remedy)

@@ -98,7 +98,7 @@ class Pipe:
 
     def participant(self, name: str) -> Participant:
         if name not in self._participants:
-            self._participants[name] = Participant(*self.ask("participant", name=name))
+            self._participants[name] = Participant(**self.ask("participant", name=name))
         return self._participants[name]
 
     def close(self) -> None:

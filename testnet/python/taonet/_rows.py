@@ -1,8 +1,4 @@
-"""The rows that queries return. `pandas.DataFrame` takes a list of them. Amounts are in TAO and alpha.
-
-`_api.py` fills `Stake`, `Event`, `EpochRow` and `Payment` by position from the answers of `taonet pipe`, so the order
-of their fields must match those. It fills `Subnet` and `Result` by the names of their fields.
-"""
+"""The rows that queries return. `pandas.DataFrame` takes a list of them. Amounts are in TAO and alpha."""
 
 from __future__ import annotations
 

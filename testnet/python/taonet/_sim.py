@@ -17,7 +17,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from inspect import iscoroutinefunction
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._api import AnyNetwork, by_uid, uids_of
 from ._chain import Neuron, commit_command, from_rows
@@ -59,13 +59,45 @@ class Miner:
         return within(seconds, self.ask, arguments, keywords)
 
 
-# By UID: the stake, and whether the neuron has a validator permit.
-Stakes = Sequence[tuple[float, bool]]
+class Stakes(NamedTuple):
+    """Two columns of the metagraph, by UID."""
+
+    stake: Sequence[float]
+    validator_permit: Sequence[bool]
+
+
+class Round(NamedTuple):
+    """The subnet as validators see it when they ask. `neurons` is the same list object until the neurons change."""
+
+    block: int
+    neurons: list[Neuron]
+    stakes: Stakes
+
+
+class DueValidator(NamedTuple):
+    """A validator whose scores the child awaits. They go back under its `number`."""
+
+    number: int
+    name: str
+    netuid: int
+    round: Round
+
+
+# By the number of a `DueValidator`: each UID with its score.
+Votes = dict[int, list[tuple[int, float]]]
+
+
+def until_epoch(netuid: int, epochs: int) -> dict[str, Any]:
+    return {"epoch": {"netuid": netuid, "epochs": epochs}}
 
 
 def miner_of(one: Neuron, ask: Function, block: int, stakes: Stakes) -> Miner:
-    keys = one.uid, one.name, one.hotkey, one.coldkey
-    return Miner(*keys, ask, one.registered_at, one.commitment, *stakes[one.uid], one.axon is not None, block)
+    stake = stakes.stake[one.uid]
+    permit = stakes.validator_permit[one.uid]
+    serves = one.axon is not None
+    return Miner(
+        one.uid, one.name, one.hotkey, one.coldkey, ask, one.registered_at, one.commitment, stake, permit, serves, block
+    )
 
 
 @dataclass
@@ -178,7 +210,7 @@ class Sim(AnyNetwork):
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
         netuid = self._netuid(netuid)
-        self._advance({"epoch": [netuid, self.subnet(netuid).epochs + positive(count)]}, wait, timeout)
+        self._advance(until_epoch(netuid, self.subnet(netuid).epochs + positive(count)), wait, timeout)
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
@@ -362,9 +394,8 @@ class Sim(AnyNetwork):
         """The next block that ends an epoch or reaches the goal. `None` at the goal, or if it can never be reached."""
         goal: int | None = until.get("height")
         if goal is None:
-            netuid, epochs = until["epoch"]
-            subnet = self.subnet(netuid)
-            if subnet.epochs >= epochs or subnet.next_epoch is None:
+            subnet = self.subnet(until["epoch"]["netuid"])
+            if subnet.epochs >= until["epoch"]["epochs"] or subnet.next_epoch is None:
                 return None
             goal = subnet.next_epoch
         elif goal <= self.height:
@@ -424,32 +455,44 @@ class Sim(AnyNetwork):
         finally:
             self._is_asking = False
 
+    def _run_until_due(self, until: object, votes: Votes | None, *, ask: bool) -> list[DueValidator]:
+        """Hands in the awaited scores, and makes blocks until more validators are due. Returns none at the goal."""
+        scores = None if votes is None else [{"number": number, "scores": own} for number, own in votes.items()]
+        request = self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores)
+        if request is None:
+            return []
+
+        for netuid, metagraph in request["metagraphs"].items():
+            self._seen[int(netuid)] = from_rows(metagraph).neurons
+            self._views.pop(int(netuid), None)
+
+        rounds = {
+            int(netuid): Round(request["block"], self._seen[int(netuid)], Stakes(**stakes))
+            for netuid, stakes in request["stakes"].items()
+        }
+        return [DueValidator(**one, round=rounds[one["netuid"]]) for one in request["validators"]]
+
     def _make_blocks(self, until: object, ask: bool, started: float, limit: float | None) -> None:
-        """The child stops whenever it needs scores, and the next request brings them. It answers `None` at the goal."""
-        scores: list[tuple[int, list[tuple[int, float]]]] | None = None
+        votes: Votes | None = None
 
-        while answer := self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores):
-            # `asked` has a number, a name and a netuid for each validator. The scores go back under that number.
-            asked, metagraphs, block, stakes = answer
-            for netuid, metagraph in metagraphs.items():
-                self._seen[int(netuid)] = from_rows(metagraph).neurons
-                self._views.pop(int(netuid), None)
-
-            scores, self._miners = [], {}
-            for number, name, netuid in asked:
-                if (own := self._validate(name, netuid, block, stakes[str(netuid)])) is not None:
-                    scores.append((number, own))
+        while due := self._run_until_due(until, votes, ask=ask):
+            votes = {}
+            self._miners = {}
+            for validator in due:
+                name = validator.name
+                if (scores := self._validate(name, validator.netuid, validator.round)) is not None:
+                    votes[validator.number] = scores
                 if limit is not None and time.monotonic() - started > limit:
                     sentence = f"after {limit:g} s, the Sim is at block {self.height}, and has just waited for {name}"
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
-    def _validate(self, name: str, netuid: int, block: int, stakes: Stakes) -> list[tuple[int, float]] | None:
+    def _validate(self, name: str, netuid: int, round: Round) -> list[tuple[int, float]] | None:
         """Calls a validator's function. Returns its scores by UID, or `None` if it sets no weights."""
         if name in self._now.stopped:
             return None
 
         if netuid not in self._views:
-            neurons = self._seen[netuid]
+            neurons = round.neurons
             # A validator sees every neuron with an axon, and also miners that have only made a commitment.
             visible = (one for one in neurons if one.axon or one.commitment and not self._is_validator(one.name))
             listed = [(one, patient(self._ask(one.name))) for one in visible]
@@ -458,7 +501,7 @@ class Sim(AnyNetwork):
 
         listed, uids, names = self._views[netuid]
         if netuid not in self._miners:
-            self._miners[netuid] = [miner_of(one, ask, block, stakes) for one, ask in listed]
+            self._miners[netuid] = [miner_of(one, ask, round.block, round.stakes) for one, ask in listed]
         miners = self._miners[netuid]
 
         result = self._call_neuron(name, self._now.validators[name], list(miners))

@@ -76,7 +76,9 @@ def from_chain(unit: str, one: int | None, text: str) -> Value:
 
 def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
     """The text of a value, and whether the parameter belongs to the whole network."""
-    unit, one, of_network = pipe.ask("unit", name=name)
+    parameter = pipe.ask("unit", name=name)
+    unit = parameter["unit"]
+    of_network = parameter["of_network"]
     if not is_number(value):
         return str(value), of_network
 
@@ -86,5 +88,5 @@ def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
 
     text = amount(value) if unit in ("rao", "alpha") else f"{decimal(value):f}"
     # Without a point, the number would be the chain's own integer.
-    is_scaled = one is not None or unit.startswith("fixed")
+    is_scaled = parameter["one"] is not None or unit.startswith("fixed")
     return text + ".0" * (is_scaled and "." not in text), of_network

@@ -2,8 +2,7 @@
 //!
 //! `Pipe::answer` dispatches each request, and is the place to start. The other end is
 //! `testnet/python/taonet/_pipe.py`. The names of the variants and fields of `Request` are the wire format, in snake
-//! case, and Python reads lists by position. So a change to a request or an answer needs the same change in the
-//! package.
+//! case, and so are the fields of the structs in `answers.rs`. So renaming one needs the same change in the package.
 //!
 //! `node.rs` answers for a real node and `sim.rs` for a simulated network; `reads.rs` has the reads that both share. A
 //! transaction arrives as the words of a `taonet` command line, and is parsed by the same grammar as in a shell.
@@ -15,6 +14,7 @@
 //! 3. Amounts are in TAO and alpha, proportions are from 0 to 1, and accounts have their names.
 //! 4. The package and the program come in one wheel, so the requests may change with every release.
 
+mod answers;
 pub(super) mod command_lines;
 mod extras;
 mod functions;
@@ -40,9 +40,10 @@ use super::{
     output::{CommandResult, system},
 };
 use crate::network::blocks::follow::Follower;
+use answers::{Answer, Json, ParameterUnit, Participant, encode};
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{
     io::{self, BufRead, Read, Write},
     path::{Path, PathBuf},
@@ -70,8 +71,6 @@ const MAX_LINE_BYTES: u64 = 64 << 20;
 
 /// The keys of a scenario that describe its network.
 const NETWORK_KEYS: [&str; 6] = ["seed", "runtime", "revision", "network", "account", "subnet"];
-
-type Answer = Result<Value, ApiError>;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -136,12 +135,12 @@ pub(super) fn run(names: &Names) -> CommandResult {
         });
 
         let answer = match request.and_then(|request| pipe.answer(request)) {
-            Ok(result) => Value::Object([("result".to_owned(), result)].into_iter().collect()),
-            Err(error) => json!({ "error": error.to_detail() }),
+            Ok(Json(result)) => format!("{{\"result\":{result}}}"),
+            Err(error) => json!({ "error": error.to_detail() }).to_string(),
         };
 
         // A line without a newline is too long or cut off, so the rest of the input cannot be read as requests.
-        let text = format!("{answer}\n");
+        let text = answer + "\n";
         if io::stdout().lock().write_all(text.as_bytes()).is_err() || !line.ends_with(b"\n") {
             return Ok(ExitCode::FAILURE);
         }
@@ -162,38 +161,43 @@ impl Pipe {
         match (request, &mut self.sim) {
             (Request::Read { file }, _) => read(&file),
             (Request::Write { description }, _) => {
-                check_description(&description).map(|(text, _)| text.into())
+                check_description(&description).map(|(text, _)| encode(text))
             }
             (Request::Unit { name }, _) => {
                 let param = Param::by_name(params::names::own(&name)).ok_or_else(|| {
                     ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
                 })?;
-                Ok(json!([param.unit, reads::integer_for_one(param), matches!(param.scope, Scope::Network)]))
+                Ok(encode(ParameterUnit {
+                    unit: param.unit,
+                    one: reads::integer_for_one(param),
+                    of_network: param.scope == Scope::Network,
+                }))
             }
             (Request::OwnNames { names }, _) => {
-                Ok(names.iter().map(|name| params::names::own(name)).collect())
+                Ok(encode(Vec::from_iter(names.iter().map(|name| params::names::own(name)))))
             }
-            (Request::Netuid {}, _) => Ok(self.names.netuid(None).into()),
+            (Request::Netuid {}, _) => Ok(encode(self.names.netuid(None))),
             (Request::Participant { name }, _) => {
                 let uri = if is_other_account(&name) { None } else { keys::uri(&name, KeyName::Cold) };
-                let uri = uri.unwrap_or(name);
-                Ok(json!([uri, DEV_ACCOUNTS.contains(&uri.as_str())]))
+                let coldkey = uri.unwrap_or(name);
+                let is_development = DEV_ACCOUNTS.contains(&coldkey.as_str());
+                Ok(encode(Participant { coldkey, is_development }))
             }
-            (Request::Millis { text }, _) => values::millis(&text, None).map(Value::from).map_err(|error| {
+            (Request::Millis { text }, _) => values::millis(&text, None).map(encode).map_err(|error| {
                 ApiError::invalid(format!("invalid timeout: {error}"), "Or use a number of seconds.")
             }),
-            (Request::Signer { key }, _) => Ok(json!(self.names.signing_key(&key)?.account())),
+            (Request::Signer { key }, _) => Ok(encode(self.names.signing_key(&key)?.account())),
             (Request::Name { name, uri }, sim) => {
                 let account = self.names.learn(&name, &uri)?;
                 if sim.is_none() {
                     self.node.remember(name, uri);
                 }
-                Ok(json!(account))
+                Ok(encode(account))
             }
             (Request::Simulate { description }, sim) => {
                 let (text, setup) = check_description(&description)?;
                 spellings::remark_on_file("the description", &text, false);
-                Ok(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons())
+                Ok(encode(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons()))
             }
             (Request::Send { words }, sim) => {
                 let (all, line) = self.grammar.get_or_insert_with(|| grammar(&self.names));
@@ -216,7 +220,7 @@ impl Pipe {
             (Request::Programs { dir, ask }, _) => ask.answer(&dir, &mut self.follower),
             (Request::Get(get), Some(sim)) => get.from(sim, &self.names),
             (Request::Get(get), None) => self.node.get(&get),
-            (Request::Report { about }, Some(sim)) => Ok(sim.report(about).map_err(of_harness)?.into()),
+            (Request::Report { about }, Some(sim)) => sim.report(about).map(encode).map_err(of_harness),
             (Request::Report { about }, None) => self.node.report(about),
             (Request::Sim(control), Some(sim)) => sim.control(control),
             (Request::Sim(_), None) => {
@@ -281,7 +285,7 @@ fn read(file: &Path) -> Answer {
     if description.contains_key("schema") {
         description.retain(|key, _| NETWORK_KEYS.contains(&key));
     }
-    Ok(json!({ "description": description, "folder": source.folder.to_string_lossy() }))
+    Ok(encode(json!({ "description": description, "folder": source.folder.to_string_lossy() })))
 }
 
 /// Turns a description into the text of a network file, and parses it. The user has never seen that text, so an error

@@ -13,7 +13,7 @@ use super::{record::NetworkRecord, stored::accounts::stored_name};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use std::{collections::BTreeMap, fmt, path::Path};
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, Call};
 use taonet_node::{
     ApiError, Client,
     proto::{AccountCall, AccountCalls, ErrorDetail, ListCallsRequest},
@@ -212,7 +212,7 @@ impl Calls {
 impl Row {
     /// Whether it sets, commits or reveals weights.
     pub(crate) fn is_about_weights(&self) -> bool {
-        self.call.ends_with("_weights") && !self.call.contains("emission")
+        Call::is_about_weights(&self.call)
     }
 
     pub(crate) fn is_in_block(&self) -> bool {

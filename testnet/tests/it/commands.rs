@@ -145,8 +145,8 @@ fn a_validator_hides_its_weights_and_reveals_them() {
 #[test]
 fn a_stream_ends_when_nobody_reads_it_any_more() {
     let user = User::begin();
-    // No event has this name, so the command prints nothing.
-    for words in ["query events --name Nothing", "logs -f --lines 1000000"] {
+    // No such event happens, so the command prints nothing.
+    for words in ["query events --name NetworkPruned", "logs -f --lines 1000000"] {
         let mut command = Command::new(TAONET);
         command.args(words.split(' ')).env("TAONET_HOME", user.home.0.path()).stdin(Stdio::null());
         let mut stream = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("taonet runs");

@@ -50,6 +50,7 @@ mod shared;
 mod small_node;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod syncs;
+mod tables;
 mod terminal;
 mod tidy;
 mod time;

@@ -42,6 +42,16 @@ def test_weights_bonds_scores_and_history(net):
     assert subnet.price == pytest.approx(subnet.pool_tao / subnet.pool_alpha)
 
 
+@pytest.mark.filterwarnings("error")
+def test_an_unknown_event_name_warns(net):
+    for name, hint in [("EpochRun", "`EpochRan`"), ("kappaset", "`KappaSet`"), ("ParamSet", "its own"), ("", "all")]:
+        with pytest.warns(UserWarning, match=f"no event is called `{name}`.*{hint}") as caught:
+            assert net.events(name) == []
+        assert caught[0].filename == __file__
+
+    assert net.events("EpochRan") and net.events("NetworkPruned") == net.events("TempoSet") == []
+
+
 def test_counts_and_netuids_may_come_from_numpy(net):
     one, before = numpy.int64(1), net.subnet().epochs
     net.epochs(one, netuid=one)

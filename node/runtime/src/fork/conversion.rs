@@ -21,7 +21,7 @@ use taonet_chain::{
     AccountId, Genesis,
     genesis::{Continued, GenesisRootStake, GenesisSubnet},
     ledger::{accounts::EXISTENTIAL_DEPOSIT, subnets::ROOT},
-    params::{SubnetParams, revisions::Revision},
+    params::{ParamId, SubnetParams, revisions::Revision},
 };
 use taonet_subnets::amount::Tao;
 
@@ -67,7 +67,10 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
     // The parameters of the network and of root must leave room for what was copied.
     genesis.params.extend(params::of_network(source, record.mechanisms.len() + 1));
     if record.root_members.len() > SubnetParams::ROOT.max_allowed_uids.into() {
-        genesis.root.params.insert("max_allowed_uids".to_owned(), record.root_members.len().into());
+        genesis
+            .root
+            .params
+            .insert(ParamId::max_allowed_uids.name().to_owned(), record.root_members.len().into());
     }
 
     baskets::add(source, &mut genesis, &mut record, &owners);

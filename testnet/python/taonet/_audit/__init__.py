@@ -10,6 +10,7 @@ Read the modules in this order. Each imports only earlier ones, and `thresholds`
 | `design` | what the author hands in: attacks, a scoring function and miners |
 | `terminal` | text that fits the window |
 | `result` | what the author gets back: rows, cards and a page |
+| `batching` | a `Sim` that puts many transactions into one block |
 | `world` | the subnet, on a `Sim` or approximated off-chain |
 | `commitments` | how a commitment follows from the file that a miner serves |
 | `shapes` | answers of any shape, and the `Survey` of honest ones |

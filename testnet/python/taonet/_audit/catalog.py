@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
+from difflib import get_close_matches
 from functools import reduce
 from operator import add
 
@@ -378,7 +379,8 @@ class Plan:
         rows = [*groups, *(entry.name for entry in own)]
         for words, known in (only or [], [*GROUPS, *rows]), (skip, [*GROUPS, *self.checks, *attacks]):
             if unknown := [word for word in words if word not in known]:
-                raise invalid(f"the audit has no {unknown[0]!r}", f"Choose from: {'; '.join(known)}.")
+                question = "".join(f"Did you mean {name!r}? " for name in get_close_matches(str(unknown[0]), known, 1))
+                raise invalid(f"the audit has no {unknown[0]!r}", f"{question}Choose from: {'; '.join(known)}.")
 
         wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
         wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]

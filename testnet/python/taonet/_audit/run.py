@@ -22,11 +22,11 @@ from .._api import by_uid, uids_of
 from .._chain import Neuron
 from .._description import Function, invalid
 from .._late import Late, patient, unwrapped
-from .._sim import Miner, miner_of, no_answer
+from .._sim import Miner, Round, Stakes, miner_of, no_answer
 from .design import Attack, Ballot, Calls, Turn, described
 from .shapes import COMMITMENT, Question, Survey, attack_rng, copy_of, is_same
 from .thresholds import RESPONSE, WARM_UP
-from .world import CHALLENGER, PAYERS, Newcomer, Rewards, Round, Scores, World
+from .world import CHALLENGER, PAYERS, Newcomer, Rewards, Scores, World
 
 __tracebackhide__ = True
 
@@ -58,7 +58,7 @@ class Run:
         self.epoch = 0
         self.rounds = 0
         self.validator = ""
-        self.last_round = Round(0, [], [])
+        self.last_round = Round(0, [], Stakes([], []))
 
         # How miners behave, by name. Only honest miners have a level.
         self.levels: dict[str, int] = {}

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, Protocol, TypeVar
 
 from .._error_names import ErrorName
 from .._program import TaonetError
+from .batching import Refused
 from .catalog import Vocabulary
 from .contest import GAINS, MAX_SEEDS, Contest, Setting, effects_of, freezes_the_scores
 from .design import Attack
@@ -27,7 +28,6 @@ from .result import AuditRow, Flaw
 from .run import Crash
 from .thresholds import HIGH_VARIANCE_SEEDS_TO_FIND, MIN_SEEDS
 from .tricks import UIDS, Kind
-from .world import Refused
 
 __tracebackhide__ = True
 

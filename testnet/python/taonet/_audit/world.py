@@ -11,20 +11,18 @@ import marshal
 import math
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 from typing import Any, NamedTuple, Optional
 
-from .._chain import Neuron, from_rows
 from .._coroutines import Loop
 from .._description import entries, invalid, names_of, plain
-from .._error_names import ErrorName
-from .._program import TaonetError
 from .._rows import Commitment
-from .._sim import Sim, Stakes, no_answer
+from .._sim import DueValidator, Round, Sim, Stakes, Votes, no_answer
 from .._units import Value
+from .batching import BatchingSim, Refused, refusals
 from .design import Design
 from .thresholds import WARM_UP
 
@@ -42,14 +40,6 @@ Scores = dict[int, float]
 # The alpha that each neuron has received in an epoch, by name.
 Rewards = Mapping[str, float]
 Commitments = Sequence[tuple[str, bytes]]
-
-
-class Round(NamedTuple):
-    """The subnet as validators see it when they ask. `neurons` is the same list object until the neurons change."""
-
-    block: int
-    neurons: list[Neuron]
-    stakes: Stakes
 
 
 class Newcomer(NamedTuple):
@@ -113,7 +103,7 @@ class World(ABC):
 
     def would_permit(self, stake: float, stakes: Stakes) -> bool:
         """Whether a neuron with so much stake gets a validator permit."""
-        larger = sum(other > stake for other, _ in stakes)
+        larger = sum(other > stake for other in stakes.stake)
         is_enough = stake > 0 and stake >= float(self.settings["stake_threshold"])
         return is_enough and larger < int(self.settings["max_allowed_validators"])
 
@@ -275,60 +265,6 @@ class StepCache:
 MAINNET_TEMPO = 360
 
 
-class Refused(TaonetError):
-    """The chain has refused a transaction."""
-
-
-@contextmanager
-def refusals() -> Iterator[None]:
-    """Turns the error of a transaction or its receipt into `Refused`, unless the `Sim` itself has ended."""
-    try:
-        yield
-    except TaonetError as error:
-        if error.name in (ErrorName.COMMAND_FAILED, ErrorName.NETWORK_DOWN):
-            raise
-        raise Refused(error.name, error.sentence, error.remedy) from None
-
-
-class BatchingSim(Sim):
-    """A `Sim` whose transactions do not each make a block. They may only be sent inside `one_block`."""
-
-    # The IDs of the transactions that wait for the block.
-    _queued: list[Any] | None = None
-
-    @contextmanager
-    def one_block(self, *, may_fail: bool = False) -> Iterator[None]:
-        """Puts transactions into one block, so that many fit between two epochs."""
-        queued = self._queued = []
-        try:
-            yield
-        finally:
-            self._queued = None
-
-        if queued:
-            self.blocks(1, wait=False)
-
-        # Asking for a receipt raises the transaction's error.
-        if not may_fail:
-            for transaction in queued:
-                with refusals():
-                    self._pipe.ask("sim.receipt", id=transaction)
-
-    def _execute(self, request: str, **arguments: object) -> Any:
-        assert self._queued is not None
-        with refusals():
-            self._queued.append(self._pipe.ask(request, **arguments))
-
-    def enroll(self, name: str, hotkey: str, payer: str, netuid: int, serves: bool) -> None:
-        """Like `add_miner`, but inside `one_block`."""
-        uri = f"//{name}//hot"
-        coldkey = f"//{payer}"
-        self._neurons[name] = dict(name=name, uri=uri, hotkey=hotkey, coldkey_uri=coldkey, netuid=netuid)
-        self._register(coldkey, hotkey, netuid)
-        if serves:
-            self._enlist(name, netuid, no_answer, None)
-
-
 class ChainWorld(World):
     """The subnet on the real chain. With a `share` above 0, it has a challenger with that share of the stake.
 
@@ -347,9 +283,9 @@ class ChainWorld(World):
         self._sim = sim = BatchingSim(
             description, functions=dict.fromkeys(self.validators + self.incumbents, no_answer)
         )
-        self._ask = sim._pipe.ask
-        self._netuid = sim._neurons[self.incumbents[0]]["netuid"]
-        self.coldkey = cache(lambda payer: str(self._ask("get.state.address", account=f"//{payer}")))
+        self._netuid = sim.netuid_of(self.incumbents[0])
+        self.hotkey = sim.hotkey_of
+        self.coldkey = cache(sim.coldkey_of)
 
         try:
             threshold = {"stake_threshold": sim.params(None)["stake_threshold"]}
@@ -364,9 +300,6 @@ class ChainWorld(World):
             raise
 
         self._epochs = 0
-
-        # The neurons as the `Sim` last reported them. It sends them again only when they have changed.
-        self._last_neurons: list[Neuron] = []
 
     def close(self) -> None:
         self._sim.__exit__()
@@ -399,9 +332,6 @@ class ChainWorld(World):
             sim.set_param("burn_half_life", tempo if half_life == MAINNET_TEMPO else half_life, self._netuid)
         sim.epochs(1, self._netuid, wait=False)
 
-    def hotkey(self, name: str) -> str:
-        return self._sim._pipe.name(name, f"//{name}//hot")
-
     def reset(self, commitments: Commitments) -> None:
         self.steps.restart()
         self._epochs = self.steps.take(self._step_begin, list(commitments)) if commitments else self.pool.epochs
@@ -418,26 +348,15 @@ class ChainWorld(World):
 
         # The `Sim` stops whenever validators are due to score, and goes on with their weights. When nobody is left
         # to ask, its result is the rewards.
-        asked, result = self.steps.take(self._step_advance, self._epochs, None)
-        while asked:
-            votes = [(number, weights_of(name, result)) for number, name in asked]
-            scores = [(number, list(own.items())) for number, own in votes if own is not None]
-            asked, result = self.steps.take(self._step_advance, self._epochs, scores)
+        result: list[DueValidator] | Rewards = self.steps.take(self._step_advance, self._epochs, None)
+        while isinstance(result, list):
+            weights = {validator.number: weights_of(validator.name, validator.round) for validator in result}
+            votes = {number: list(own.items()) for number, own in weights.items() if own is not None}
+            result = self.steps.take(self._step_advance, self._epochs, votes)
+        return result
 
-        paid: Rewards = result
-        return paid
-
-    def _step_advance(self, epoch: int, scores: Any) -> tuple[list[tuple[int, str]], Round | Rewards]:
-        """Makes blocks until validators are asked, and returns them with their round. At the epoch, returns rewards."""
-        answer = self._ask("sim.advance", until={"epoch": [self._netuid, epoch]}, ask=True, scores=scores)
-        if not answer:
-            return [], dict(self._ask("sim.pay", netuid=self._netuid))
-
-        asked, metagraphs, block, stakes = answer
-        if metagraphs:
-            self._last_neurons = from_rows(metagraphs[str(self._netuid)]).neurons
-        round = Round(block, self._last_neurons, stakes[str(self._netuid)])
-        return [(number, name) for number, name, _ in asked], round
+    def _step_advance(self, epoch: int, votes: Votes | None) -> list[DueValidator] | Rewards:
+        return self._sim.run_to_epoch(self._netuid, epoch, votes) or self._sim.rewards(self._netuid)
 
     def register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
         fees, names = self.steps.take(self._step_register, list(map(tuple, newcomers)))
@@ -448,10 +367,10 @@ class ChainWorld(World):
         before = list(map(self._sim.balance, payers))
         with self._sim.one_block():
             for name, payer, serves in newcomers:
-                self._sim.enroll(name, self.hotkey(name), payer, self._netuid, serves)
+                self._sim.enroll(name, payer, self._netuid, serves)
 
         fees = sum(balance - self._sim.balance(payer) for payer, balance in zip(payers, before))
-        return fees, [name for name, _ in self._ask("sim.pay", netuid=self._netuid)]
+        return fees, list(self._sim.rewards(self._netuid))
 
     def commit(self, commitments: Commitments, *, may_fail: bool) -> None:
         self.steps.take(self._step_commit, list(commitments), may_fail)
@@ -467,7 +386,7 @@ class ChainWorld(World):
         self.steps.take(self._step_follow, str(policy))
 
     def _step_follow(self, policy: str) -> None:
-        self._ask("sim.enlist", name=CHALLENGER, netuid=self._netuid, policy=policy)
+        self._sim.set_policy(CHALLENGER, self._netuid, policy)
 
     def price(self, alpha: float) -> float:
         pool = self.steps.take(self._step_pool)
@@ -521,7 +440,7 @@ class OffChainWorld(World):
         # The largest stakes get a validator permit, if they are above 0 and reach the threshold.
         ranked = sorted(self._stakes, reverse=True)[: int(self.settings["max_allowed_validators"])]
         least = max(ranked[-1], float(self.settings["stake_threshold"]), math.ulp(0))
-        stakes = [(stake, stake >= least) for stake in self._stakes]
+        stakes = Stakes(self._stakes, [stake >= least for stake in self._stakes])
 
         # If the validator sets no weights, its last ones stay.
         self._weights = weights_of(self.validators[0], Round(self._block, self._neurons, stakes)) or self._weights

@@ -4,6 +4,7 @@ use super::Names;
 use serde::Serialize;
 use taonet_chain::{
     AccountId, Call,
+    call::stake_flow::Kind,
     ledger::{collateral, neurons, stakes, subnets},
     state::StateRead,
 };
@@ -64,18 +65,9 @@ pub fn to_earn(entry: &collateral::Collateral) -> u64 {
 
 /// Says how much of the stake that `call` takes is collateral, if any is.
 pub(super) fn advice(state: &dyn StateRead, coldkey: &AccountId, call: &Call) -> Option<String> {
-    let (netuid, hotkey) = match call {
-        Call::RemoveStake { netuid, hotkey, .. }
-        | Call::RemoveStakeLimit { netuid, hotkey, .. }
-        | Call::RemoveStakeFullLimit { netuid, hotkey, .. }
-        | Call::BurnAlpha { netuid, hotkey, .. }
-        | Call::RecycleAlpha { netuid, hotkey, .. }
-        | Call::SwapStake { origin_netuid: netuid, hotkey, .. }
-        | Call::SwapStakeLimit { origin_netuid: netuid, hotkey, .. }
-        | Call::TransferStake { origin_netuid: netuid, hotkey, .. }
-        | Call::MoveStake { origin_netuid: netuid, origin_hotkey: hotkey, .. } => (*netuid, *hotkey),
-        _ => return None,
-    };
+    // A sale on all subnets names no single stake.
+    let flow = call.stake_flow().filter(|flow| flow.kind != Kind::SellAll)?;
+    let (&hotkey, netuid) = flow.from?;
 
     let mut all = collateral(state, coldkey, &Names::default()).into_iter();
     let held = all.find(|held| (held.netuid, held.hotkey) == (netuid, hotkey) && held.locked > 0)?;

@@ -11,6 +11,7 @@ use super::{amount, grouped, threshold};
 use serde::Serialize;
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
+    call::stake_flow::Kind,
     calls::{MAX_UIDS, errors_of_bounds, terms},
     dispatch,
     ledger::{
@@ -100,17 +101,13 @@ pub fn advice(
         (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
             "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
         }
-        (CallError::SlippageTooHigh, Call::MoveStake { .. } | Call::TransferStake { .. }) => {
+        (CallError::SlippageTooHigh, _) if moves_with_minimum(call) => {
             "Use a lower --limit-price or --min-received. To see the current result, use --dry-run without them."
                 .into()
         }
-        (
-            CallError::PriceLimitExceeded | CallError::SlippageTooHigh,
-            Call::AddStakeLimit { netuid, .. }
-            | Call::RemoveStakeLimit { netuid, .. }
-            | Call::RemoveStakeFullLimit { netuid, .. },
-        ) => {
-            let price = query::subnet(state, *netuid).map_or(0, |subnet| subnet.pool.price.rao);
+        (CallError::PriceLimitExceeded | CallError::SlippageTooHigh, _) if limited_trade(call).is_some() => {
+            let subnet = limited_trade(call).and_then(|netuid| query::subnet(state, netuid));
+            let price = subnet.map_or(0, |subnet| subnet.pool.price.rao);
             format!("The price is {} τ now. {}", amount(price), error.remedy())
         }
         (CallError::BadOrigin, _) if failure.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
@@ -134,6 +131,18 @@ pub fn advice(
     let mut words: Vec<String> = text.split(' ').map(|word| failure.with_value(word)).collect();
     words.extend(stricter::note_for_call(call, error).map(str::to_owned));
     words.join(" ")
+}
+
+/// Whether a call moves stake, and is protected by `min_received` instead of a limit price.
+fn moves_with_minimum(call: &Call) -> bool {
+    call.stake_flow().is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && flow.min_received > 0)
+}
+
+/// The subnet on which a call buys or sells with a limit price.
+fn limited_trade(call: &Call) -> Option<u16> {
+    let flow = call.stake_flow().filter(|flow| flow.limit.is_some())?;
+    // A move has both ends, and its limit is a ratio of two prices.
+    flow.from.xor(flow.to).map(|(_, netuid)| netuid)
 }
 
 /// The subnet whose parameters limit a call.

@@ -10,6 +10,7 @@ use serde::Serialize;
 use taonet_chain::{
     AccountId, Event,
     calls::subnet_slots,
+    event::EventKind,
     ledger::{
         added_params, identities, neurons, params, registration, stakes,
         subnets::{self, ROOT},
@@ -24,9 +25,9 @@ use taonet_subnets::{
 
 /// The variant indices of the events that [`removal`] reads.
 pub const EVENTS: [u8; 3] = [
-    32, // NetworkRemoved
-    37, // NetworkPruned
-    42, // NeuronRemoved
+    EventKind::NetworkRemoved.number(),
+    EventKind::NetworkPruned.number(),
+    EventKind::NeuronRemoved.number(),
 ];
 
 /// The upcoming and the past deregistrations.

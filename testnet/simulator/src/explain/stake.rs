@@ -16,6 +16,7 @@ use serde::Serialize;
 use std::{cmp::Reverse, collections::BTreeSet};
 use taonet_chain::{
     AccountId, Event,
+    event::EventKind,
     ledger::{identities, params, stakes, subnets},
     query::{self, Price, StakeInfo},
     state::StateRead,
@@ -27,19 +28,19 @@ use taonet_subnets::{
 
 /// The variant indices of the events that [`stake`] reads.
 pub const EVENTS: [u8; 9] = [
-    10,  // StakeAdded
-    11,  // StakeRemoved
-    12,  // StakeMoved
-    13,  // StakeTransferred
-    15,  // AlphaRecycled
-    16,  // AlphaBurned
-    32,  // NetworkRemoved
-    124, // ColdkeySwapped
-    135, // PaymentCollected
+    EventKind::StakeAdded.number(),
+    EventKind::StakeRemoved.number(),
+    EventKind::StakeMoved.number(),
+    EventKind::StakeTransferred.number(),
+    EventKind::AlphaRecycled.number(),
+    EventKind::AlphaBurned.number(),
+    EventKind::NetworkRemoved.number(),
+    EventKind::ColdkeySwapped.number(),
+    EventKind::PaymentCollected.number(),
 ];
 
 /// The variant index of `StakeAndHotkeyTransferred`, which [`stake`] reads too.
-pub const NEWER_EVENTS: [u8; 1] = [242];
+pub const NEWER_EVENTS: [u8; 1] = [EventKind::StakeAndHotkeyTransferred.number()];
 
 /// How many of the largest trades of other coldkeys are listed.
 const NAMED_TRADES: usize = 3;

@@ -106,21 +106,7 @@ pub(super) fn hot(name: &str) -> Result<AccountId, HarnessError> {
 
 /// Which of a participant's two keys must sign this call.
 pub(super) fn signs(call: &Call) -> KeyName {
-    match call {
-        Call::ServeAxon { .. }
-        | Call::ServePrometheus { .. }
-        | Call::ServeAxonTls { .. }
-        | Call::SetWeights { .. }
-        | Call::SetMechanismWeights { .. }
-        | Call::CommitWeights { .. }
-        | Call::RevealWeights { .. }
-        | Call::BatchRevealWeights { .. }
-        | Call::CommitTimelockedWeights { .. }
-        | Call::Register { .. }
-        | Call::CollectPayment { .. }
-        | Call::SetCommitment { .. } => KeyName::Hot,
-        _ => KeyName::Cold,
-    }
+    if call.is_signed_by_hotkey() { KeyName::Hot } else { KeyName::Cold }
 }
 
 /// The call that sets a parameter of a subnet, or of the network.

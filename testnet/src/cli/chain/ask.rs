@@ -23,7 +23,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{cmp::Reverse, collections::BTreeSet, net::SocketAddr, process::ExitCode};
-use taonet_chain::{AccountId, ledger::channels::Channel};
+use taonet_chain::{AccountId, event::EventKind, ledger::channels::Channel};
 use taonet_node::{
     ApiError, Client,
     proto::{self, Production},
@@ -406,7 +406,7 @@ pub(crate) struct Collection {
 
 /// The payments that miners collected in a block.
 pub(crate) fn collections(block: &proto::Block) -> impl Iterator<Item = Collection> {
-    let events = block.events.iter().filter(|event| event.name == "PaymentCollected");
+    let events = block.events.iter().filter(|event| event.name == EventKind::PaymentCollected.name());
     events.filter_map(|event| serde_json::from_str(&event.fields_json).ok())
 }
 

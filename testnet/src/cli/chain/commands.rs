@@ -364,3 +364,21 @@ pub(crate) fn typed<'c, 'm>(
     let is_typed = |name: &String| name.split('|').next() == Some(&typed);
     Some((commands.iter().find(|command| command.names.iter().any(is_typed))?, matches))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::{Taonet, chain_commands};
+    use clap::CommandFactory;
+
+    #[test]
+    fn no_command_is_dropped_for_lack_of_its_group() {
+        let commands = chain_commands();
+        let line = add_to(Taonet::command(), &commands, &Names::new(&[]));
+
+        for name in commands.iter().flat_map(ChainCommand::names) {
+            let found = name.split(' ').try_fold(&line, |parent, word| parent.find_subcommand(word));
+            assert!(found.is_some(), "`GROUPS` lacks the group of `{name}`, or lists it before its parent");
+        }
+    }
+}

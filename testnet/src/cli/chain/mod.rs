@@ -4,6 +4,7 @@ pub(crate) mod ask;
 mod calls;
 pub(crate) mod commands;
 pub(crate) mod effects;
+pub(crate) mod event_names;
 pub(crate) mod explain;
 pub(crate) mod history;
 pub(crate) mod market_note;

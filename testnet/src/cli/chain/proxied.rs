@@ -11,6 +11,7 @@ use super::{
 };
 use taonet_chain::{
     AccountId, Call, CallError, Inner, ProxyType,
+    event::EventKind,
     ledger::proxies::{self, Grant},
 };
 use taonet_node::{ApiError, proto};
@@ -66,7 +67,7 @@ pub(crate) fn innermost(signer: AccountId, call: &Call) -> (AccountId, &Call) {
 /// Finds the error of a proxied call in the transaction's events. The transaction itself succeeds even if that call
 /// fails.
 pub(crate) fn inner_error(events: &[proto::Event]) -> Option<ApiError> {
-    events.iter().filter(|event| event.name == "ProxyExecuted").find_map(|event| {
+    events.iter().filter(|event| event.name == EventKind::ProxyExecuted.name()).find_map(|event| {
         let name = screens::fields(event).remove("error")?;
         CallError::ALL.iter().find(|error| name == error.name()).map(|error| ApiError::from(*error))
     })

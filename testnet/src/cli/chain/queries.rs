@@ -14,7 +14,7 @@
 use super::{
     calls,
     commands::{ChainCommand, query, query_part, stream},
-    history,
+    event_names, history,
     market_note::{self, MarketNote},
     proof::prove,
     screens,
@@ -307,6 +307,10 @@ struct EventAt {
 async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     // `--block N` is short for `--from N --to N`.
     let wanted = Events { from: wanted.block.or(wanted.from), to: wanted.block.or(wanted.to), ..wanted };
+
+    for warning in wanted.names.iter().filter_map(|name| event_names::warning(name)) {
+        session.output.warn(format!("warning: {warning}"));
+    }
 
     let is_wanted = |event: &proto::Event| {
         let name_matches = if wanted.names.is_empty() {

@@ -116,14 +116,4 @@ impl Session {
             ));
         }
     }
-
-    /// The value of a parameter of a subnet, or of the network.
-    pub(crate) async fn parameter(&self, netuid: Option<u16>, name: &str) -> Result<String, ApiError> {
-        let parameters = self.client.parameters(netuid).await?.parameters;
-        let found = parameters.into_iter().find(|parameter| parameter.name == name);
-        found.map(|parameter| parameter.value).ok_or_else(|| {
-            let hint = "Check that the node has the same version as this program.";
-            ApiError::not_found(format!("the node does not know the parameter `{name}`"), hint)
-        })
-    }
 }

@@ -32,8 +32,9 @@ use std::fs;
 use taonet_chain::{
     AccountId, Call, CallError, Code,
     call::stake_flow::{Kind, MoveKind},
+    event::EventKind,
     ledger::subnets::ROOT,
-    params::{rules::Payout, runtimes::Runtime},
+    params::{ParamId, rules::Payout},
 };
 use taonet_node::{
     ApiError, Client, ErrorName, Signer,
@@ -381,10 +382,7 @@ impl Session {
     /// Whether the network's runtime pays fees to the author of a block.
     async fn author_gets_fees(&self) -> bool {
         let Ok(network) = self.client.parameters(None).await else { return false };
-        let runtime = network.parameters.iter().find(|param| param.name == "runtime");
-        !runtime
-            .and_then(|param| Runtime::parse(&param.value).ok())
-            .is_some_and(|runtime| runtime.recycled_fees)
+        network.runtime().is_ok_and(|runtime| !runtime.recycled_fees)
     }
 
     /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
@@ -405,7 +403,7 @@ impl Session {
             let tao = tao as f64 / 1e9;
             let worth = alpha as f64 / 1e9 * price as f64 / 1e9;
             lost += (tao - worth).abs();
-            if event.name == "StakeAdded" { spent += tao } else { sold += worth }
+            if event.name == EventKind::StakeAdded.name() { spent += tao } else { sold += worth }
         }
 
         // Moving stake emits both a sale and a purchase. Take the larger side, so that the moved value counts only
@@ -477,7 +475,7 @@ impl Session {
 
     /// The network's `payout_rule`; `None` if this program does not know it.
     async fn payout(&self) -> Result<Option<Payout>, ApiError> {
-        Ok(Payout::from_name(&self.parameter(None, "payout_rule").await?))
+        Ok(self.client.parameters(None).await?.value(ParamId::payout_rule).ok())
     }
 
     /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses mainnet's

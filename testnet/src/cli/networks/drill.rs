@@ -21,7 +21,10 @@ use clap::{Args, ValueEnum};
 use monitor::Monitor;
 use serde_json::json;
 use std::{num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread, time::Duration};
-use taonet_chain::text::quoted;
+use taonet_chain::{
+    params::{ParamId, names},
+    text::quoted,
+};
 use taonet_simulator::harness::SubnetSpec;
 use taonet_subnets::{amount::Alpha, values};
 use tokio::sync::{mpsc, watch};
@@ -36,9 +39,6 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The least stake of a validator, in alpha. It is more than a miner earns during a check.
 const MIN_VALIDATOR_STAKE: u64 = 10_000;
-
-/// The parameter with the number of validator permits, by its own name and by the SDK's.
-const PERMITS: [&str; 2] = ["max_allowed_validators", "max_validators"];
 
 #[derive(Debug, Args)]
 pub(crate) struct DrillCommand {
@@ -78,7 +78,8 @@ fn adapted(subnet: SubnetSpec) -> SubnetSpec {
     let limit = subnet.chosen_max_sleep().unwrap_or(MAX_SLEEP);
     let mut subnet = subnet.max_sleep(limit);
 
-    if subnet.validators.is_empty() || PERMITS.iter().any(|name| subnet.params.contains_key(*name)) {
+    let parameter = ParamId::max_allowed_validators.name();
+    if subnet.validators.is_empty() || subnet.params.keys().any(|name| names::own(name) == parameter) {
         return subnet;
     }
 
@@ -89,7 +90,7 @@ fn adapted(subnet: SubnetSpec) -> SubnetSpec {
         validator.stake = validator.stake.max(Alpha::whole(MIN_VALIDATOR_STAKE));
     }
     let permits = subnet.validators.len();
-    subnet.param(PERMITS[0], permits)
+    subnet.param(parameter, permits)
 }
 
 impl DrillCommand {

@@ -19,7 +19,7 @@ use crate::{
 use clap::Args;
 use serde_json::{Value, json};
 use std::{convert::Infallible, ffi::OsString, process::ExitCode};
-use taonet_chain::{CallError, drand::Due, params::runtimes::Runtime};
+use taonet_chain::{CallError, drand::Due, event::EventKind, params::runtimes::Runtime};
 use taonet_node::{ApiError, proto::Event};
 use taonet_simulator::layout;
 
@@ -130,8 +130,8 @@ fn imported_line(height: u64, hash: &str) -> String {
 /// cannot decrypt. Such a program needs taonet's shim.
 fn missing_shim_warning(event: &Event, height: u64) -> Option<String> {
     let fields = || serde_json::from_str::<Value>(&event.fields_json).unwrap_or_default();
-    let what = match event.name.as_str() {
-        "TimelockedWeightsCommitted"
+    let what = match EventKind::ALL.iter().find(|kind| kind.name() == event.name)? {
+        EventKind::TimelockedWeightsCommitted
             if matches!(Due::of(fields()["round"].as_u64()?, height), Due::Time(_)) =>
         {
             format!(
@@ -140,7 +140,7 @@ fn missing_shim_warning(event: &Event, height: u64) -> Option<String> {
                 event.netuid?
             )
         }
-        "CommitmentRevealFailed" if fields()["error"] == "Decrypt" => {
+        EventKind::CommitmentRevealFailed if fields()["error"] == "Decrypt" => {
             format!(
                 "the commitment of {} on subnet {} stays hidden",
                 fields()["who"].as_str()?,

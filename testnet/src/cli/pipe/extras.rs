@@ -16,7 +16,7 @@ use taonet_simulator::{
     harness::Sim,
 };
 
-/// The extras of a subnet's neurons, by hotkey. Most neurons have no entry.
+/// The details of a subnet's neurons, by hotkey. Most neurons have no entry.
 pub(super) type Extras = BTreeMap<AccountId, Extra>;
 
 #[derive(Default, Serialize)]
@@ -35,8 +35,14 @@ pub(super) struct Commitment {
     data: String,
     /// The block in which its last timelocked field opens, if it still has one.
     sealed_until: Option<u64>,
-    /// The payloads that the chain has revealed, each with its block.
-    revealed: Vec<(u64, String)>,
+    revealed: Vec<Revealed>,
+}
+
+/// A payload that the chain has revealed in `block`.
+#[derive(PartialEq, Serialize)]
+struct Revealed {
+    block: u64,
+    data: String,
 }
 
 /// The block after which a state is read.
@@ -102,9 +108,12 @@ pub(super) fn commitments(
         // The SDK puts the length before a payload.
         let plain =
             |payload: Vec<u8>| hex::encode(Vec::<u8>::decode_all(&mut &payload[..]).unwrap_or(payload));
-        let revealed: Vec<_> =
-            opened.payloads.into_iter().map(|(payload, block)| (block, plain(payload))).collect();
-        let data = revealed.last().map(|(_, data)| data.clone()).unwrap_or_default();
+        let revealed: Vec<_> = opened
+            .payloads
+            .into_iter()
+            .map(|(payload, block)| Revealed { block, data: plain(payload) })
+            .collect();
+        let data = revealed.last().map(|last| last.data.clone()).unwrap_or_default();
         all.insert(hotkey, Commitment { block: opened.committed, data, sealed_until: None, revealed });
     }
 

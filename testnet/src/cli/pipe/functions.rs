@@ -12,7 +12,7 @@
 //! 3. A validator with a policy runs the built-in state machine. If the policy needs scores, as `late:1` does, they
 //!    come from Python too.
 
-use serde::Serialize;
+use super::answers::DueValidator;
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::{Ipv4Addr, SocketAddr},
@@ -54,17 +54,6 @@ struct Validator {
     asked_for: u64,
     /// While its scores are awaited: the number of the round, and the UIDs that the role asks about.
     round: Option<(u64, Vec<Uid>)>,
-}
-
-/// A validator whose scores are awaited: its index in `Functions::validators`, its name and its subnet. Python receives
-/// it as a list, and returns the index with the scores.
-#[derive(Serialize)]
-pub(super) struct Asked<'a>(usize, &'a str, u16);
-
-impl Asked<'_> {
-    pub(super) fn netuid(&self) -> u16 {
-        self.2
-    }
 }
 
 /// A validator and the weights that it wants to set.
@@ -147,10 +136,14 @@ impl Functions {
     }
 
     /// The validators whose scores are awaited.
-    pub(super) fn asked(&self) -> Vec<Asked<'_>> {
+    pub(super) fn asked(&self) -> Vec<DueValidator<'_>> {
         let open = self.validators.iter().enumerate().filter(|(_, validator)| validator.round.is_some());
-        open.map(|(number, validator)| Asked(number, &validator.member.name, validator.member.netuid))
-            .collect()
+        open.map(|(number, validator)| DueValidator {
+            number,
+            name: &validator.member.name,
+            netuid: validator.member.netuid,
+        })
+        .collect()
     }
 
     /// Ends the rounds of all validators. A validator that is not in `scores` sets no weights.

@@ -13,7 +13,8 @@
 //!    sender learns of that, so that a neuron does not wait for hundreds of blocks.
 
 use super::{
-    Answer, extras,
+    answers::{Answer, encode},
+    extras,
     reads::{Chain, Get, Metagraph, OfState, advice, participant},
     report,
     results::Results,
@@ -30,7 +31,6 @@ use crate::cli::{
     output::reader_gone,
 };
 use clap::ArgMatches;
-use serde_json::Value;
 use std::{rc::Rc, time::Duration};
 use taonet_chain::{Code, Event, Genesis, Hash};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto};
@@ -85,7 +85,7 @@ impl Node {
         self.with_client(|client| {
             let state = client.state_after(height);
             let advice = advice(&state, &record(client, height)?, id);
-            state.finish().map(|()| advice.into())
+            state.finish().map(|()| encode(advice))
         })
     }
 
@@ -101,7 +101,7 @@ impl Node {
         let names = &self.names.clone();
         // The node may have restarted since the last request.
         self.client = None;
-        self.with_client(|client| report::of_node(client, names, about).map(Value::from))
+        self.with_client(|client| report::of_node(client, names, about).map(encode))
     }
 
     /// The metagraph, as soon as the last block is not at `height`.
@@ -116,7 +116,7 @@ impl Node {
                     }
                 })?;
             }
-            Ok(client.metagraph(netuid)?.json(names))
+            Ok(encode(client.metagraph(netuid)?.into_answer(names)))
         })
     }
 
@@ -153,7 +153,7 @@ impl Node {
                 };
 
                 match executed.into_result() {
-                    Ok(_) => Ok(Value::Null),
+                    Ok(_) => Ok(encode(())),
                     Err(error) => Err(session.with_advice(error, origin, call).await),
                 }
             })
@@ -285,7 +285,7 @@ impl Chain for BlockingClient {
 
         let state = self.state_after(last);
         let rows = results.json(&state, netuid, |coldkey| participant(coldkey, names));
-        state.finish().map(|()| rows)
+        state.finish().map(|()| encode(rows))
     }
 
     fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {

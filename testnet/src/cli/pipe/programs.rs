@@ -1,6 +1,6 @@
 //! The pipe's requests about the programs of a network of processes.
 
-use super::Answer;
+use super::answers::{Answer, encode};
 use crate::{
     cli::output::block_on,
     network::{
@@ -58,14 +58,16 @@ impl Ask {
             })
         });
 
-        answer.map_err(|error| error.error)
+        answer.map(encode).map_err(|error| error.error)
     }
 }
 
 /// Answers [`Ask::Troubles`].
 fn troubles(record: &NetworkRecord) -> Value {
-    let dead =
-        record.neurons.iter().filter_map(|neuron| Some((&neuron.name, crashes::death(neuron)?.to_detail())));
+    let dead = record.neurons.iter().filter_map(|neuron| {
+        let sentence = crashes::death(neuron)?.to_detail().sentence;
+        Some(json!({ "name": neuron.name, "sentence": sentence }))
+    });
     let warnings = record.neurons.iter().filter_map(crashes::warning);
     json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
 }

@@ -1,16 +1,23 @@
 //! What the Python package reads. The same code answers for a node and for a simulated network.
 //!
-//! Many answers are JSON lists, which Python reads by position. Their order must agree with the Python package.
-//!
 //! Start at `Get::from`. It reads through the trait `Chain`, which `node.rs` and `sim.rs` implement. Both hand a
 //! `Get::State` back to `OfState::from` with their latest state. The Python classes `Metagraph` and `Neuron` are in
 //! `testnet/python/taonet/_chain.py`. `whole` converts base units to TAO or alpha.
 
-use super::{Answer, extras::Extras};
-use crate::cli::{chain::screens, input::names::Names};
+use super::{
+    answers::{self, Answer, EpochRow, MatrixRow, NeuronMetrics, encode},
+    extras::Extras,
+};
+use crate::cli::{
+    chain::{event_names, screens},
+    input::names::Names,
+};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
-use std::net::{IpAddr, SocketAddr};
+use std::{
+    collections::BTreeMap,
+    net::{IpAddr, SocketAddr},
+};
 use taonet_chain::{
     AccountId, CallError, Event, Hash,
     ledger::{
@@ -38,7 +45,7 @@ pub(super) enum Get {
     Metagraph {
         netuid: u16,
     },
-    /// The metagraphs after the last epochs, oldest first.
+    /// Each neuron after each of the last epochs, oldest first.
     History {
         netuid: u16,
         epochs: Option<usize>,
@@ -90,17 +97,16 @@ impl Get {
     /// Answers the request from a node or from a simulated network.
     pub(super) fn from(&self, chain: &impl Chain, names: &Names) -> Answer {
         match self {
-            Get::Metagraph { netuid } => Ok(chain.metagraph(*netuid)?.json(names)),
+            Get::Metagraph { netuid } => Ok(encode(chain.metagraph(*netuid)?.into_answer(names))),
             Get::History { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                let row = |(metagraph, payout): (Metagraph, Payout)| {
-                    json!([metagraph.json(names), payout_sums(&payout)])
-                };
-                Ok(all.into_iter().rev().map(row).collect())
+                let rows = all.iter().rev().flat_map(|(after, payout)| epoch_rows(after, payout, names));
+                Ok(encode(Vec::from_iter(rows)))
             }
             Get::Payments { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                Ok(all.iter().rev().flat_map(|(after, payout)| payments(after, payout, names)).collect())
+                let rows = all.iter().rev().flat_map(|(after, payout)| payments(after, payout, names));
+                Ok(encode(Vec::from_iter(rows)))
             }
             Get::Results { netuid } => chain.results(*netuid, names),
             Get::Events { name, since } => {
@@ -117,10 +123,13 @@ impl Get {
                     }
                     let (event_name, fields) = name_and_fields(event);
                     if name.as_ref().is_none_or(|wanted| *wanted == event_name) {
-                        rows.push(json!([height, event_name, readable(&event_name, fields, names)]));
+                        let fields = readable(&event_name, fields, names);
+                        rows.push(answers::Event { height: *height, name: event_name, fields });
                     }
                 }
-                Ok(rows.into())
+
+                let warning = name.as_deref().and_then(event_names::warning);
+                Ok(encode(answers::Events { events: rows, warning }))
             }
             Get::State(get) => chain.state(get, names),
         }
@@ -133,17 +142,17 @@ impl OfState {
         let subnet = |netuid: &u16| query::subnet(state, *netuid).ok_or(CallError::SubnetNotExists);
 
         Ok(match self {
-            OfState::Height {} => height.into(),
+            OfState::Height {} => encode(height),
             OfState::Subnet { netuid } => {
                 let SubnetInfo { name, pool, epochs, burn, neurons, max_neurons, .. } = subnet(netuid)?;
-                json!({
+                encode(json!({
                     "netuid": netuid, "name": name, "height": height, "tempo": epochs.tempo, "epochs": epochs.ran,
                     "last_epoch": epochs.last_block, "next_epoch": epochs.next_block, "neurons": neurons,
                     "max_neurons": max_neurons, "registration_cost": whole(burn.units()),
                     "price": whole(pool.price.rao), "moving_price": whole(pool.moving_price.rao),
                     "pool_tao": whole(pool.tao.units()), "pool_alpha": whole(pool.alpha.units()),
                     "share": worth::share(state, *netuid), "note": worth::note(state, *netuid).unwrap_or_default(),
-                })
+                }))
             }
             OfState::Weights { netuid, mechanism } | OfState::Bonds { netuid, mechanism } => {
                 subnet(netuid)?;
@@ -153,26 +162,32 @@ impl OfState {
                 let read =
                     if matches!(self, OfState::Weights { .. }) { epochs::weights } else { epochs::bonds };
                 let all = (0..).zip(neurons::neurons(state, *netuid));
-                all.map(|(uid, neuron)| json!([names.show(&neuron.hotkey), read(state, index, uid)]))
-                    .collect()
+                let rows = all.map(|(uid, neuron)| MatrixRow {
+                    name: names.show(&neuron.hotkey),
+                    values: read(state, index, uid),
+                });
+                encode(Vec::from_iter(rows))
             }
-            OfState::Address { account } => json!(names.account(account)?),
+            OfState::Address { account } => encode(names.account(account)?),
             OfState::Balance { account } => {
-                whole(accounts::balance(state, &names.account(account)?).units()).into()
+                encode(whole(accounts::balance(state, &names.account(account)?).units()))
             }
             OfState::Stake { netuid, coldkey, hotkey } => {
                 subnet(netuid)?;
                 let hotkey = names.account(hotkey)?;
                 let coldkey = names.account(coldkey)?;
-                whole(stakes::stake(state, *netuid, &hotkey, &coldkey).units()).into()
+                encode(whole(stakes::stake(state, *netuid, &hotkey, &coldkey).units()))
             }
-            OfState::Stakes { netuid } => stake_rows(state, &subnet(netuid)?, names).into(),
+            OfState::Stakes { netuid } => encode(stake_rows(state, &subnet(netuid)?, names)),
             OfState::Params { netuid } => {
                 let all = query::parameters(state, *netuid).ok_or(CallError::SubnetNotExists)?;
-                let scale = |name: &str| Param::by_name(name).and_then(integer_for_one);
-                all.iter()
-                    .map(|param| json!([param.name, param.unit, scale(param.name), param.value]))
-                    .collect()
+                let rows = all.into_iter().map(|param| answers::Parameter {
+                    name: param.name,
+                    unit: param.unit,
+                    one: Param::by_name(param.name).and_then(integer_for_one),
+                    text: param.value,
+                });
+                encode(Vec::from_iter(rows))
             }
         })
     }
@@ -188,9 +203,8 @@ pub(super) fn advice(state: &dyn StateRead, record: &Record, id: &Hash) -> Optio
     Some(explain::error::advice(state, height, &sent.body.signer, &sent.body.call, error))
 }
 
-/// One row for each stake on a subnet: the owner, the neuron, the alpha, its value at the current price, what a sale
-/// would yield, the part that is locked as collateral, and the subnet's market note.
-fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<Value> {
+/// One row for each stake on a subnet.
+fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<answers::Stake> {
     let netuid = subnet.netuid;
     let price = whole(subnet.pool.price.rao);
     let note = worth::note(state, netuid).unwrap_or_default();
@@ -207,23 +221,46 @@ fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<
 
             let owner = participant(&coldkey, names);
             let neuron = participant(&hotkey, names);
-            rows.push(json!([owner, neuron, alpha, alpha * price, if_sold, held, note]));
+            rows.push(answers::Stake {
+                owner,
+                neuron,
+                alpha,
+                tao: alpha * price,
+                worth: if_sold,
+                collateral: held,
+                note,
+            });
         }
     }
     rows
 }
 
-/// By hotkey: what was received, what was withheld, and the owner's cut.
-fn payout_sums(payout: &Payout) -> Map<String, Value> {
-    let kinds: [fn(Payment) -> bool; 3] = [is_received, is_withheld, |kind| kind == Payment::OwnerCut];
-    let of =
-        |hotkey: &AccountId| (hotkey.to_string(), json!(kinds.map(|kind| whole(payout.sum(*hotkey, kind)))));
-    payout.payments.keys().flatten().map(of).collect()
+/// One row for each neuron of `after`, which is the metagraph after the epoch of `payout`.
+fn epoch_rows(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<EpochRow> {
+    let paid_hotkeys =
+        BTreeMap::from_iter(payout.payments.keys().flatten().map(|hotkey| (hotkey.to_string(), *hotkey)));
+
+    let row = |neuron: &proto::Neuron| {
+        let hotkey = paid_hotkeys.get(&neuron.hotkey);
+        let sum =
+            |is_wanted: fn(Payment) -> bool| whole(hotkey.map_or(0, |hotkey| payout.sum(*hotkey, is_wanted)));
+        EpochRow {
+            epoch: after.epochs,
+            height: after.height,
+            price: after.price,
+            uid: neuron.uid,
+            name: names.of(&neuron.hotkey),
+            metrics: metrics(neuron),
+            received: sum(is_received),
+            withheld: sum(is_withheld),
+            owner_cut: sum(|kind| kind == Payment::OwnerCut),
+        }
+    };
+    after.neurons.iter().map(row).collect()
 }
 
-/// One row for each payment of an epoch: the epoch, its block, the neuron, the kind, the alpha, and whether it was
-/// received. `after` is the metagraph after that epoch.
-fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<Value> {
+/// One row for each payment of an epoch. `after` is the metagraph after that epoch.
+fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<answers::Payment> {
     let mut rows = Vec::new();
     for (hotkey, own) in &payout.payments {
         let neuron = hotkey.map(|hotkey| participant(&hotkey, names)).unwrap_or_default();
@@ -237,7 +274,14 @@ fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<Value> {
                 Payment::Withheld { recycled: false } => "burned",
                 Payment::Withheld { recycled: true } | Payment::RootRecycled => "recycled",
             };
-            rows.push(json!([after.epochs, after.height, neuron, kind, whole(alpha), is_received(payment)]));
+            rows.push(answers::Payment {
+                epoch: after.epochs,
+                height: after.height,
+                neuron: neuron.clone(),
+                kind,
+                alpha: whole(alpha),
+                received: is_received(payment),
+            });
         }
     }
     rows
@@ -298,40 +342,42 @@ pub(super) struct Metagraph {
 }
 
 impl Metagraph {
-    /// The metagraph as a list, in the order of the fields of the Python class.
-    pub(super) fn json(self, names: &Names) -> Value {
-        let rows = Vec::from_iter(self.neurons.into_iter().map(|neuron| row(neuron, names)));
-        json!([self.height, self.epochs, self.price, rows, self.extras])
+    pub(super) fn into_answer(self, names: &Names) -> answers::Metagraph {
+        let mut details =
+            BTreeMap::from_iter(self.extras.into_iter().map(|(hotkey, own)| (hotkey.to_string(), own)));
+        let row = |neuron: proto::Neuron| answers::Neuron {
+            uid: neuron.uid,
+            name: names.of(&neuron.hotkey),
+            metrics: metrics(&neuron),
+            details: details.remove(&neuron.hotkey),
+            hotkey: neuron.hotkey,
+            coldkey: neuron.coldkey,
+            validator_permit: neuron.validator_permit,
+            last_update: neuron.last_update,
+            axon: neuron.axon.as_ref().and_then(address),
+            registered_at: neuron.registered_at,
+            active: neuron.active,
+        };
+
+        let neurons = self.neurons.into_iter().map(row).collect();
+        answers::Metagraph { height: self.height, epochs: self.epochs, price: self.price, neurons }
     }
 }
 
-/// A neuron as Python reads it: a list in the order of the fields of its Python class. [`row`] shows what each place
-/// holds.
-type Row = (u32, String, String, String, bool, u64, Option<String>, f64, f64, f64, f64, f64, f64, u64, bool);
+fn address(axon: &proto::Axon) -> Option<String> {
+    Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
+}
 
-fn row(neuron: proto::Neuron, names: &Names) -> Row {
+fn metrics(neuron: &proto::Neuron) -> NeuronMetrics {
     let share = |part: u32| f64::from(part) / f64::from(u16::MAX);
-    let address = |axon: proto::Axon| {
-        Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
-    };
-
-    (
-        neuron.uid,
-        names.of(&neuron.hotkey),
-        neuron.hotkey,
-        neuron.coldkey,
-        neuron.validator_permit,
-        neuron.last_update,
-        neuron.axon.and_then(address),
-        whole(neuron.stake),
-        whole(neuron.emission),
-        share(neuron.incentive),
-        share(neuron.dividends),
-        share(neuron.consensus),
-        share(neuron.validator_trust),
-        neuron.registered_at,
-        neuron.active,
-    )
+    NeuronMetrics {
+        stake: whole(neuron.stake),
+        emission: whole(neuron.emission),
+        incentive: share(neuron.incentive),
+        dividends: share(neuron.dividends),
+        consensus: share(neuron.consensus),
+        validator_trust: share(neuron.validator_trust),
+    }
 }
 
 impl From<proto::Metagraph> for Metagraph {

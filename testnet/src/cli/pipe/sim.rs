@@ -17,9 +17,9 @@
 //! 4. A long run ends with the Python process that has asked for it.
 
 use super::{
-    Answer,
+    answers::{Answer, Rewards, ScoreRequest, Stakes, encode},
     extras::{self, Commitment},
-    functions::{self, Asked, Functions, Member, Vote},
+    functions::{self, Functions, Member, Vote},
     of_harness,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
     report,
@@ -77,6 +77,13 @@ const PASSING_ERRORS: [CallError; 4] = [
 
 type Scores = Vec<(Uid, f64)>;
 
+/// The scores of the validator that had this `number` in a [`ScoreRequest`].
+#[derive(Deserialize)]
+pub(super) struct ValidatorScores {
+    number: usize,
+    scores: Scores,
+}
+
 /// A request that only a simulated network answers.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -92,7 +99,7 @@ pub(super) enum Control {
     Advance {
         until: Until,
         ask: bool,
-        scores: Option<Vec<(usize, Scores)>>,
+        scores: Option<Vec<ValidatorScores>>,
     },
     Stop {
         name: String,
@@ -130,8 +137,11 @@ pub(super) enum Control {
 #[serde(rename_all = "snake_case")]
 pub(super) enum Until {
     Height(u64),
-    /// The netuid, and the number of its epochs.
-    Epoch(u16, u64),
+    /// Until this many epochs of a subnet have run.
+    Epoch {
+        netuid: u16,
+        epochs: u64,
+    },
 }
 
 /// Something that Python has done. The report replays these entries.
@@ -291,20 +301,20 @@ impl Simulation {
             swap.check(swap.forecast(self.now.sim.state(), self.now.sim.height()), &self.names)?;
         }
 
-        Ok(json!(self.now.send(key, call)?))
+        Ok(encode(self.now.send(key, call)?))
     }
 
     pub(super) fn control(&mut self, control: Control) -> Answer {
         let now = &mut self.now;
         Ok(match control {
-            Control::Enlist { name, netuid, policy } => self.enlist(name, netuid, policy)?.into(),
+            Control::Enlist { name, netuid, policy } => encode(self.enlist(name, netuid, policy)?),
             Control::Advance { until, ask, scores } => self.advance(until, ask, scores)?,
             Control::Stop { name, stopped } => {
                 now.functions.set_stopped(&name, stopped);
                 now.sim.set_stopped(&name, stopped);
                 now.must_serve = true;
                 now.journal.push((now.sim.height(), Arc::new(JournalEntry::Stop(name, stopped))));
-                Value::Null
+                encode(())
             }
             Control::Register { netuid, coldkey, hotkey } => {
                 let key = self.names.key(&coldkey)?;
@@ -323,34 +333,35 @@ impl Simulation {
                 } else {
                     Call::BurnedRegister { netuid, hotkey }
                 };
-                json!(now.send(key, call)?)
+                encode(now.send(key, call)?)
             }
             Control::SetWeights { netuid, hotkey, scores } => {
                 let key = self.names.key(&hotkey)?;
                 let weights = functions::scaled(&scores);
                 let call = functions::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
-                json!(now.send(key, call)?)
+                encode(now.send(key, call)?)
             }
             Control::Receipt { id } => now.receipt(&Hash::from_hex(&id).unwrap_or_default())?,
             Control::Checkpoint { name } => {
                 self.checkpoints.insert(name, now.clone());
-                Value::Null
+                encode(())
             }
             Control::Revert { name } => {
                 let unknown = || ApiError::not_found(format!("no checkpoint `{name}`"), "Make it first.");
                 *now = self.checkpoints.get(&name).ok_or_else(unknown)?.clone();
-                Value::Null
+                encode(())
             }
             Control::Explain { netuid } => {
                 let subnet = query::subnet(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
-                now.sim.explain_epoch(&subnet.name).map_err(of_harness)?.into()
+                encode(now.sim.explain_epoch(&subnet.name).map_err(of_harness)?)
             }
             Control::Pay { netuid } => {
                 let last = now.epochs_of(netuid).next();
                 let paid = |hotkey| last.map_or(0, |(_, payout)| payout.sum(hotkey, is_received));
                 let all = neurons::neurons(now.sim.state(), netuid).into_iter();
                 let rows = all.map(|neuron| (self.names.show(&neuron.hotkey), whole(paid(neuron.hotkey))));
-                json!(Vec::from_iter(rows))
+                let (name, alpha) = rows.unzip();
+                encode(Rewards { name, alpha })
             }
         })
     }
@@ -379,10 +390,10 @@ impl Simulation {
 
     /// Makes blocks until the goal is reached, and then returns null. Stops earlier if validators need scores from
     /// Python, and then returns the request for them. The next call brings these `scores`.
-    fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<(usize, Scores)>>) -> Answer {
+    fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<ValidatorScores>>) -> Answer {
         let now = &mut self.now;
         if let Some(scores) = scores {
-            let scores = scores.iter().map(|(number, scores)| (*number, functions::scaled(scores)));
+            let scores = scores.iter().map(|own| (own.number, functions::scaled(&own.scores)));
             let votes = now.functions.answer(scores.collect());
             now.vote(&self.genesis, votes)?;
         }
@@ -416,23 +427,23 @@ impl Simulation {
             now.make_block()?;
         }
 
-        Ok(Value::Null)
+        Ok(encode(()))
     }
 
-    /// The answer that asks Python for scores. It lists the validators that need scores, the metagraphs whose neurons
-    /// have changed since Python last saw them, the height, and the stake and the permit of each neuron.
+    /// The answer that asks Python for scores.
     fn request_scores(&mut self) -> Answer {
         let now = &self.now;
         let asked = now.functions.asked();
 
         let mut changed = BTreeMap::new();
         let mut stakes = BTreeMap::new();
-        for netuid in BTreeSet::from_iter(asked.iter().map(Asked::netuid)) {
+        for netuid in BTreeSet::from_iter(asked.iter().map(|validator| validator.netuid)) {
             let all = query::metagraph(now.sim.state(), netuid).unwrap_or_default();
 
             // Stakes change in every epoch, so they are always sent.
             let own = all.iter().map(|neuron| (whole(neuron.stake_weight), neuron.validator_permit));
-            stakes.insert(netuid, Vec::from_iter(own));
+            let (stake, validator_permit) = own.unzip();
+            stakes.insert(netuid, Stakes { stake, validator_permit });
 
             let serves = |neuron: &query::NeuronInfo| neuron.axon.as_ref().and_then(roles::address).is_some();
             let neurons =
@@ -440,12 +451,12 @@ impl Simulation {
             let commitments = extras::commitments(now.sim.state(), &now.sim, netuid)?;
             let known = KnownNeurons { neurons, commitments };
             if self.known.get(&netuid) != Some(&known) {
-                changed.insert(netuid, now.metagraph(netuid)?.json(&self.names));
+                changed.insert(netuid, now.metagraph(netuid)?.into_answer(&self.names));
                 self.known.insert(netuid, known);
             }
         }
 
-        Ok(json!([asked, changed, now.sim.height(), stakes]))
+        Ok(encode(ScoreRequest { block: now.sim.height(), validators: asked, metagraphs: changed, stakes }))
     }
 
     /// The HTML report of all blocks so far. Explaining each epoch would slow every run down, so the report replays the
@@ -512,7 +523,7 @@ impl World {
     fn has_reached(&self, until: Until) -> Result<bool, ApiError> {
         let (netuid, epochs) = match until {
             Until::Height(height) => return Ok(self.sim.height() >= height),
-            Until::Epoch(netuid, epochs) => (netuid, epochs),
+            Until::Epoch { netuid, epochs } => (netuid, epochs),
         };
 
         let clock = query::epoch_info(self.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
@@ -622,7 +633,7 @@ impl World {
         let done = done.ok_or_else(|| of_harness(HarnessError::NotExecuted { who, height }))?;
         let events = done.events.iter().map(reads::name_and_fields);
         let events: Vec<_> = events.map(|(name, fields)| json!({ "name": name, "fields": fields })).collect();
-        Ok(json!({ "id": id, "height": done.height, "fee": done.receipt.fee, "events": events }))
+        Ok(encode(json!({ "id": id, "height": done.height, "fee": done.receipt.fee, "events": events })))
     }
 }
 
@@ -633,7 +644,9 @@ impl Chain for Simulation {
 
     fn results(&self, netuid: u16, names: &Names) -> Answer {
         query::epoch_info(self.now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
-        Ok(self.now.results.json(self.now.sim.state(), netuid, |coldkey| reads::participant(coldkey, names)))
+        Ok(encode(
+            self.now.results.json(self.now.sim.state(), netuid, |coldkey| reads::participant(coldkey, names)),
+        ))
     }
 
     fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {

@@ -40,6 +40,7 @@ use std::{
     ops::RangeInclusive,
     time::Duration,
 };
+use taonet_chain::event::EventKind;
 use taonet_node::{
     ApiError,
     proto::{Neuron, Subnet, WatchEventsRequest},
@@ -223,7 +224,7 @@ async fn follow(
     screen: &mut Screen,
 ) -> Result<(u64, u64), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("cannot watch the epochs: {error}"));
-    let names = vec!["EpochRan".to_owned()];
+    let names = vec![EventKind::EpochRan.name().to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
     let mut stream = node.client.events(request).await.map_err(failed)?;
 

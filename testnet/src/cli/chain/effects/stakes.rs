@@ -13,6 +13,7 @@ use taonet_chain::{
     AccountId, Call,
     call::stake_flow::{Kind, StakeFlow},
     calls::max_unstaked,
+    event::EventKind,
     ledger::{neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
@@ -21,9 +22,9 @@ use taonet_simulator::explain::epoch::pay::{Pay, Role, of_stakers};
 /// A difference of at most this many base units comes from rounding.
 const ROUNDING: u64 = 1_000;
 
-/// The sum of a field over the transaction's events with this name.
-fn sum(done: &ExecutedCall, event: &str, field: &str) -> u64 {
-    let events = done.executed.events.iter().filter(|candidate| candidate.name == event);
+/// The sum of a field over the transaction's events of this kind.
+fn sum(done: &ExecutedCall, event: EventKind, field: &str) -> u64 {
+    let events = done.executed.events.iter().filter(|candidate| candidate.name == event.name());
     events.filter_map(|event| screens::fields(event).get(field)?.as_u64()).fold(0, u64::saturating_add)
 }
 
@@ -40,10 +41,14 @@ struct Trade {
 /// The remarks that follow from the transaction's events alone.
 pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
     let trade = Trade {
-        tao_spent: sum(done, "StakeAdded", "tao_in"),
-        alpha_bought: sum(done, "StakeAdded", "alpha_out"),
-        alpha_sold: sum(done, "StakeRemoved", "alpha_in").saturating_add(sum(done, "StakeRemoved", "fee")),
-        tao_received: sum(done, "StakeRemoved", "tao_out"),
+        tao_spent: sum(done, EventKind::StakeAdded, "tao_in"),
+        alpha_bought: sum(done, EventKind::StakeAdded, "alpha_out"),
+        alpha_sold: sum(done, EventKind::StakeRemoved, "alpha_in").saturating_add(sum(
+            done,
+            EventKind::StakeRemoved,
+            "fee",
+        )),
+        tao_received: sum(done, EventKind::StakeRemoved, "tao_out"),
     };
 
     let mut remarks = Vec::new();
@@ -107,15 +112,21 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
             "the other {} α were sold too: they were below the minimum nomination",
             amount(alpha_sold - asked)
         )),
-        AddCollateral { alpha, .. } if is_less(sum(done, "CollateralLocked", "locked"), alpha.units()) => {
+        AddCollateral { alpha, .. }
+            if is_less(sum(done, EventKind::CollateralLocked, "locked"), alpha.units()) =>
+        {
             Some(
                 "less alpha was locked than asked for, because the pool's price is above the moving price"
                     .into(),
             )
         }
         ClaimRoot { .. } | ClaimRootWithHotkey { .. } => {
-            let claimed = [("RootClaimed", "tao"), ("RootClaimed", "alpha"), ("BasketClaimed", "tao")];
-            let is_empty = claimed.iter().all(|(event, field)| sum(done, event, field) == 0);
+            let claimed = [
+                (EventKind::RootClaimed, "tao"),
+                (EventKind::RootClaimed, "alpha"),
+                (EventKind::BasketClaimed, "tao"),
+            ];
+            let is_empty = claimed.iter().all(|(event, field)| sum(done, *event, field) == 0);
             is_empty.then(|| "nothing was paid: there are no dividends, or too few for a claim".into())
         }
         _ if flow.is_some_and(|flow| flow.changes_subnet()) && tao_received > 0 && alpha_bought == 0 => {

@@ -10,7 +10,7 @@
 use super::{NeuronOptions, Node, disagreement, execute, wait_for_epoch};
 use crate::cli::output::{CliError, wrap};
 use serde_json::{Value, json};
-use taonet_chain::{AccountId, Event};
+use taonet_chain::{AccountId, Event, event::EventKind};
 use taonet_node::proto;
 use taonet_simulator::explain::{
     epoch::{
@@ -21,8 +21,8 @@ use taonet_simulator::explain::{
     grouped, removal, screen,
 };
 
-/// The variant indices of the events `HotkeySwapped` and `HotkeySwappedOnSubnet`.
-const SWAPS: [u8; 2] = [121, 122];
+/// The numbers of the events of hotkey swaps.
+const SWAPS: [u8; 2] = [EventKind::HotkeySwapped.number(), EventKind::HotkeySwappedOnSubnet.number()];
 
 /// A swap of a hotkey.
 struct Swap {

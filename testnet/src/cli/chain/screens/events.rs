@@ -1,8 +1,8 @@
 //! Formats events. Accounts are shown by name, and amounts in τ (TAO) and α (alpha). Events that move money or reassign
 //! UIDs are written as sentences.
 //!
-//! A node sends an event as its name and its fields in JSON, without their types. So everything here goes by name: an
-//! event or a field that is renamed in the chain crate must be renamed in `SENTENCES` and in `unit` too.
+//! A node sends an event as its name and its fields in JSON, without their types. So everything here goes by name: a
+//! field that is renamed in the chain crate must be renamed in `SENTENCES` and in `unit` too.
 //!
 //! `event` (for the terminal) and `sentence` (for the explorer) both call `describe`, which fills the event's template
 //! or else lists its fields. `text` formats each value. Callers run `add_hotkeys` on the events first, because it adds
@@ -17,58 +17,62 @@ use std::collections::{BTreeMap, btree_map::Entry};
 use taonet_chain::{
     Call,
     ethereum::{Address, keccak},
+    event::EventKind,
 };
 use taonet_node::{Client, proto};
 
-const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
+const MINERS_PAID: &str = EventKind::IncentiveAlphaEmittedToMiners.name();
 
 /// The sentence template for each event, with field names in braces. If an event has no template, or a required field
 /// is missing or null, the event is shown as a list of fields instead.
-const SENTENCES: [(&str, &str); 22] = [
-    ("Funded", "{account} received {amount} of newly minted TAO"),
-    ("Transfer", "{from} sent {amount} to {to}"),
+const SENTENCES: [(EventKind, &str); 22] = [
+    (EventKind::Funded, "{account} received {amount} of newly minted TAO"),
+    (EventKind::Transfer, "{from} sent {amount} to {to}"),
     (
-        "StakeAdded",
+        EventKind::StakeAdded,
         "{coldkey} bought {alpha_out} for {tao_in}, at {price}, with {hotkey} on subnet {netuid}; pool fee {fee}",
     ),
     (
-        "StakeRemoved",
+        EventKind::StakeRemoved,
         "{coldkey} sold {alpha_in} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}; pool fee {fee}",
     ),
     (
-        "StakeMoved",
+        EventKind::StakeMoved,
         "{coldkey} moved stake worth {tao} from {origin_hotkey} on subnet {origin_netuid} to {destination_hotkey} on \
          subnet {destination_netuid}",
     ),
-    ("EthereumExecuted", "{from} called {to} and used {gas_used} gas. {reason}"),
-    ("ContractCreated", "{address} has the account {account}"),
-    ("ContractLog", "{address} {log}"),
-    ("PricePaid", "{who} paid {amount} in addition to the fee"),
+    (EventKind::EthereumExecuted, "{from} called {to} and used {gas_used} gas. {reason}"),
+    (EventKind::ContractCreated, "{address} has the account {account}"),
+    (EventKind::ContractLog, "{address} {log}"),
+    (EventKind::PricePaid, "{who} paid {amount} in addition to the fee"),
     (
-        "ProxyAdded",
+        EventKind::ProxyAdded,
         "{delegatee} is a proxy of {delegator}, of the type {proxy_type} and with a delay of {delay}",
     ),
-    ("ProxyRemoved", "{delegatee} is no longer a proxy of {delegator} of the type {proxy_type}"),
-    ("ProxyExecuted", "a proxy acted for {real}{failure}"),
-    ("FeePaidBy", "{who} paid the fee"),
-    ("NeuronRegistered", "{hotkey} got UID {uid} on subnet {netuid}"),
-    ("NeuronRemoved", "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}"),
+    (EventKind::ProxyRemoved, "{delegatee} is no longer a proxy of {delegator} of the type {proxy_type}"),
+    (EventKind::ProxyExecuted, "a proxy acted for {real}{failure}"),
+    (EventKind::FeePaidBy, "{who} paid the fee"),
+    (EventKind::NeuronRegistered, "{hotkey} got UID {uid} on subnet {netuid}"),
     (
-        "NetworkPruned",
+        EventKind::NeuronRemoved,
+        "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}",
+    ),
+    (
+        EventKind::NetworkPruned,
         "subnet {netuid} ({name}) was removed when {by} created a subnet; its moving price was {moving_price}",
     ),
-    ("WeightsSet", "{hotkey} (UID {uid}) set weights on subnet {netuid}, mechanism {mechanism}"),
-    (MINERS_PAID, "on subnet {netuid}: {earnings}"),
-    ("RootClaimed", "{coldkey} got {tao} of root stake and kept {alpha}"),
-    ("BasketDeposited", "root dividends worth {tao} entered the basket of {hotkey}"),
-    ("BasketStakedIn", "{coldkey} paid {tao} for shares worth {value} in the basket of {hotkey}"),
-    ("BasketClaimed", "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
+    (EventKind::WeightsSet, "{hotkey} (UID {uid}) set weights on subnet {netuid}, mechanism {mechanism}"),
+    (EventKind::IncentiveAlphaEmittedToMiners, "on subnet {netuid}: {earnings}"),
+    (EventKind::RootClaimed, "{coldkey} got {tao} of root stake and kept {alpha}"),
+    (EventKind::BasketDeposited, "root dividends worth {tao} entered the basket of {hotkey}"),
+    (EventKind::BasketStakedIn, "{coldkey} paid {tao} for shares worth {value} in the basket of {hotkey}"),
+    (EventKind::BasketClaimed, "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
 ];
 
 /// The templates that replace those of [`SENTENCES`] on the root network, which has no pool and no alpha.
-const ON_ROOT: [(&str, &str); 2] = [
-    ("StakeAdded", "{coldkey} staked {tao_in} with {hotkey} on root"),
-    ("StakeRemoved", "{coldkey} unstaked {tao_out} from {hotkey} on root"),
+const ON_ROOT: [(EventKind, &str); 2] = [
+    (EventKind::StakeAdded, "{coldkey} staked {tao_in} with {hotkey} on root"),
+    (EventKind::StakeRemoved, "{coldkey} unstaked {tao_out} from {hotkey} on root"),
 ];
 
 /// The fields of an event, parsed from its JSON.
@@ -84,7 +88,8 @@ pub(crate) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
 
 /// Whether an event is a claim of root dividends whose amounts are all 0. Most blocks have such events.
 pub(crate) fn is_empty_claim(event: &proto::Event) -> bool {
-    event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
+    event.name == EventKind::RootClaimed.name()
+        && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
 }
 
 /// Rewrites the events of a transaction to show Ethereum addresses instead of accounts. An account is replaced only if
@@ -98,7 +103,7 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
     // `ContractCreated` states which account belongs to an address, so it stays. In the other events, replace every
     // quoted string that is one of these accounts.
     let mut events = events.to_vec();
-    for event in events.iter_mut().filter(|event| event.name != "ContractCreated") {
+    for event in events.iter_mut().filter(|event| event.name != EventKind::ContractCreated.name()) {
         let parts = event.fields_json.split('"').map(|part| addresses.get(part).map_or(part, String::as_str));
         event.fields_json = parts.collect::<Vec<_>>().join("\"");
     }
@@ -121,7 +126,9 @@ pub(crate) async fn add_hotkeys(
 
     // The hotkeys of each subnet are fetched only once.
     let mut subnets = BTreeMap::new();
-    let has_uids = |event: &&mut proto::Event| ["WeightsSet", MINERS_PAID].contains(&event.name.as_str());
+    let has_uids = |event: &&mut proto::Event| {
+        [EventKind::WeightsSet.name(), MINERS_PAID].contains(&event.name.as_str())
+    };
     for event in events.iter_mut().filter(has_uids) {
         let Some(netuid) = event.netuid.and_then(|netuid| u16::try_from(netuid).ok()) else { continue };
         let hotkeys = match subnets.entry(netuid) {
@@ -231,7 +238,7 @@ const JOINER: &str = "\u{ffff}";
 /// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
 fn text(event: &str, field: &str, value: &Value, names: &Names) -> String {
     // Sentences are summaries. A list of fields stays exact, because it may be a call that the reader must approve.
-    let has_sentence = SENTENCES.iter().any(|(name, _)| *name == event);
+    let has_sentence = SENTENCES.iter().any(|(kind, _)| kind.name() == event);
 
     match (value, value.as_u64()) {
         (_, Some(number)) => match (field, unit(event, field)) {
@@ -294,7 +301,7 @@ fn describe(event: &proto::Event, names: &Names) -> String {
 
     let is_on_root = fields.get("netuid") == Some(&json!(0));
     let root_templates: &[_] = if is_on_root { &ON_ROOT } else { &[] };
-    let template = root_templates.iter().chain(&SENTENCES).find(|(name, _)| *name == event.name);
+    let template = root_templates.iter().chain(&SENTENCES).find(|(kind, _)| kind.name() == event.name);
 
     template
         .and_then(|(_, template)| fill_template(template, &event.name, &fields, names))

@@ -29,6 +29,7 @@ use std::{
     fmt::Write,
     time::{Duration, UNIX_EPOCH},
 };
+use taonet_chain::event::EventKind;
 use taonet_node::proto;
 
 pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
@@ -131,7 +132,7 @@ pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: &Names) ->
 
 /// Adds up the `PricePaid` events of a transaction. These are charges in addition to the transaction fee.
 pub(crate) fn price_paid(events: &[proto::Event]) -> Option<u64> {
-    let paid = events.iter().filter(|event| event.name == "PricePaid");
+    let paid = events.iter().filter(|event| event.name == EventKind::PricePaid.name());
     paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)
 }
 

@@ -18,9 +18,9 @@ use clap::Args;
 use serde::Serialize;
 use taonet_chain::{
     AccountId, Call, CallError,
-    params::{Param, runtimes::Runtime},
+    params::{Param, ParamId},
 };
-use taonet_node::{ApiError, Client, proto::Parameters};
+use taonet_node::{ApiError, Client};
 use taonet_subnets::emission::split::{Split, WHOLE};
 
 pub(super) fn commands() -> Vec<ChainCommand> {
@@ -56,7 +56,7 @@ pub(super) struct SetSplit {
 /// parse it.
 fn part(text: &str) -> Result<u64, &'static str> {
     let parsed = if text.ends_with('%') {
-        Param::by_name("split_owner").and_then(|param| param.parse(text))
+        Param::by_id(ParamId::split_owner).and_then(|param| param.parse(text))
     } else {
         None
     };
@@ -94,22 +94,18 @@ async fn read(client: &Client, netuid: u16) -> Result<Split, ApiError> {
 
     let network = client.parameters(None).await?;
     let subnet = client.parameters(Some(netuid)).await?;
-    let value = |of: &Parameters, name: &str| {
-        let text = &of.parameters.iter().find(|param| param.name == name)?.value;
-        u64::try_from(Param::by_name(name)?.parse(text)?).ok()
-    };
 
-    let runtime = value(&network, "runtime").and_then(|number| u32::try_from(number).ok());
-    if !runtime.is_some_and(|number| Runtime::up_to(number).owner_split) {
-        let has_cut = value(&subnet, "owner_cut_enabled") == Some(1);
-        let cut = if has_cut { value(&network, "subnet_owner_cut") } else { None };
-        return Ok(Split::with_owner_cut(cut.and_then(|cut| cut.try_into().ok()).unwrap_or(0)));
+    if !network.runtime()?.owner_split {
+        let has_cut = subnet.value(ParamId::owner_cut_enabled)?;
+        let cut = if has_cut { network.value(ParamId::subnet_owner_cut)? } else { 0 };
+        return Ok(Split::with_owner_cut(cut));
     }
 
-    let names = ["split_burn", "split_recycle", "split_owner", "split_validator"];
-    let parts = names.map(|name| value(&subnet, name).unwrap_or(0));
-    let [burn, recycle, owner, validator] = parts;
-    Ok(Split { burn, recycle, owner, validator, miner: miners_part(&parts) })
+    let burn = subnet.value(ParamId::split_burn)?;
+    let recycle = subnet.value(ParamId::split_recycle)?;
+    let owner = subnet.value(ParamId::split_owner)?;
+    let validator = subnet.value(ParamId::split_validator)?;
+    Ok(Split { burn, recycle, owner, validator, miner: miners_part(&[burn, recycle, owner, validator]) })
 }
 
 /// A split in fractions. `weights` are its exact parts, in (2^64 - 1)ths.

@@ -27,7 +27,12 @@ use crate::cli::{
 };
 use clap::Args;
 use std::num::NonZeroUsize;
-use taonet_chain::{AccountId, Call, Code, Hash, call::SubnetIdentity, ledger::subnets::ROOT, params::Param};
+use taonet_chain::{
+    AccountId, Call, Code, Hash,
+    call::SubnetIdentity,
+    ledger::subnets::ROOT,
+    params::{ParamId, rules::Registration},
+};
 use taonet_node::{ApiError, ErrorName};
 use taonet_subnets::{amount::Tao, yuma::mechanisms::WHOLE};
 
@@ -93,9 +98,7 @@ pub(super) fn administration() -> Vec<ChainCommand> {
             .about("Request an early epoch; the subnet's owner signs")
             .also("subnets trigger-epoch"),
         tx("set-mechanism-count", |MechanismCount { subnet, count }, _, _| {
-            let param = Param::by_name("mechanism_count").map(|param| param.id);
-            let param = param
-                .ok_or_else(|| ApiError::invalid("unknown parameter `mechanism_count`", "Update taonet."))?;
+            let param = ParamId::mechanism_count;
             Ok(Call::SetParam { netuid: Some(subnet.netuid()), param, value: count.into() })
         })
         .about("Set the number of a subnet's mechanisms; its owner signs")
@@ -303,19 +306,16 @@ async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> 
         );
         Err(ApiError::named(Code::Disabled, ErrorName::WorkDoesNotPay, sentence, &hint))
     };
-    if session.parameter(None, "pow_registration").await? != "true" {
+    if !session.client.parameter::<bool>(None, ParamId::pow_registration).await? {
         return disabled("proof-of-work registration is disabled", "pow_registration true");
     }
-    if netuid == ROOT || session.parameter(Some(netuid), "registration_rule").await? != "interval" {
+    let parameters = session.client.parameters(Some(netuid)).await?;
+    if netuid == ROOT || !parameters.value::<Registration>(ParamId::registration_rule)?.uses_intervals() {
         let sentence = format!("proof-of-work registration is disabled on subnet {netuid}");
         return disabled(&sentence, "registration_rule interval --netuid NETUID");
     }
 
-    let difficulty = session.parameter(Some(netuid), "difficulty").await?;
-    let difficulty = difficulty.parse().map_err(|_| {
-        let hint = "Check that the node has the same version as this program.";
-        ApiError::invalid(format!("invalid difficulty `{difficulty}`"), hint)
-    })?;
+    let difficulty = parameters.value(ParamId::difficulty)?;
 
     // Reject an invalid coldkey now, before the search begins.
     account_or(on.coldkey.as_ref(), signer, &session.names)?;

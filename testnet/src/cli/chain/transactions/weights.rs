@@ -40,6 +40,7 @@ use taonet_chain::{
     calls::{COMMIT_REVEAL_VERSION, check_revealed},
     encoding::expect_serialized,
     ledger::{epochs::Mechanism, subnets::ROOT},
+    params::ParamId,
 };
 use taonet_node::{ApiError, ErrorName, proto};
 use taonet_subnets::yuma::{
@@ -307,7 +308,7 @@ impl Commit {
 }
 
 async fn uses_commit_reveal(session: &Session, netuid: u16) -> Result<bool, ApiError> {
-    Ok(session.parameter(Some(netuid), "commit_reveal_enabled").await? == "true")
+    session.client.parameter(Some(netuid), ParamId::commit_reveal_enabled).await
 }
 
 /// Fails if the subnet does not use commit-reveal.
@@ -519,9 +520,12 @@ async fn commit_timelocked(session: &Session, mut args: Timelocked, signer: Acco
     let netuid = args.weights.subnet.netuid();
     args.weights.prepare_commit(session, signer).await?;
 
-    let genesis = Hash::from_hex(&client.status().await?.genesis).unwrap_or_default();
+    let genesis = Hash::from_hex(&client.status().await?.genesis).ok_or_else(|| {
+        let hint = "Check that the node has the same version as this program.";
+        ApiError::invalid("cannot read the node's genesis hash", hint)
+    })?;
     let subnet = client.subnet(netuid).await?;
-    let period: u64 = session.parameter(Some(netuid), "reveal_period").await?.parse().unwrap_or(1);
+    let period: u64 = client.parameter(Some(netuid), ParamId::reveal_period).await?;
 
     // The weights take effect in the epoch that ends the reveal period. The next epoch is the first of that period.
     let next = subnet.next_epoch_block.unwrap_or(subnet.height);

@@ -13,7 +13,7 @@ use crate::cli::{
     input::names::quoted,
     output::{Output, exact, grouped, shorten},
 };
-use taonet_chain::Hash;
+use taonet_chain::{Hash, event::EventKind};
 use taonet_node::{ApiError, ErrorName, proto};
 
 /// The number of blocks on one page of their list.
@@ -69,10 +69,11 @@ fn joined(items: impl Iterator<Item = Text>) -> Option<Text> {
 
 /// Names the epochs that ran in a block, if any did.
 fn epochs(block: &proto::Block) -> Option<Text> {
-    let mut epochs = block.events.iter().filter(|event| event.name == "EpochRan").filter_map(|event| {
-        let index = screens::fields(event).get("index")?.as_u64()?;
-        Some(text(format!("#{} of ", grouped(index))) + to_subnet(event.netuid?))
-    });
+    let mut epochs =
+        block.events.iter().filter(|event| event.name == EventKind::EpochRan.name()).filter_map(|event| {
+            let index = screens::fields(event).get("index")?.as_u64()?;
+            Some(text(format!("#{} of ", grouped(index))) + to_subnet(event.netuid?))
+        });
 
     let named = joined(epochs.by_ref().take(MAX_EPOCHS))?;
     Some(match epochs.count() {

@@ -1,0 +1,25 @@
+//! Checks the name by which a user filters events. A misspelled one matches nothing, which could let a test pass.
+
+use crate::cli::output::printable;
+use taonet_chain::{event::EventKind, params::Param};
+use taonet_simulator::scenario::file::nearest;
+
+/// A warning if no event has this name. It is not an error, because a node of a later release may have more events.
+pub(crate) fn warning(name: &str) -> Option<String> {
+    // `ParamSet` appears under a name of its own for each parameter.
+    let kinds = EventKind::ALL.iter().filter(|kind| **kind != EventKind::ParamSet);
+    let mut known = Vec::from_iter(kinds.map(|kind| kind.name().to_owned()));
+    known.extend(Param::all().map(Param::event_name));
+    if known.iter().any(|known| known == name) {
+        return None;
+    }
+
+    let hint = if name == EventKind::ParamSet.name() {
+        "each parameter has its own, such as `TempoSet`".to_owned()
+    } else if let Some(right) = nearest(name, known.iter().map(String::as_str)) {
+        format!("did you mean `{right}`?")
+    } else {
+        "leave out the name to see all events".to_owned()
+    };
+    Some(format!("no event is called `{}`; {hint}", printable(name)))
+}
