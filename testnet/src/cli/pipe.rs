@@ -16,13 +16,13 @@
 
 mod answers;
 pub(super) mod command_lines;
-mod extras;
-mod functions;
+mod function_neurons;
+mod neuron_details;
 mod node;
+mod profit_and_loss;
 mod programs;
 mod reads;
 mod report;
-mod results;
 mod sim;
 
 use super::{

@@ -15,8 +15,8 @@
 //! `ChainCommand::plan` for the call, and does everything from the dry run to the receipt.
 
 use super::{
-    effects::successor::Swap,
-    omitted,
+    effects::coldkey_swap::Swap,
+    missing_arguments,
     session::{Plan, PlannedCall, Session},
     signing::Signing,
 };
@@ -167,7 +167,7 @@ impl ChainCommand {
         }
 
         let mut signing: Signing = read(matches)?;
-        signing.omitted_hotkey = omitted::hotkey_flag(&(self.arguments)(Command::new("")), matches);
+        signing.omitted_hotkey = missing_arguments::hotkey_flag(&(self.arguments)(Command::new("")), matches);
         if self.needs_ed25519 {
             signing.key = signing.key.as_deref().map(|text| session.names.as_ed25519(text));
         }

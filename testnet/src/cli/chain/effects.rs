@@ -10,11 +10,11 @@
 //! needs an arm in its finder too. The two states are those around the whole block, and so include the effects of its
 //! other transactions.
 
+pub(crate) mod coldkey_swap;
 mod keys;
 mod stakes;
-pub(crate) mod successor;
 
-use super::{proxied, session::Session};
+use super::{proxy_calls, session::Session};
 use crate::cli::{
     input::names::Names,
     output::{for_stderr, grouped},
@@ -119,7 +119,7 @@ pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
 
 /// Unwraps proxy calls and an impersonation. Returns the account for which the inner call is made, and that call.
 pub(super) fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
-    match proxied::innermost(signer, call) {
+    match proxy_calls::innermost(signer, call) {
         (_, Call::DevImpersonate { account, call }) => (*account, call.call()),
         innermost => innermost,
     }

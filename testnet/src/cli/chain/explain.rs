@@ -6,17 +6,17 @@
 //! module analyze it, and prints the result as JSON or through `screen`. The chain does not store an epoch's
 //! intermediate values, so `execute` runs the epoch's block again in this process and traces it.
 //!
-//! The submodules add more methods to `Node`: `causes` finds *shortfalls* (rewards that a participant did not get, and
-//! why), `past` reads earlier blocks, `market` explains prices and stakers, and `first_epoch` waits for an epoch.
+//! The submodules add more methods to `Node`: `shortfalls` finds rewards that a participant did not get, and why.
+//! `earlier_blocks` reads the past, `market` explains prices and stakers, and `first_epoch` waits for an epoch.
 //!
 //! A `PastState` (from `state_after`) fetches its entries from the node as they are read. A failed request looks like a
 //! missing entry, and is reported only by `finish`. So call `finish` after the last read and before using the result.
 
-mod causes;
+mod earlier_blocks;
 mod first_epoch;
 mod market;
-mod past;
 pub(crate) mod roles;
+mod shortfalls;
 pub(crate) mod terms;
 
 use super::{calls, screens, signing::print_executed};

@@ -1,6 +1,7 @@
 //! The commands that talk to one node: queries, transactions and explanations.
 
 pub(crate) mod ask;
+mod authority_warnings;
 mod calls;
 pub(crate) mod commands;
 pub(crate) mod effects;
@@ -8,12 +9,11 @@ pub(crate) mod event_names;
 pub(crate) mod explain;
 pub(crate) mod history;
 pub(crate) mod market_note;
-mod omitted;
+mod missing_arguments;
 mod proof;
-pub(crate) mod proxied;
+pub(crate) mod proxy_calls;
 pub(crate) mod queries;
 pub(crate) mod screens;
-mod seats;
 pub(crate) mod session;
 pub(crate) mod signing;
 pub(crate) mod transactions;

@@ -15,11 +15,11 @@
 //! - `send` prints the warnings, ends there with `--dry-run`, and otherwise asks for confirmation.
 //! - `submit` stores the secret of a commit, submits the call, waits for the receipt, and prints it with its remarks.
 //!
-//! `proxied::innermost` unwraps proxy calls, so that a check sees the real call and the account that makes it. The
+//! `proxy_calls::innermost` unwraps proxy calls, so that a check sees the real call and the account that makes it. The
 //! wrappers from `stalled` say what a slow step is waiting for, and notice a transaction that the node has lost.
 
 use super::{
-    effects, omitted, proxied, screens, seats,
+    authority_warnings, effects, missing_arguments, proxy_calls, screens,
     session::{Plan, PlannedCall, SecretFile, Session},
 };
 use crate::cli::{
@@ -161,7 +161,7 @@ impl Session {
 
         let origin = key.account();
         let plan = match self.names.optional(signing.proxy_for.as_ref())? {
-            Some(real) => proxied::through(self, real, origin, plan(real).await?).await?,
+            Some(real) => proxy_calls::through(self, real, origin, plan(real).await?).await?,
             None => plan(origin).await?,
         };
 
@@ -180,14 +180,14 @@ impl Session {
 
         // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
         // less than a second. Such a registration has no price to show anyway.
-        let (actor, inner_call) = proxied::innermost(origin, &call);
+        let (actor, inner_call) = proxy_calls::innermost(origin, &call);
         let sent = if matches!(inner_call, Call::Register { .. }) && status.dev && !signing.dry_run {
             self.submit(&signer, plan, &signing, &status).await
         } else {
             let forecast = self.forecast(&signer, &call).await;
             if let Err(error) = &forecast
                 && let Some(refusal) =
-                    omitted::explain(self, actor, inner_call, signing.omitted_hotkey, error).await?
+                    missing_arguments::explain(self, actor, inner_call, signing.omitted_hotkey, error).await?
             {
                 return Err(refusal);
             }
@@ -211,7 +211,7 @@ impl Session {
         let mut forecast = stalled::waiting_for(self.output, "the node's dry run", dry_run).await?;
 
         let error = forecast.error.clone().map(ApiError::from);
-        if let Some(error) = error.or_else(|| proxied::inner_error(&forecast.events)) {
+        if let Some(error) = error.or_else(|| proxy_calls::inner_error(&forecast.events)) {
             return Err(error);
         }
 
@@ -227,8 +227,11 @@ impl Session {
         };
 
         // Only the proxy's own call can tell how long an announcement must still wait.
-        let (origin, call) =
-            if known == CallError::Unannounced { (origin, &call) } else { proxied::innermost(origin, &call) };
+        let (origin, call) = if known == CallError::Unannounced {
+            (origin, &call)
+        } else {
+            proxy_calls::innermost(origin, &call)
+        };
 
         let call = call.clone();
         let advice = self
@@ -246,7 +249,7 @@ impl Session {
         signing: &Signing,
         status: &Status,
     ) -> Result<(), ApiError> {
-        let (actor, call) = proxied::innermost(signer.account(), &plan.call);
+        let (actor, call) = proxy_calls::innermost(signer.account(), &plan.call);
         self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
 
@@ -259,7 +262,8 @@ impl Session {
         }
 
         let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
-        let stops = seats::foresee(self, signer.account(), &plan.call, status, signing.dry_run).await?;
+        let stops =
+            authority_warnings::foresee(self, signer.account(), &plan.call, status, signing.dry_run).await?;
 
         if signing.dry_run {
             let forecast = forecast?;
@@ -347,7 +351,7 @@ impl Session {
 
         // A proxy's transaction succeeds even if its inner call fails, but the command must fail then.
         executed.error =
-            executed.error.or(proxied::inner_error(&executed.events).map(|error| error.to_detail()));
+            executed.error.or(proxy_calls::inner_error(&executed.events).map(|error| error.to_detail()));
         let executed = executed.into_result().inspect_err(|_| remove())?;
 
         for file in revealed {

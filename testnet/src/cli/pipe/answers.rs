@@ -2,7 +2,7 @@
 //!
 //! A struct that has the name of a Python class has that class's fields, which the Python reference explains.
 
-use super::extras::Extra;
+use super::neuron_details::NeuronDetails;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ pub(super) struct Neuron {
     #[serde(flatten)]
     pub(super) metrics: NeuronMetrics,
     #[serde(flatten)]
-    pub(super) details: Option<Extra>,
+    pub(super) details: Option<NeuronDetails>,
 }
 
 /// The fields that [`Neuron`] and [`EpochRow`] share.

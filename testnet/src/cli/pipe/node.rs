@@ -14,10 +14,10 @@
 
 use super::{
     answers::{Answer, encode},
-    extras,
+    neuron_details,
+    profit_and_loss::Results,
     reads::{Chain, Get, Metagraph, OfState, advice, participant},
     report,
-    results::Results,
 };
 use crate::cli::{
     chain::{
@@ -214,7 +214,7 @@ struct RemoteBlock<'a> {
     height: u64,
 }
 
-impl extras::LastBlock for RemoteBlock<'_> {
+impl neuron_details::LastBlock for RemoteBlock<'_> {
     fn height(&self) -> u64 {
         self.height
     }
@@ -230,7 +230,8 @@ impl Chain for BlockingClient {
         let subnet = answer.subnet.clone().unwrap_or_default();
 
         let state = self.state_after(subnet.height);
-        let extras = extras::read(&state, &RemoteBlock { client: self, height: subnet.height }, netuid);
+        let details =
+            neuron_details::read(&state, &RemoteBlock { client: self, height: subnet.height }, netuid);
         if let Err(error) = state.finish() {
             // A revert may have taken that block back, or fast mining may have left it behind.
             let has_moved = self.ask(Client::status)?.height != subnet.height;
@@ -241,15 +242,15 @@ impl Chain for BlockingClient {
             };
         }
 
-        let mut extras = extras?;
+        let mut details = details?;
         for neuron in answer.neurons.iter().filter(|neuron| screens::is_withheld(&answer, neuron)) {
             let hotkey = neuron.hotkey.parse().unwrap_or_default();
             let withheld = mined(self, &subnet, neuron)?;
-            extras.entry(hotkey).or_default().withheld = withheld;
+            details.entry(hotkey).or_default().withheld = withheld;
         }
 
         let mut metagraph = Metagraph::from(answer);
-        metagraph.extras = extras;
+        metagraph.details = details;
         Ok(metagraph)
     }
 

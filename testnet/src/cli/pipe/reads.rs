@@ -6,7 +6,7 @@
 
 use super::{
     answers::{self, Answer, EpochRow, MatrixRow, NeuronMetrics, encode},
-    extras::Extras,
+    neuron_details::DetailsByHotkey,
 };
 use crate::cli::{
     chain::{event_names, screens},
@@ -338,13 +338,13 @@ pub(super) struct Metagraph {
     price: f64,
     neurons: Vec<proto::Neuron>,
     /// More facts by hotkey. They are empty after a conversion, and each `Chain::metagraph` fills them in.
-    pub(super) extras: Extras,
+    pub(super) details: DetailsByHotkey,
 }
 
 impl Metagraph {
     pub(super) fn into_answer(self, names: &Names) -> answers::Metagraph {
         let mut details =
-            BTreeMap::from_iter(self.extras.into_iter().map(|(hotkey, own)| (hotkey.to_string(), own)));
+            BTreeMap::from_iter(self.details.into_iter().map(|(hotkey, own)| (hotkey.to_string(), own)));
         let row = |neuron: proto::Neuron| answers::Neuron {
             uid: neuron.uid,
             name: names.of(&neuron.hotkey),
@@ -389,7 +389,7 @@ impl From<proto::Metagraph> for Metagraph {
             epochs: subnet.epochs,
             price,
             neurons: answer.neurons,
-            extras: Extras::new(),
+            details: DetailsByHotkey::new(),
         }
     }
 }
@@ -442,7 +442,7 @@ impl Snapshot {
             epochs: self.subnet.epochs.ran,
             price,
             neurons,
-            extras: Extras::new(),
+            details: DetailsByHotkey::new(),
         }
     }
 }

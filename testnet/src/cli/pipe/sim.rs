@@ -18,17 +18,17 @@
 
 use super::{
     answers::{Answer, Rewards, ScoreRequest, Stakes, encode},
-    extras::{self, Commitment},
-    functions::{self, Functions, Member, Vote},
+    function_neurons::{self, Functions, Member, Vote},
+    neuron_details::{self, Commitment},
     of_harness,
+    profit_and_loss::Results,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
     report,
-    results::Results,
 };
 use crate::cli::{
     chain::{
         commands::{Action, ChainCommand},
-        effects::successor::Swap,
+        effects::coldkey_swap::Swap,
     },
     input::names::Names,
 };
@@ -337,8 +337,9 @@ impl Simulation {
             }
             Control::SetWeights { netuid, hotkey, scores } => {
                 let key = self.names.key(&hotkey)?;
-                let weights = functions::scaled(&scores);
-                let call = functions::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
+                let weights = function_neurons::scaled(&scores);
+                let call =
+                    function_neurons::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
                 encode(now.send(key, call)?)
             }
             Control::Receipt { id } => now.receipt(&Hash::from_hex(&id).unwrap_or_default())?,
@@ -393,7 +394,7 @@ impl Simulation {
     fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<ValidatorScores>>) -> Answer {
         let now = &mut self.now;
         if let Some(scores) = scores {
-            let scores = scores.iter().map(|own| (own.number, functions::scaled(&own.scores)));
+            let scores = scores.iter().map(|own| (own.number, function_neurons::scaled(&own.scores)));
             let votes = now.functions.answer(scores.collect());
             now.vote(&self.genesis, votes)?;
         }
@@ -448,7 +449,7 @@ impl Simulation {
             let serves = |neuron: &query::NeuronInfo| neuron.axon.as_ref().and_then(roles::address).is_some();
             let neurons =
                 all.iter().map(|neuron| (neuron.hotkey, neuron.registered_at, serves(neuron))).collect();
-            let commitments = extras::commitments(now.sim.state(), &now.sim, netuid)?;
+            let commitments = neuron_details::commitments(now.sim.state(), &now.sim, netuid)?;
             let known = KnownNeurons { neurons, commitments };
             if self.known.get(&netuid) != Some(&known) {
                 changed.insert(netuid, now.metagraph(netuid)?.into_answer(&self.names));
@@ -507,7 +508,7 @@ impl World {
     /// Sends the validators' weights. [`World::make_block`] checks their results.
     fn vote(&mut self, genesis: &Hash, votes: Vec<Vote>) -> Result<(), ApiError> {
         for (Member { name, netuid, key, .. }, weights) in votes {
-            let call = functions::weights_call(&self.sim, genesis, netuid, key.account(), weights);
+            let call = function_neurons::weights_call(&self.sim, genesis, netuid, key.account(), weights);
             match self.send(key, call) {
                 Ok(id) => self.votes.push((name, id)),
                 Err(error) if PASSING_ERRORS.iter().any(|passing| passing.name() == error.name) => {}
@@ -600,14 +601,14 @@ impl World {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
         let now = Snapshot::read(self.sim.state(), self.sim.height(), netuid);
         let mut metagraph = now.ok_or(CallError::SubnetNotExists)?.metagraph();
-        metagraph.extras = extras::read(self.sim.state(), &self.sim, netuid)?;
+        metagraph.details = neuron_details::read(self.sim.state(), &self.sim, netuid)?;
 
         // Add what the last epoch has withheld from each hotkey.
         if let Some((_, payout)) = self.epochs_of(netuid).next() {
             let all =
                 payout.payments.keys().flatten().map(|hotkey| (*hotkey, payout.sum(*hotkey, is_withheld)));
             for (hotkey, alpha) in all.filter(|(_, alpha)| *alpha > 0) {
-                metagraph.extras.entry(hotkey).or_default().withheld = whole(alpha);
+                metagraph.details.entry(hotkey).or_default().withheld = whole(alpha);
             }
         }
 

@@ -261,7 +261,7 @@ struct SwapHotkey {
     keep_stake: bool,
 }
 
-// `effects/successor.rs` looks this argument up by the id `new_coldkey`, to check a swap before it is announced.
+// `effects/coldkey_swap.rs` looks this argument up by the id `new_coldkey`, to check a swap before it is announced.
 #[derive(Args)]
 struct NewColdkey {
     /// The new coldkey

@@ -3,7 +3,7 @@
 
 use super::{
     arguments::{HotkeyOnSubnet, Subnet},
-    work::{Sealer, solve},
+    proof_of_work::{Sealer, solve},
 };
 use crate::cli::{
     chain::{

@@ -6,15 +6,15 @@
 mod accounts;
 mod arguments;
 mod baskets;
-mod for_contracts;
+mod contract_data;
 mod governance;
 mod miners;
+mod proof_of_work;
 mod proxies;
 mod split;
 mod stake;
 mod subnets;
 mod weights;
-mod work;
 
 use super::commands::{ChainCommand, tx};
 use clap::Args;
@@ -38,7 +38,7 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
         miners::commands(),
         split::commands(),
         weights::commands(),
-        for_contracts::commands(),
+        contract_data::commands(),
         proxies::commands(),
         governance::commands(),
         governance::proposal_commands(),

@@ -12,7 +12,7 @@ use super::{arguments::account_or, governance::inner_plan};
 use crate::cli::{
     chain::{
         commands::{ChainCommand, local, plan_tx, stream, tx},
-        proxied::{grants, with_type},
+        proxy_calls::{grants, with_type},
         queries::Account,
         session::{Plan, PlannedCall, Session},
     },

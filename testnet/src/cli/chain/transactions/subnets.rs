@@ -7,7 +7,7 @@
 //! 2. A node knows the final hash of a block only once the next block is decided. So `register-pow` waits for the next
 //!    block before it submits a solution. `register --pow`, the proof of runtime 495, need not wait.
 //!
-//! The search is `solve` in `work.rs`, and `miners.rs` builds the call for `register --pow`.
+//! The search is `solve` in `proof_of_work.rs`, and `miners.rs` builds the call for `register --pow`.
 //!
 //! In `tx(name, |arguments, signer, names| …)`, the closure builds the call, and `signing.rs` signs and sends it. The
 //! type of `arguments` is the clap struct with the command's options. `plan_tx` is for a command that must query the
@@ -16,7 +16,7 @@
 use super::{
     arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide},
     miners::register_by_work,
-    work::{Sealer, Solution, solve},
+    proof_of_work::{Sealer, Solution, solve},
 };
 use crate::cli::{
     chain::{

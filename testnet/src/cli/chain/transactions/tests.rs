@@ -3,10 +3,10 @@
 use super::{
     arguments::{Fraction, divide},
     governance::inner_line,
+    proof_of_work::Solution,
     stake::change_take,
     subnets::{Register, RegisterPow},
     weights::{Commit, RevealArgs, Secret, Timelocked, Weights, due, score},
-    work::Solution,
     *,
 };
 use crate::cli::{

@@ -17,10 +17,10 @@ use taonet_simulator::{
 };
 
 /// The details of a subnet's neurons, by hotkey. Most neurons have no entry.
-pub(super) type Extras = BTreeMap<AccountId, Extra>;
+pub(super) type DetailsByHotkey = BTreeMap<AccountId, NeuronDetails>;
 
 #[derive(Default, Serialize)]
-pub(super) struct Extra {
+pub(super) struct NeuronDetails {
     /// The alpha that the neuron mined but did not receive, because it belongs to the subnet's owner.
     pub(super) withheld: f64,
     collateral: f64,
@@ -77,8 +77,12 @@ fn opening_block(due: Due, state: &dyn StateRead, last: &dyn LastBlock) -> Resul
 }
 
 /// The commitments and the collateral of a subnet.
-pub(super) fn read(state: &dyn StateRead, last: &dyn LastBlock, netuid: u16) -> Result<Extras, ApiError> {
-    let mut all = Extras::new();
+pub(super) fn read(
+    state: &dyn StateRead,
+    last: &dyn LastBlock,
+    netuid: u16,
+) -> Result<DetailsByHotkey, ApiError> {
+    let mut all = DetailsByHotkey::new();
     for (hotkey, commitment) in commitments(state, last, netuid)? {
         all.entry(hotkey).or_default().commitment = Some(commitment);
     }
@@ -86,9 +90,9 @@ pub(super) fn read(state: &dyn StateRead, last: &dyn LastBlock, netuid: u16) -> 
     // Only the collateral of a hotkey's current owner is shown.
     for (coldkey, hotkey, entry) in collateral::of_subnet(state, netuid) {
         if stakes::owner(state, &hotkey) == Some(coldkey) {
-            let extra = all.entry(hotkey).or_default();
-            extra.collateral = whole(entry.locked.units());
-            extra.collateral_to_earn = whole(to_earn(&entry));
+            let details = all.entry(hotkey).or_default();
+            details.collateral = whole(entry.locked.units());
+            details.collateral_to_earn = whole(to_earn(&entry));
         }
     }
 
