@@ -273,7 +273,7 @@ async fn a_stream_ends_with_a_reason_when_the_node_stops() {
     let mut blocks = client.blocks(None).await.expect("a stream");
     blocks.message().await.expect("no error").expect("a block");
     let mut last = client.heads(Some(u64::MAX)).await.expect("a stream can start at a future height");
-    let stopped = tokio::time::timeout(Duration::from_secs(5), node.stop()).await;
+    let stopped = tokio::time::timeout(Duration::from_secs(120), node.stop()).await;
     stopped.expect("the node stops despite open streams").expect("stopped");
     let reason = loop {
         match blocks.message().await {

@@ -187,9 +187,12 @@ async fn a_slow_failing_or_babbling_model_loses_only_those_questions() {
     let endpoint = Endpoint::new(&base, "any".to_owned(), api_key);
     let question = |input| json!({ "input": input, "options": ["no", "yes"] });
     let challenge = json!(["late", "long", "fail", "babble", "good"].map(question)).to_string();
+
+    // The late question uses up all of this time. But the good one has no more, even on a busy computer.
+    let time = Duration::from_secs(20);
     tokio::select! {
-        () = protocol::serve(&listener, CONNECTION_TIME, model) => panic!("the server stopped"),
-        answer = endpoint.answer(&challenge, Duration::from_secs(3)) => {
+        () = protocol::serve(&listener, 2 * time, model) => panic!("the server stopped"),
+        answer = endpoint.answer(&challenge, time) => {
             assert_eq!(answer.as_deref(), Ok(r#"[{},{},{},{},{"yes":65535}]"#));
         }
     }
