@@ -128,9 +128,12 @@ fn names(code: &str, word: &str) -> bool {
 #[test]
 fn nothing_is_left_for_later() {
     let words = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("#[ign", "ore")];
+
+    // The suite `alone` runs the tests that are ignored for this reason.
+    let runs_alone = |line: &str| line.contains("ignore = \"must run alone");
     nothing(
         "these lines mark unfinished work",
-        &lines_where(|_, line| words.iter().any(|word| line.contains(word))),
+        &lines_where(|_, line| words.iter().any(|word| line.contains(word)) && !runs_alone(line)),
     );
 }
 
