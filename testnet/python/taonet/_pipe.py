@@ -34,6 +34,10 @@ def number(value: Any) -> Any:
     return value.item()
 
 
+# `json.dumps` would build an encoder for each request.
+ENCODER = json.JSONEncoder(allow_nan=False, check_circular=False, separators=(",", ":"), default=number)
+
+
 class Participant(NamedTuple):
     """What a name stands for. `coldkey` is its URI. Any other form of an account stays, for the program to read."""
 
@@ -66,8 +70,7 @@ class Pipe:
         message: object = arguments
         for word in reversed(request.split(".")):
             message = {word: message}
-        text = json.dumps(message, allow_nan=False, check_circular=False, separators=(",", ":"), default=number)
-        line = text.encode() + b"\n"
+        line = ENCODER.encode(message).encode() + b"\n"
 
         with self._lock:
             child, reply = self._child or self._start(), b""
@@ -85,7 +88,7 @@ class Pipe:
             remedy = "Read its error above. The package and the program `taonet` must have the same version."
             raise TaonetError("CommandFailed", f"`{program()} pipe` has ended", remedy)
 
-        answer = json.loads(reply)
+        answer = json.loads(reply.decode())
         if error := answer.get("error"):
             raise TaonetError(error["name"], error["sentence"], error["remedy"])
         return answer["result"]
