@@ -180,6 +180,7 @@ def swallows(miners):
         ({"file": {}}, "no list of subnets"),
         ({}, "nothing to run"),
         ({"only": "copy"}, "has no 'copy'"),
+        ({"only": "guessis"}, "Did you mean 'guesses'?"),
         ({"attacks": ["copies + flies"]}, "no attack 'flies'"),
         ({"attacks": [honest, honest]}, "two checks or attacks"),
         ({"attacks": [Attack("typo", [lambda turn: turn.wrok()])]}, "the attack 'typo' raises AttributeError"),
