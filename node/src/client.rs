@@ -36,7 +36,7 @@ use crate::{
         links_client::LinksClient, mine_request::Until, neuron_links_client::NeuronLinksClient,
     },
     rpc::{HEIGHT_HEADER, MAX_ANSWER_BYTES},
-    system::files,
+    system::{files, network_id::NetworkId},
 };
 use futures::future::BoxFuture;
 use std::{
@@ -61,7 +61,8 @@ use tonic::{
 /// A connection to a node. Clones share the connection.
 #[derive(Clone)]
 pub struct Client {
-    connection: Connection,
+    channel: transport::Channel,
+    headers: CommonHeaders,
     address: String,
     /// Queries read the state after this block; `None` stands for the last block.
     height: Option<u64>,
@@ -235,6 +236,17 @@ impl Client {
         Client { height: Some(height), ..self.clone() }
     }
 
+    /// A client that only a node of this network answers.
+    #[doc(hidden)]
+    pub fn only_for(mut self, network: Option<NetworkId>) -> Client {
+        self.headers.network = network;
+        self
+    }
+
+    fn connection(&self) -> Connection {
+        InterceptedService::new(self.channel.clone(), self.headers.clone())
+    }
+
     fn request<T>(&self, message: T) -> tonic::Request<T> {
         let mut request = tonic::Request::new(message);
         if let Some(height) = self.height {
@@ -244,24 +256,23 @@ impl Client {
     }
 
     fn chain(&self) -> ChainClient<Connection> {
-        ChainClient::new(self.connection.clone()).max_decoding_message_size(MAX_ANSWER_BYTES)
+        ChainClient::new(self.connection()).max_decoding_message_size(MAX_ANSWER_BYTES)
     }
 
     fn call_service(&self) -> proto::calls_client::CallsClient<Connection> {
-        proto::calls_client::CallsClient::new(self.connection.clone())
-            .max_decoding_message_size(MAX_ANSWER_BYTES)
+        proto::calls_client::CallsClient::new(self.connection()).max_decoding_message_size(MAX_ANSWER_BYTES)
     }
 
     fn development(&self) -> DevelopmentClient<Connection> {
-        DevelopmentClient::new(self.connection.clone())
+        DevelopmentClient::new(self.connection())
     }
 
     fn link_service(&self) -> LinksClient<Connection> {
-        LinksClient::new(self.connection.clone())
+        LinksClient::new(self.connection())
     }
 
     fn neuron_service(&self) -> NeuronLinksClient<Connection> {
-        NeuronLinksClient::new(self.connection.clone())
+        NeuronLinksClient::new(self.connection())
     }
 
     /// The address, as `http://host:port` or `https://host:port`.
@@ -394,17 +405,23 @@ const PING_INTERVAL: Duration = Duration::from_secs(5);
 /// How long the answer to a ping may take.
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A connection that sends the token, if there is one, with every request.
-type Connection = InterceptedService<transport::Channel, TokenHeader>;
+type Connection = InterceptedService<transport::Channel, CommonHeaders>;
 
-/// Adds the token to the headers of a request.
+/// What a client adds to every request.
 #[derive(Clone, Debug)]
-struct TokenHeader(Option<MetadataValue<Ascii>>);
+struct CommonHeaders {
+    token: Option<MetadataValue<Ascii>>,
+    network: Option<NetworkId>,
+}
 
-impl Interceptor for TokenHeader {
+impl Interceptor for CommonHeaders {
     fn call(&mut self, mut request: tonic::Request<()>) -> Result<tonic::Request<()>, Status> {
-        if let Some(header) = &self.0 {
-            request.metadata_mut().insert("authorization", header.clone());
+        if let Some(token) = &self.token {
+            request.metadata_mut().insert("authorization", token.clone());
+        }
+        if let Some(network) = self.network {
+            let digits = network.to_string().parse().map_err(|_| Status::internal("invalid network id"))?;
+            request.metadata_mut().insert(NetworkId::HEADER, digits);
         }
         Ok(request)
     }
@@ -467,12 +484,8 @@ impl Access {
             Ok::<_, ApiError>(header)
         };
 
-        let header = self.token.as_ref().map(header).transpose()?;
-        Ok(Client {
-            connection: InterceptedService::new(channel, TokenHeader(header)),
-            address,
-            height: None,
-        })
+        let token = self.token.as_ref().map(header).transpose()?;
+        Ok(Client { channel, headers: CommonHeaders { token, network: None }, address, height: None })
     }
 
     /// Checks an address, and returns the settings for connecting to it together with its full URL.

@@ -45,7 +45,7 @@ pub use operations::{calls::inner::find_call, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
 #[doc(hidden)]
-pub use system::{log_marks, pid_note, ports};
+pub use system::{log_marks, network_id::NetworkId, pid_note, ports};
 
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
 pub mod proto {

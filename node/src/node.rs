@@ -33,7 +33,7 @@ use crate::{
     },
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
     store::{Checkpoints, RocksStore, Syncs},
-    system::connections::listen,
+    system::{connections::listen, network_id::NetworkId},
 };
 use branches::Branches;
 use futures::future::{FutureExt, OptionFuture};
@@ -168,6 +168,7 @@ pub(crate) async fn start(
         node: config.key.account(),
         genesis: config.genesis.clone(),
         genesis_hash,
+        network_id: NetworkId::of_node(&config.dir),
         branch: watch::Sender::new(branch),
         metrics: Metrics::new(registry),
         peers: peers.peers.clone(),
@@ -406,7 +407,8 @@ async fn join_peers(
         limits: taonet_p2p::Limits::default(),
         link_faults: links::load(&config.dir, &config.genesis)?,
     };
-    Ok(taonet_p2p::spawn(settings, registry).await?)
+    let extras = taonet_p2p::Extras { network_id: NetworkId::among_peers(&config.dir).map(|id| id.0) };
+    Ok(taonet_p2p::spawn_with(settings, extras, registry).await?)
 }
 
 impl Handle {

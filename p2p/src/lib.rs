@@ -43,6 +43,7 @@ mod config;
 mod dialer;
 mod faults;
 mod gossip;
+mod identity;
 mod messages;
 mod metrics;
 mod network;
@@ -58,6 +59,8 @@ pub use address::Address;
 pub use config::Limits;
 pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
 pub use network::{Config, Network, spawn};
+#[doc(hidden)]
+pub use network::{Extras, spawn_with};
 pub use queue::{Event, Events, GossipId};
 #[doc(hidden)]
 pub use reports::{NoAnswer, Reports};

@@ -9,6 +9,7 @@ use crate::{
     codec::Names,
     config::{COMMAND_QUEUE, IDLE_TIME},
     dialer::Dialer,
+    identity::Identity,
     messages::BodyCache,
     metrics::Metrics,
     peers::Peers,
@@ -21,7 +22,7 @@ use crate::{
 use libp2p::{Swarm, core::upgrade::Version, swarm};
 use prometheus_client::registry::Registry;
 use std::{collections::HashMap, io, sync::Arc, thread};
-use taonet_chain::Keypair;
+use taonet_chain::{Hash, Keypair};
 use taonet_consensus::NodeId;
 use tokio::{
     runtime,
@@ -46,6 +47,14 @@ pub struct Config {
     pub limits: Limits,
     /// The simulated link faults at startup; none by default.
     pub link_faults: NodeFaults,
+}
+
+/// The settings that came after [`Config`], which cannot get new fields.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct Extras {
+    /// Tells apart networks with the same genesis. Two nodes that have different ids do not connect.
+    pub network_id: Option<Hash>,
 }
 
 /// A running network. It ends when `events` or all senders of `commands` are dropped.
@@ -83,6 +92,12 @@ impl Network {
 /// Starts a network: listens on the addresses of `config` and begins to dial its peers. Peers that cannot be reached
 /// are not an error; they are dialed again.
 pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, Error> {
+    spawn_with(config, Extras::default(), registry).await
+}
+
+/// Like [`spawn`], with further settings.
+#[doc(hidden)]
+pub async fn spawn_with(config: Config, extras: Extras, registry: &mut Registry) -> Result<Network, Error> {
     let metrics = Metrics::new(registry);
     let (started, network) = oneshot::channel();
     let failed = |error: io::Error| Error::Setup(format!("its thread cannot start: {error}"));
@@ -97,7 +112,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
             Err(error) => return drop(started.send(Err(failed(error)))),
         };
 
-        match runtime.block_on(start(config, metrics, ended)) {
+        match runtime.block_on(start(config, extras, metrics, ended)) {
             Ok((network, swarm_loop)) => {
                 // If the caller is gone, `network` is dropped, and the loop ends at once.
                 drop(started.send(Ok(network)));
@@ -117,6 +132,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
 /// Builds the swarm and listens. The caller must run the returned loop on the same runtime.
 async fn start(
     config: Config,
+    extras: Extras,
     metrics: Metrics,
     ended: oneshot::Receiver<()>,
 ) -> Result<(Network, SwarmLoop), Error> {
@@ -131,7 +147,9 @@ async fn start(
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
 
     let throttle = Throttle::new(&config.limits);
-    let transport = transport::build(&key, &links, Arc::clone(&throttle), config.limits.unread_time)?;
+    let identity = Identity::new(extras.network_id);
+    let transport =
+        transport::build(&key, identity, &links, Arc::clone(&throttle), config.limits.unread_time)?;
 
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);
     let (sender, events) = event_queue();

@@ -29,6 +29,7 @@
 use crate::{
     Address, Error, FaultControl, Limits,
     config::{ACCEPT_PAUSE, BURST_TIME, HANDSHAKE_TIME, HANDSHAKES, STREAMS, TURN_BYTES},
+    identity::Identity,
     shaped_stream::{self, lock},
 };
 use futures::{
@@ -65,12 +66,16 @@ use tokio::{
 };
 use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 
+/// The usual name of the multiplexer.
+const YAMUX: &str = "/yamux/1.0.0";
+
 /// An encrypted connection.
 type Connected = (PeerId, StreamMuxerBox);
 
 /// The transport of the node with `key`.
 pub(crate) fn build(
     key: &Keypair,
+    identity: Identity,
     links: &FaultControl,
     throttle: Arc<Throttle>,
     unread_time: Duration,
@@ -82,7 +87,7 @@ pub(crate) fn build(
     let tcp = Tcp::default()
         .upgrade(upgrade::Version::V1Lazy)
         .authenticate(noise)
-        .multiplex_ext(move |&peer, _| ThrottledYamux { yamux, throttle, peer })
+        .multiplex_ext(move |&peer, _| ThrottledYamux { yamux, identity, throttle, peer })
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
 
     // The link faults are applied on top of the finished connection.
@@ -331,16 +336,17 @@ impl Throttle {
 #[derive(Clone)]
 struct ThrottledYamux {
     yamux: yamux::Config,
+    identity: Identity,
     throttle: Arc<Throttle>,
     peer: PeerId,
 }
 
 impl UpgradeInfo for ThrottledYamux {
-    type Info = &'static str;
-    type InfoIter = <yamux::Config as UpgradeInfo>::InfoIter;
+    type Info = String;
+    type InfoIter = Vec<String>;
 
     fn protocol_info(&self) -> Self::InfoIter {
-        self.yamux.protocol_info()
+        self.identity.names(YAMUX)
     }
 }
 
@@ -350,7 +356,12 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> InboundConnectionUpgrad
     type Future = futures::future::Ready<io::Result<Self::Output>>;
 
     fn upgrade_inbound(self, socket: C, info: Self::Info) -> Self::Future {
-        self.yamux.upgrade_inbound(Throttled::new(socket, Some((self.throttle, self.peer))), info)
+        match self.identity.check(&info) {
+            Ok(()) => {
+                self.yamux.upgrade_inbound(Throttled::new(socket, Some((self.throttle, self.peer))), YAMUX)
+            }
+            Err(error) => futures::future::err(error),
+        }
     }
 }
 
@@ -360,7 +371,10 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> OutboundConnectionUpgra
     type Future = futures::future::Ready<io::Result<Self::Output>>;
 
     fn upgrade_outbound(self, socket: C, info: Self::Info) -> Self::Future {
-        self.yamux.upgrade_outbound(Throttled::new(socket, None), info)
+        match self.identity.check(&info) {
+            Ok(()) => self.yamux.upgrade_outbound(Throttled::new(socket, None), YAMUX),
+            Err(error) => futures::future::err(error),
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use super::{Access, Client, RawBlock};
 use crate::{
     api_error::{ApiError, ErrorName},
     proto,
+    system::network_id::NetworkId,
 };
 use std::{cell::RefCell, collections::BTreeMap, ops::Bound};
 use taonet_chain::{Code, state::StateRead};
@@ -41,6 +42,12 @@ impl BlockingClient {
         })?;
         let client = runtime.block_on(access.connect(address))?;
         Ok(BlockingClient { runtime, client })
+    }
+
+    /// A client that only a node of this network answers.
+    #[doc(hidden)]
+    pub fn only_for(self, network: Option<NetworkId>) -> BlockingClient {
+        BlockingClient { client: self.client.only_for(network), ..self }
     }
 
     /// Runs a request and waits for the answer.

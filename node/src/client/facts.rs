@@ -33,7 +33,7 @@ impl Client {
 
     /// Sends a plain HTTP `GET` over the gRPC connection. Returns `None` after any failure.
     async fn fetch_snapshot(&self, path: &str) -> Option<HealthSnapshot> {
-        let mut connection = self.connection.clone();
+        let mut connection = self.connection();
         let request = Request::get(path).body(RequestBody::empty()).ok()?;
         poll_fn(|context| Service::<Request<RequestBody>>::poll_ready(&mut connection, context))
             .await

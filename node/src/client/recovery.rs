@@ -27,7 +27,7 @@ impl Client {
         let request = ResumeRequest { hash: copy.hash.to_string(), height: copy.height, branch };
         let path = PathAndQuery::from_static(RESUME_PATH);
 
-        let mut grpc = Grpc::new(self.connection.clone());
+        let mut grpc = Grpc::new(self.connection());
         grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
 
         let codec = ProstCodec::<ResumeRequest, ResumeReply>::default();

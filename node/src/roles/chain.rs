@@ -10,6 +10,7 @@ use crate::{
     config::{is_secret, load_key, parse_secret},
     error::Error,
     proto,
+    system::network_id::NetworkId,
 };
 use futures::{FutureExt, Stream, StreamExt, stream};
 use std::{
@@ -397,7 +398,9 @@ pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcCha
         None => load_key(&args.key_file)?,
     };
 
-    let clients: Result<_, _> = args.rpc.iter().map(|address| access.lazy(address)).collect();
+    let network = NetworkId::from_environment();
+    let client_of = |address: &String| access.lazy(address).map(|client| client.only_for(network));
+    let clients: Result<_, _> = args.rpc.iter().map(client_of).collect();
     let chain = GrpcChain::new(clients.map_err(Error::Access)?, &key);
     Ok((key, chain))
 }

@@ -26,7 +26,10 @@ use crate::{
         telemetry::{Metrics, Progress, contained},
     },
     store::{Checkpoints, Reader, Revert, RocksStore, View},
-    system::connections::{CLIENT, ConnectionLimiter, locked},
+    system::{
+        connections::{CLIENT, ConnectionLimiter, locked},
+        network_id::NetworkId,
+    },
 };
 use std::{
     collections::BTreeMap,
@@ -66,6 +69,7 @@ pub(crate) struct Context {
     pub(crate) node: AccountId,
     pub(crate) genesis: Genesis,
     pub(crate) genesis_hash: Hash,
+    pub(crate) network_id: Option<NetworkId>,
     pub(crate) branch: watch::Sender<Branch>,
     pub(crate) metrics: Metrics,
     /// The connected peers.
@@ -464,6 +468,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
     let store =
         RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
     let context = Context {
+        network_id: None,
         name: String::new(),
         node: Default::default(),
         genesis_hash: genesis.hash(),

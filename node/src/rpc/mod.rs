@@ -25,6 +25,7 @@ pub(crate) mod convert;
 mod development;
 mod guard;
 mod history;
+mod network_check;
 pub(crate) mod recovery;
 mod server;
 mod state;
@@ -102,7 +103,9 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
         let guard = Guard::new(token.as_deref(), is_local(listener) && token.is_none() && tls.is_none());
         let router =
             if allows_control { routes.clone() } else { routes.clone().layer(from_fn(visitors::check)) };
-        router.layer(from_fn_with_state(guard, guard::check))
+        router
+            .layer(from_fn_with_state(guard, guard::check))
+            .layer(from_fn_with_state(context.network_id, network_check::check))
     };
 
     let visitors_port = OptionFuture::from(for_visitors.map(|listener| {

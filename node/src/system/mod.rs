@@ -4,6 +4,7 @@ pub(crate) mod connections;
 pub mod files;
 #[doc(hidden)]
 pub mod log_marks;
+pub(crate) mod network_id;
 #[doc(hidden)]
 pub mod pid_note;
 #[doc(hidden)]

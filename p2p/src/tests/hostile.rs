@@ -53,8 +53,14 @@ impl Hostile {
         behaviour.direct = direct(&names, Frames::unlimited());
         change(&mut behaviour);
         let links = FaultControl::new(NodeFaults::default()).unwrap();
-        let transport =
-            transport::build(&key, &links, Throttle::new(&Limits::default()), Duration::MAX).unwrap();
+        let transport = transport::build(
+            &key,
+            crate::identity::Identity::new(None),
+            &links,
+            Throttle::new(&Limits::default()),
+            Duration::MAX,
+        )
+        .unwrap();
         let settings = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
         let mut swarm = Swarm::new(transport, behaviour, key.public().to_peer_id(), settings);
         swarm.dial(victim.network.listening[0].multiaddr()).unwrap();

@@ -54,7 +54,7 @@ use taonet_chain::{
     },
     roles::payments::customer_key,
 };
-use taonet_node::{ApiError, Client, client::Access};
+use taonet_node::{ApiError, Client, NetworkId, client::Access};
 use taonet_simulator::harness::{
     MinerSpec, NetworkSpec,
     keys::{self, KeyName},
@@ -237,6 +237,9 @@ pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
 
     let mut command = command(network, index)?;
     command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
+    if network.neurons[index].program.is_none() {
+        command.envs(NetworkId::of(&network.dir).map(|id| (NetworkId::VARIABLE, id.to_string())));
+    }
     Process::start(&mut command, &network.neurons[index].log).map(Some)
 }
 

@@ -33,7 +33,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError, ErrorName,
+    ApiError, ErrorName, NetworkId,
     client::Client,
     error::{EXIT_CONFIG, EXIT_IN_USE, remedy_for_full_disk, remedy_for_open_files},
     files,
@@ -188,6 +188,10 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 
 /// Starts a node from its folder.
 pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Process> {
+    if !network.nodes.iter().any(NodeRecord::is_running) {
+        NetworkId::record(&network.dir)?;
+    }
+
     network.sharing().prepare_start(node)?;
 
     let mut command = taonet(network)?;
@@ -414,7 +418,7 @@ pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, A
     }
 
     // The node has stopped, so whatever answers now is another process, which clients would mistake for the node.
-    if node.connect().await.is_ok() {
+    if node.endpoint().connect().await.is_ok() {
         let address = node.api_access().0;
         let remedy = format!("end the process that listens at {address}, then restart the node");
         let check = format!("another process answers at {address}");

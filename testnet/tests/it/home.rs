@@ -3,7 +3,7 @@
 use serde_json::Value;
 use std::{
     fmt::Display,
-    io,
+    fs, io,
     net::TcpListener,
     process::{Child, Command, Output, Stdio},
     sync::LazyLock,
@@ -66,6 +66,39 @@ impl Home {
             }
         }
         self.json(&all)["network"].clone()
+    }
+}
+
+/// What can happen to the folders of stopped networks.
+impl Home {
+    pub(crate) fn copy(&self, original: &str, copy: &str) {
+        let copied = Command::new("cp").args(["-Rp", original, copy]).current_dir(self.0.path()).status();
+        assert!(copied.expect("cp runs").success());
+    }
+
+    /// Gives the nodes of `later` the ports of `earlier`, as if the counter of ports had been reset between their
+    /// creation. The real counter is shared with all other tests, so it must stay.
+    pub(crate) fn repeat_ports(&self, earlier: &str, later: &str) {
+        let record = |name: &str| self.0.path().join(name).join("network.json");
+        let [earlier_nodes, later_nodes] = [earlier, later].map(|name| {
+            nodes(&serde_json::from_slice(&fs::read(record(name)).expect("a record")).expect("JSON"))
+        });
+        let addresses = |node: &Value| {
+            let p2p = node["p2p"][0].as_str().and_then(|address| address.split("/p2p/").next());
+            [text(node, "rpc").replace("http://", ""), p2p.expect("an address").to_owned()]
+        };
+
+        let settings =
+            later_nodes.iter().map(|node| record(later).with_file_name(text(node, "name")).join("node.toml"));
+        for file in settings.chain([record(later)]) {
+            let mut content = fs::read_to_string(&file).expect("a file");
+            for (own, repeated) in
+                later_nodes.iter().flat_map(addresses).zip(earlier_nodes.iter().flat_map(addresses))
+            {
+                content = content.replace(&own, &repeated);
+            }
+            fs::write(file, content).expect("written");
+        }
     }
 }
 

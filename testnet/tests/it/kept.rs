@@ -2,6 +2,7 @@
 
 mod deleting;
 mod foreign_files;
+mod identity;
 mod trash;
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, refused, run, text};

@@ -96,7 +96,7 @@ struct Connection {
 impl Buyer {
     async fn connect(&self, names: &Names) -> Result<Connection, ApiError> {
         let global = names.global();
-        let client = global.access.connect(&lookup::address(global)?).await?;
+        let client = lookup::endpoint(global)?.connect().await?;
         let status = client.status().await?;
 
         let output = Output::from(global);

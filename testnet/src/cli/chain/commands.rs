@@ -196,7 +196,7 @@ impl ChainCommand {
                 return run(output, matches, names);
             }
 
-            let mut client = global.access.connect(&lookup::address(global)?).await?;
+            let mut client = lookup::endpoint(global)?.connect().await?;
             if self.reads_state
                 && let Some(height) = read::<BlockOption>(matches)?.after_block
             {

@@ -22,11 +22,7 @@ pub(crate) mod terms;
 use super::{calls, screens, signing::print_executed};
 use crate::{
     cli::{
-        input::{
-            keys,
-            lookup::{self, address},
-            names::Names,
-        },
+        input::{keys, lookup, names::Names},
         output::{CliError, CommandResult, Output},
     },
     network::record::NeuronRecord,
@@ -316,7 +312,7 @@ impl Node {
     /// Connects to the node, and warns if its version differs from the version of this program.
     fn connect(names: &Names, block: Option<u64>) -> Result<Node, CliError> {
         let global = names.global();
-        let client = BlockingClient::connect(&address(global)?, &global.access)?;
+        let client = lookup::endpoint(global)?.connect_blocking()?;
         let output = Output::from(global);
 
         let status = client.ask(Client::status)?;

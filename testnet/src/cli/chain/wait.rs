@@ -18,12 +18,7 @@
 
 use crate::{
     cli::{
-        input::{
-            keys,
-            lookup::{self, address},
-            names::Names,
-            spellings,
-        },
+        input::{keys, lookup, names::Names, spellings},
         networks::stalled,
         output::{CliError, CommandResult, Output, block_on},
     },
@@ -190,9 +185,10 @@ impl Wait {
     /// Connects to the node. If `--rpc` names a node that has not started yet, waits for it until the timeout.
     async fn connect(&self, global: &Global, screen: &mut Screen) -> Result<Client, ApiError> {
         loop {
-            let address = address(global)?;
+            let endpoint = lookup::endpoint(global)?;
+            let address = &endpoint.address;
             let may_start = !global.rpc.is_empty() && screen.seconds() < self.timeout.as_secs_f64();
-            match global.access.connect(&address).await {
+            match endpoint.connect().await {
                 Err(error) if may_start && error.is(ErrorName::Unreachable) => sleep(POLL_INTERVAL).await,
                 result => return result,
             }

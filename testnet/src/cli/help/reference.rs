@@ -46,12 +46,13 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 13] = [
+const INTERNAL: [&str; 14] = [
     "TAONET_FAILURE_FILE",
     "TAONET_KEPT_LOGS",
     "TAONET_LOG_FILE",
     "TAONET_MAX_SLEEP_FILE",
     "TAONET_MAX_SLEEP_MS",
+    "TAONET_NETWORK_ID",
     "TAONET_NEURON_DIR",
     "TAONET_NEW_SESSION",
     "TAONET_PRIVATE_HOME",

@@ -3,7 +3,7 @@
 //! Each network on this computer has a folder in taonet's home with a *record* (`network.json`), which lists its nodes
 //! and neurons. There are three ways to look a network up:
 //! - `find` and `find_only` return a record or fail, for commands that manage the network's processes.
-//! - `address` returns a node to talk to, which may be on another computer.
+//! - `endpoint` returns a node to talk to, which may be on another computer.
 //! - `record` returns the record if there is one, for commands that only use it to say more.
 //!
 //! The second half of the file reads network files and scenarios (`Source`).
@@ -13,6 +13,7 @@ use crate::{
     cli::output::{CliError, EXIT_USAGE, remark},
     network::{
         Options,
+        endpoint::Endpoint,
         faults::neuron_links::ports::OwnLink,
         hosts,
         node::NodeState,
@@ -28,7 +29,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, cli::Global, files};
+use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, files};
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
@@ -103,33 +104,47 @@ fn only(mut records: Vec<NetworkRecord>, name: &str) -> Result<NetworkRecord, Ve
     }
 }
 
-/// Returns the address of the node to query. Uses `--rpc` if it is given. Otherwise picks the network's first node that
-/// accepts connections and is not paused.
-pub(crate) fn address(global: &Global) -> Result<String, ApiError> {
+/// Returns the node to query: that of `--rpc` if it is given, and otherwise one of the network's.
+pub(crate) fn endpoint(global: &Global) -> Result<Endpoint, ApiError> {
+    let at = |address: &str, network| Endpoint {
+        address: address.to_owned(),
+        access: global.access.clone(),
+        network,
+    };
+
     if let Some(first) = global.rpc.first() {
-        return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
+        return Ok(at(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first), None));
     }
 
     match &global.network {
         // `--network` takes either a network's id or a node's address, and the colon tells them apart.
-        Some(address) if address.contains(':') => Ok(address.clone()),
-        name => address_in(&find(name.as_deref())?),
+        Some(address) if address.contains(':') => Ok(at(address, None)),
+        name => {
+            let record = find(name.as_deref())?;
+            Ok(at(&answering_node(&record)?.rpc, NetworkId::of(&record.dir)))
+        }
     }
 }
 
-fn address_in(record: &NetworkRecord) -> Result<String, ApiError> {
-    // The kernel still accepts connections for a paused node, but the node does not answer them.
-    let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
-    let mut others = record.nodes.iter().filter(|node| !is_paused(node));
-    if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
-        return Ok(node.rpc.clone());
+/// The network's first node that can answer.
+pub(crate) fn answering_node(record: &NetworkRecord) -> Result<&NodeRecord, ApiError> {
+    let can_answer = |node: &&NodeRecord| match NodeState::of(node.process) {
+        NodeState::Running => accepts_connections(&node.rpc),
+        // The kernel still accepts connections for a paused node.
+        NodeState::Paused => false,
+        // The port may now be another network's, or the node's process may be hidden from this one.
+        NodeState::Ended => accepts_connections(&node.rpc) && node.endpoint().answers(),
+    };
+    if let Some(node) = record.nodes.iter().find(can_answer) {
+        return Ok(node);
     }
 
-    let (name, state, hint) = if record.nodes.iter().any(|node| is_paused(&node)) {
-        (ErrorName::NetworkPaused, "paused", "Resume it with `taonet net resume all`.".to_owned())
-    } else {
-        (ErrorName::NetworkDown, "not running", record.how_to_resume())
-    };
+    let (name, state, hint) =
+        if record.nodes.iter().any(|node| NodeState::of(node.process) == NodeState::Paused) {
+            (ErrorName::NetworkPaused, "paused", "Resume it with `taonet net resume all`.".to_owned())
+        } else {
+            (ErrorName::NetworkDown, "not running", record.how_to_resume())
+        };
     Err(ApiError::named(Code::NotFound, name, format!("{} is {state}", record.id), &hint))
 }
 
@@ -156,12 +171,15 @@ pub(crate) fn record(global: &Global) -> Option<NetworkRecord> {
         })
     };
 
-    // A stopped network may have had the same port, so prefer a running one.
+    // Several networks may have had this port, so prefer the one whose node runs there now.
+    let runs_there = |record: &NetworkRecord| {
+        record.nodes.iter().any(|node| node.is_running() && socket(&node.rpc) == socket(address))
+    };
     Home::find()
         .records()
         .into_iter()
         .filter(|record| has_node(record) || has_link(record))
-        .max_by_key(NetworkRecord::is_running)
+        .max_by_key(|record| (runs_there(record), record.is_running()))
 }
 
 /// The text of a scenario or of a network file. `name` is the file's path, or the name of a bundled scenario.
@@ -333,7 +351,7 @@ pub(crate) mod tests {
         let first = listen();
         let second = listen();
         let global = Global { rpc: vec!["http://127.0.0.1:1".into(), address(&first)], ..Global::default() };
-        assert_eq!(super::address(&global), Ok(address(&first)));
+        assert_eq!(endpoint(&global).map(|node| node.address), Ok(address(&first)));
 
         let log = tempfile::NamedTempFile::new().expect("a file");
         let paused = Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path())
@@ -342,6 +360,8 @@ pub(crate) mod tests {
         let mut network = record("dev", 2);
         (network.nodes[0].process, network.nodes[0].rpc) = (Some(paused), address(&first));
         network.nodes[1].rpc = address(&second);
+        network.nodes[1].process = Some(Process::this());
+        let address_in = |network: &NetworkRecord| answering_node(network).map(|node| node.rpc.clone());
         assert_eq!(address_in(&network), Ok(address(&second)));
         drop(second);
         assert_eq!(address_in(&network).expect_err("no node answers").name, "NetworkPaused");

@@ -436,7 +436,7 @@ impl Names {
     pub(crate) fn for_role(&self, role: &mut RoleArgs) -> Result<(), CliError> {
         let global = self.global();
         if role.rpc.is_empty() {
-            role.rpc = vec![lookup::address(global)?];
+            role.rpc = vec![lookup::endpoint(global)?.address];
         }
 
         if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/') && !is_secret(text)) {
@@ -533,10 +533,7 @@ fn ask<T: Send>(
     global: &Global,
     request: impl AsyncFnOnce(&Client) -> Result<T, ApiError> + Send,
 ) -> Result<T, ApiError> {
-    let fetch = || {
-        BlockingClient::connect(&lookup::address(global)?, &global.access)?
-            .ask(async |client| request(client).await)
-    };
+    let fetch = || lookup::endpoint(global)?.connect_blocking()?.ask(async |client| request(client).await);
     // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be such a
     // task, so use a new thread.
     thread::scope(|scope| scope.spawn(fetch).join()).unwrap_or_else(|_| Err(ApiError::stopping()))

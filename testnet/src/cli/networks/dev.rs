@@ -279,7 +279,7 @@ async fn or_signal<T>(
 
 /// Mines one block, so that a pending transaction is executed. `address` is the node that received the transaction.
 pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
-    let is_there = |node: &NodeRecord| node.api_access().0 == address;
+    let is_there = |node: &NodeRecord| node.is_running() && node.api_access().0 == address;
     let found = Home::find().records().into_iter().find(|record| record.nodes.iter().any(is_there));
     let mut record = found.ok_or_else(|| {
         let sentence = "the transaction waits for a block that must be made manually on another computer";

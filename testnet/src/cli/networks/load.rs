@@ -12,7 +12,12 @@
 
 use crate::{
     cli::{
-        input::{limits, lookup::find, names::Names, spellings},
+        input::{
+            limits,
+            lookup::{self, find},
+            names::Names,
+            spellings,
+        },
         output::{self, CliError, CommandResult, Output, failure_if, system},
     },
     load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
@@ -21,7 +26,7 @@ use crate::{
 use clap::Args;
 use serde_json::json;
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
-use taonet_node::{ApiError, proto::Production};
+use taonet_node::{ApiError, Client, proto::Production};
 
 /// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
 const WARM_UP: usize = 8;
@@ -73,7 +78,13 @@ impl Load {
         }
 
         let target = if global.rpc.is_empty() {
-            Target::from(&find(global.network.as_deref())?)
+            let record = find(global.network.as_deref())?;
+            // A `Target` has only addresses, so make sure that they all belong to this network.
+            lookup::answering_node(&record)?;
+            for node in record.nodes.iter().filter(|node| !node.is_running()) {
+                node.endpoint().connect_blocking()?.ask(Client::status)?;
+            }
+            Target::from(&record)
         } else {
             let nodes = global.rpc.iter().map(|address| (address.clone(), global.access.clone()));
             Target { nodes: nodes.collect(), pids: Vec::new() }

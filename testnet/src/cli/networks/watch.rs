@@ -64,8 +64,7 @@ pub(crate) async fn until_all_end(network: &mut Running, page: &str, screen: &mu
         }
 
         let best = watch.highest_node().await;
-        let (address, access) = watch.record.nodes[best].api_access();
-        match access.lazy(&address) {
+        match watch.record.nodes[best].endpoint().lazy() {
             Ok(client) => watch.follow(best, &client).await,
             Err(error) => return error.into(),
         }

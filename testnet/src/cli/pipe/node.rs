@@ -54,9 +54,7 @@ impl Node {
     fn with_client(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
         let client = match self.client.take() {
             Some(client) => client,
-            None => {
-                BlockingClient::connect(&lookup::address(self.names.global())?, &self.names.global().access)?
-            }
+            None => lookup::endpoint(self.names.global())?.connect_blocking()?,
         };
 
         let answer = request(&client);

@@ -189,9 +189,11 @@ pub(crate) async fn before_block(record: &NetworkRecord) -> Result<(), ApiError>
 fn connect(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
     let mut client = Err(ApiError::stopping());
     for node in record.nodes.iter().filter(|node| !node.process.is_some_and(|process| process.is_paused())) {
-        let (address, access) = node.api_access();
         if client.is_err() {
-            client = BlockingClient::connect(&address, &access);
+            client = node
+                .endpoint()
+                .connect_blocking()
+                .and_then(|client| client.ask(Client::status).map(|_| client));
         }
     }
     client

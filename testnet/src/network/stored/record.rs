@@ -21,6 +21,7 @@
 
 use super::layout::{HomeDir, NetworkDir, NeuronDir, NodeDir};
 use crate::network::{
+    endpoint::Endpoint,
     key,
     process::{OwnerLock, Process},
 };
@@ -38,7 +39,7 @@ use taonet_chain::{
     genesis::{DEV_NETUID, ParamTexts, extras::REVISION, runtime::read_toml},
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{ApiError, Client, client::Access, config::NodeFile, files, pid_note};
+use taonet_node::{ApiError, Client, NetworkId, client::Access, config::NodeFile, files, pid_note};
 
 /// The version of the file format.
 pub const SCHEMA: u32 = 1;
@@ -125,13 +126,22 @@ impl NodeRecord {
         api_access.unwrap_or_else(|| (self.rpc.clone(), Access::default()))
     }
 
-    /// Connects to the node.
+    pub(crate) fn endpoint(&self) -> Endpoint {
+        let (address, access) = self.api_access();
+        Endpoint { address, access, network: self.dir.parent().and_then(NetworkId::of) }
+    }
+
+    /// Connects to the node. The client never reaches a node of another network that has taken the address.
     ///
     /// # Errors
     /// Fails if the node does not answer, or if its certificate is not valid for its address.
     pub async fn connect(&self) -> Result<Client, ApiError> {
-        let (address, access) = self.api_access();
-        access.connect(&address).await
+        let client = self.endpoint().connect().await?;
+        // Without its process, whatever has accepted the connection must first prove that it is this node.
+        if !self.is_running() {
+            client.status().await?;
+        }
+        Ok(client)
     }
 }
 

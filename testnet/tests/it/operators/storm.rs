@@ -9,10 +9,12 @@
 //! 4. No receipt may be lost or be missing from a saved file, unless a revert has asked for that. So the only database
 //!    with a block is never deleted.
 //! 5. If the network has a token, no port of the owner's nodes answers without it.
+//! 6. A second network that has taken some of the ports is never changed (`neighbour.rs`).
 //!
 //! `TAONET_OPERATOR_SEEDS=0..200` chooses the seeds. A seed fixes the commands, but not the timing of the processes.
 
 mod colleagues;
+mod neighbour;
 mod remedies;
 
 use crate::{
@@ -135,6 +137,7 @@ impl Storm<'_> {
         command.args(["-c", &format!("exec {line}")]).current_dir(self.home.0.path());
         command.env("PATH", format!("{programs}:{}", env::var("PATH").unwrap_or_default()));
         command.env("TAONET_HOME", self.home.0.path()).stdin(Stdio::null()).stdout(out).stderr(err);
+        command.env("TAONET_NETWORK", "a");
         command.envs(self.has_token.then_some(("TAONET_TOKEN", TOKEN)));
         let child = command.spawn().expect("sh runs");
         Running { line: line.to_owned(), fate, child, files, begun: Instant::now() }
@@ -309,6 +312,9 @@ impl Storm<'_> {
         if is_shared {
             self.share()?;
         }
+        if self.below(2) == 0 {
+            self.meet_neighbour()?;
+        }
         for _ in 0..STEPS {
             if is_shared && self.below(3) == 0 {
                 self.befall()?;
@@ -409,7 +415,7 @@ fn storm(seed: u64, lane: u8, library: &Library) -> Verdict {
     let run = || storm.rage().and_then(|()| storm.repair()).and_then(|()| storm.check());
     let verdict = panic::catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| Err("a panic".to_owned()));
     verdict.map_err(|why| {
-        let ends = ["status", "logs --lines 8"]
+        let ends = ["-n a status", "-n a logs --lines 8"]
             .map(|line| storm.home.taonet(&Vec::from_iter(line.split(' '))).stdout);
         let theirs = String::from_iter(storm.colleagues.iter().map(Colleague::log));
         let (diary, ends) = (storm.diary.join("\n"), String::from_utf8_lossy(&ends.concat()).into_owned());

@@ -287,7 +287,7 @@ impl Secret {
 
 /// The path of the file that stores the secret of a commit.
 fn file(hash: &Hash) -> PathBuf {
-    Home::find().path().join("commits").join(format!("{hash}.json"))
+    Home::find().folder().commit(hash)
 }
 
 #[derive(Args)]

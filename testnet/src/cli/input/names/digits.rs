@@ -19,7 +19,7 @@ use std::{
     thread,
 };
 use taonet_chain::{AccountId, Code, Keypair};
-use taonet_node::{ApiError, ErrorName, client::BlockingClient, config::hex_bytes, files};
+use taonet_node::{ApiError, ErrorName, config::hex_bytes, files};
 
 impl Names {
     /// Records that this command changes nothing, so that ambiguous digits can safely be read as a seed.
@@ -89,7 +89,7 @@ impl Names {
     fn exists(&self, account: AccountId) -> bool {
         let Some(global) = self.0.global.get().filter(|global| global.rpc.is_empty()) else { return false };
         let fetch = move || {
-            let client = BlockingClient::connect(&lookup::address(global)?, &global.access)?;
+            let client = lookup::endpoint(global)?.connect_blocking()?;
             client.ask(|client| client.account(&account))
         };
 

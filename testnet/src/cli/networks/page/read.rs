@@ -434,8 +434,7 @@ fn connect_to_highest(
     let remedy = "Start them with `taonet net restart all`.";
     let (_, node) = best
         .ok_or_else(|| ApiError::named(Code::Unknown, ErrorName::NetworkDown, "no node answers", remedy))?;
-    let (address, access) = node.api_access();
-    BlockingClient::connect(&address, &access)
+    node.endpoint().connect_blocking()
 }
 
 /// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node

@@ -14,7 +14,6 @@ use std::{
     io::{self, Write},
     process::ExitCode,
 };
-use taonet_node::client::BlockingClient;
 use taonet_simulator::explain::Names;
 use tokio::task::spawn_blocking;
 
@@ -55,8 +54,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
 
 /// What `taonet explain neuron` says first about the miners that earned nothing in the last epoch up to `height`.
 fn why_unpaid(record: &Record, height: u64) -> Result<Vec<String>, CliError> {
-    let (address, access) = record.nodes[0].api_access();
-    let client = BlockingClient::connect(&address, &access)?;
+    let client = record.nodes[0].endpoint().connect_blocking()?;
 
     let mut names = Names::default();
     for neuron in &record.neurons {

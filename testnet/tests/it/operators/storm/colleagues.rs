@@ -49,7 +49,11 @@ impl Colleague {
 
     /// A command on her computer, for her node.
     pub(super) fn command(&self, words: &str) -> String {
-        format!("env TAONET_HOME={} taonet --json {words} --rpc {}", self.home.0.path().display(), self.rpc)
+        format!(
+            "env -u TAONET_NETWORK TAONET_HOME={} taonet --json {words} --rpc {}",
+            self.home.0.path().display(),
+            self.rpc
+        )
     }
 
     /// The end of her node's log.
