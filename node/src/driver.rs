@@ -26,7 +26,7 @@
 //! and does not stop the node.
 
 mod clock;
-mod last_signed;
+pub(crate) mod last_signed;
 mod mining;
 mod rejoin;
 mod revert;
@@ -50,8 +50,8 @@ use mining::Mining;
 use revert::Reverting;
 use std::{
     any::Any,
-    mem, panic,
-    panic::AssertUnwindSafe,
+    mem,
+    panic::{self, AssertUnwindSafe},
     sync::Arc,
     thread,
     time::{Duration, Instant},

@@ -39,6 +39,8 @@ mod rpc;
 pub mod store;
 mod system;
 
+#[doc(hidden)]
+pub use driver::last_signed::last_signed_in;
 pub use endpoints::{page, substrate};
 #[doc(hidden)]
 pub use operations::{calls::inner::find_call, health, neuron_links, team};

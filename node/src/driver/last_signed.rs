@@ -81,6 +81,12 @@ impl LastSigned {
     }
 }
 
+/// How far the node in `dir` had come when it last signed, whatever has happened to its database since.
+#[doc(hidden)]
+pub fn last_signed_in(dir: &Path) -> Option<LogPosition> {
+    LastSigned::load(dir, Syncs::Off).ok()?.position()
+}
+
 fn parse(text: &str) -> Option<LogPosition> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let ["branch", branch, "height", height, "checksum", checksum] = words[..] else { return None };

@@ -239,6 +239,7 @@ impl Health {
         }
 
         verdict.notes.extend(neuron_links::notes(&self.record));
+        verdict.notes.extend(self.record.sharing().note_if_moved());
         verdict
     }
 
@@ -282,7 +283,7 @@ impl Health {
     }
 
     /// Why the node at this address can neither decide a block nor exchange one with a peer.
-    fn why_cut_off(&self, address: &str) -> Option<ApiError> {
+    pub(crate) fn why_cut_off(&self, address: &str) -> Option<ApiError> {
         let snapshot = self.snapshot.clone().in_time();
         let node = &snapshot.nodes[self.index_of(address)?];
 

@@ -232,6 +232,12 @@ fn signing_key(uri: &str, of_sdk: bool) -> Result<SigningKey, ApiError> {
     parse_secret(&spelled(uri, of_sdk)).map_err(|error| failure(uri, error))
 }
 
+/// Adds to an error that the change has been sent already.
+fn stays_pending(error: ApiError) -> ApiError {
+    let sentence = format!("{}; the change has been sent, and may still take effect", error.sentence);
+    ApiError { sentence, ..error }
+}
+
 /// The connection through which a change reaches the chain.
 struct Chain {
     record: NetworkRecord,
@@ -312,6 +318,13 @@ impl Chain {
         }
 
         let is_manual = self.production().await? == Production::Manual;
+        // A transaction that waits for a quorum would take effect long after the command has failed.
+        if !is_manual
+            && let Some(error) = Box::pin(Health::of(&self.record)).await.why_cut_off(self.client.address())
+        {
+            return Err(error);
+        }
+
         let signer = self.client.signer(key);
         let mut submitted = Vec::new();
         for call in calls {
@@ -319,13 +332,14 @@ impl Chain {
         }
 
         if is_manual {
-            self.mine(1).await?;
+            self.mine(1).await.map_err(stays_pending)?;
         }
 
         let limit = node::TIMEOUT + Duration::from_millis(SLOTS * self.record.slot_ms);
         for transaction in submitted {
             self.wait(limit, self.client.wait_for_transaction(&transaction.id, transaction.wait_until))
-                .await?
+                .await
+                .map_err(stays_pending)?
                 .into_result()?;
         }
         Ok(())

@@ -249,3 +249,46 @@ fn a_removal_that_is_refused_for_one_node_removes_none() {
     refused(&home, "net remove n2 n1", "no quorum");
     assert!(has_all_nodes());
 }
+
+#[test]
+fn a_removal_that_fails_for_lack_of_a_quorum_does_not_take_effect_later() {
+    let home = network("--blocks instant");
+    run(&home, "net kill n2 n3");
+    refused(&home, "net remove n3", "no quorum");
+
+    run(&home, "net restart n2 n3");
+    is_one_chain(&home);
+    run(&home, "dev mine 80");
+    assert_eq!(column(&status(&home), "nodes", "authority"), json!([true, true, true, true]));
+}
+
+#[test]
+fn a_resume_that_loses_blocks_says_how_many() {
+    let home = network("--blocks instant");
+    is_one_chain(&home);
+    run(&home, "net kill n3");
+    for _ in 0..3 {
+        run(&home, FUND);
+    }
+
+    run(&home, "down --keep");
+    for node in ["n0", "n1", "n2"] {
+        fs::remove_dir_all(home.0.path().join("a").join(node).join("db")).expect("deleted");
+    }
+    let resume = talk(&home, "up -d --name a --no-sync");
+    assert!(resume.contains("at least 3 later blocks are lost"), "{resume}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_shared_network_that_was_renamed_says_that_it_is_not_shared() {
+    let address = crate::shared::free_address(211);
+    let home = network(&format!("--blocks instant --nodes 1 --listen {address}"));
+    assert_eq!(run(&home, "status")["notes"], json!([]));
+    run(&home, "down --keep");
+    fs::rename(home.0.path().join("a"), home.0.path().join("b")).expect("renamed");
+
+    let hint = format!("--listen {address}");
+    assert!(talk(&home, "up -d --name b --no-sync").contains(&hint));
+    assert!(run(&home, "status")["notes"].to_string().contains(&hint));
+}

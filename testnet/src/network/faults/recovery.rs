@@ -25,6 +25,7 @@ use std::{fmt, path::Path, time::Duration};
 use taonet_node::{
     ApiError, Client,
     health::{Facts, HealthSnapshot, Problem, Process},
+    last_signed_in,
 };
 use tokio::time::{Instant, sleep};
 
@@ -54,13 +55,20 @@ pub(crate) struct Resumed {
     branch: u32,
     /// The nodes that were told. All others follow them.
     nodes: Vec<String>,
+    /// How many later blocks the nodes of this computer are known to have had.
+    lost_blocks: u64,
 }
 
 impl fmt::Display for Resumed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Resumed { height, branch, nodes, .. } = self;
 
-        write!(f, "resumed the chain after block {height}, on branch {branch}: {}", nodes.join(" "))
+        write!(f, "resumed the chain after block {height}, on branch {branch}: {}", nodes.join(" "))?;
+        match self.lost_blocks {
+            0 => Ok(()),
+            1 => write!(f, "; at least 1 later block is lost"),
+            lost => write!(f, "; at least {lost} later blocks are lost"),
+        }
     }
 }
 
@@ -142,11 +150,23 @@ impl Survey {
         has_longest && copies.missing.is_empty()
     }
 
+    /// How many blocks after those of `copy` the nodes of this computer have had.
+    fn blocks_beyond(&self, copy: &Facts) -> u64 {
+        let positions =
+            self.snapshot.recorded.members.iter().filter_map(|member| last_signed_in(&member.dir));
+        // The height in progress is one above that of the last block.
+        let in_progress = positions.filter(|last| last.branch == copy.branch).map(|last| last.height).max();
+        in_progress.unwrap_or(0).saturating_sub(copy.height + 1)
+    }
+
     /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
     pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Resumed, ApiError> {
         let no_node = || ApiError::not_found("no node answers", "Start the nodes: `taonet net restart all`.");
         let copy = self.furthest().ok_or_else(no_node)?;
         let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
+
+        // The nodes overwrite their last positions as soon as they resume.
+        let lost_blocks = self.blocks_beyond(copy);
 
         // The branch must be new to every node. All are asked first, so that a refusal changes nothing.
         let branches = self.snapshot.nodes.iter().map(|node| node.branch);
@@ -166,7 +186,7 @@ impl Survey {
         }
 
         let nodes = nodes.iter().map(|node| self.snapshot.name(&node.facts.account)).collect();
-        Ok(Resumed { height: copy.height, hash: copy.hash.to_string(), branch, nodes })
+        Ok(Resumed { height: copy.height, hash: copy.hash.to_string(), branch, nodes, lost_blocks })
     }
 }
 

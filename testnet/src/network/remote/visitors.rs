@@ -54,9 +54,12 @@ struct Listen {
 
 impl Listen {
     fn read(dir: &Path) -> Option<Listen> {
-        let listen: Listen =
-            serde_json::from_str(&files::read_own(&NetworkDir::at(dir).shared_address()).ok()?).ok()?;
-        (listen.dir == dir && listen.address.port() <= HIGHEST_PORT).then_some(listen)
+        Listen::read_for_any_folder(dir)
+            .filter(|listen| listen.dir == dir && listen.address.port() <= HIGHEST_PORT)
+    }
+
+    fn read_for_any_folder(dir: &Path) -> Option<Listen> {
+        serde_json::from_str(&files::read_own(&NetworkDir::at(dir).shared_address()).ok()?).ok()
     }
 
     /// Writes the file. Without an instance, a new one is drawn.
@@ -127,6 +130,15 @@ impl Sharing<'_> {
     /// The address of `--listen`, if the network is shared.
     pub(crate) fn listen(self) -> Option<SocketAddrV4> {
         Listen::read(&self.record.dir).map(|listen| listen.address)
+    }
+
+    /// A note for the user if the network was shared from another folder, and so is not shared now.
+    pub(crate) fn note_if_moved(self) -> Option<String> {
+        let Listen { address, dir, .. } = Listen::read_for_any_folder(&self.record.dir)?;
+        let note = format!(
+            "the folder was moved or copied, so it is not shared until you resume it with --listen {address}"
+        );
+        (dir != self.record.dir).then_some(note)
     }
 
     /// The problem if this computer no longer has the shared address, as after DHCP has given it another one. No node

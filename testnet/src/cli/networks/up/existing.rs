@@ -340,7 +340,7 @@ impl Up {
         if self.setup.is_some() && !is_from_file {
             screen.line(" the chain already exists, so only the file's programs are used");
         }
-        screen.done("resumed", if was_running { "it was already running" } else { "where it had stopped" });
+        screen.done("resumed", if was_running { "it was already running" } else { "from its stored blocks" });
         self.remark(&network.record, &options, screen);
         self.present_again(network, true, screen, output).await
     }

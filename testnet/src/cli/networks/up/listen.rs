@@ -108,6 +108,10 @@ fn host_for_others(ip: Ipv4Addr) -> String {
 
 /// Says how others use a shared network, and what they can do.
 pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
+    if let Some(note) = record.sharing().note_if_moved() {
+        screen.line(format!(" {note}\n"));
+    }
+
     let all = record.sharing().visitors_addresses();
     let ports = || all.iter().map(SocketAddrV4::port);
     let (Some(first), Some(lowest), Some(highest)) = (all.first(), ports().min(), ports().max()) else {
