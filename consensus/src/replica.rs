@@ -17,6 +17,7 @@
 mod agreement;
 mod branches;
 pub mod control;
+mod first_height;
 mod messages;
 mod recall;
 mod rejoin;
@@ -42,6 +43,7 @@ use crate::{
     timing::{self, Backoff, Control, Time},
 };
 use agreement::CurrentHeight;
+use first_height::Gathering;
 use messages::NextHeight;
 use recall::Recall;
 use resend::Resend;
@@ -70,6 +72,7 @@ pub struct Replica<S> {
     /// Whether blocks have been committed since the last sync.
     has_unsynced_blocks: bool,
     recall: Recall,
+    gathering: Option<Gathering>,
     current: CurrentHeight,
     next: NextHeight,
     backoff: Backoff,
@@ -131,6 +134,7 @@ impl<S: Store> Replica<S> {
             wal_checksum: LogChecksum::EMPTY,
             has_unsynced_blocks: false,
             recall,
+            gathering: None,
             next: NextHeight::default(),
             backoff: Backoff::default(),
             mempool: Mempool::default(),
@@ -283,23 +287,13 @@ impl<S: Store> Replica<S> {
         timing::start(&self.config.timing, self.chain.head.timestamp_ms, self.current.entered)
     }
 
-    /// Starts the height once its slot has come. The first height also waits until a quorum is online.
+    /// Starts the height once its slot has come. The first height also waits for the other authorities to connect.
     fn start_if_ready(&mut self) {
         self.skip_to_slot();
         let is_waiting = self.current.is_due && self.current.agreement.step() == Step::Waiting;
-        if is_waiting && self.may_start() && (!self.chain.is_new() || self.has_quorum_online()) {
+        if is_waiting && self.may_start() && (!self.chain.is_new() || self.has_gathered()) {
             self.append_to_wal_and_handle(WalEntry::Start);
         }
-    }
-
-    /// Whether this node and its connected peers together have a quorum.
-    fn has_quorum_online(&self) -> bool {
-        // A peer that has lost its log sends no status yet, but it helps to finish rounds by abstaining.
-        let mut online: BTreeSet<NodeId> = self.peers.heights().map(|(peer, _)| peer).collect();
-        online.extend(self.peers.ids().filter(|peer| self.is_recovering(peer)));
-        online.insert(self.me);
-
-        self.is_quorum(&online)
     }
 
     /// Whether these different nodes have a quorum at the height in progress.

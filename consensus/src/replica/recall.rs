@@ -75,6 +75,7 @@ impl<S: Store> Replica<S> {
             return Acceptance::Ignore;
         }
         self.respond(from, Message::Recollection(self.recollection(asked)));
+        self.repair_blank_peer(from);
         Acceptance::Accept
     }
 

@@ -123,9 +123,12 @@ impl<S: Store> Replica<S> {
     /// Helps a peer at our height: sends the votes and the proposal that the peer lacks for its current round. If we
     /// are one round ahead, also sends the proposal of our round.
     fn repair(&mut self, to: NodeId, status: &Status) {
-        let votes = missing_votes(&self.current.agreement, status);
-        if !votes.is_empty() {
-            self.respond(to, Message::Votes(votes));
+        // These are two messages, because one may have the votes of only two rounds.
+        let agreement = &self.current.agreement;
+        for votes in [votes_to_skip_ahead(agreement, status), missing_votes(agreement, status)] {
+            if !votes.is_empty() {
+                self.respond(to, Message::Votes(votes));
+            }
         }
         self.repeat_abstention(to, status);
 
@@ -135,6 +138,18 @@ impl<S: Store> Replica<S> {
         if self.current.agreement.round().checked_sub(1) == Some(status.round) {
             self.send_proposal(to, self.current.agreement.round());
         }
+    }
+
+    /// Helps a peer without blocks or a log through the first height. It sends no status, but may be the only link
+    /// between authorities. So it is taken to lack everything from our previous round on.
+    pub(super) fn repair_blank_peer(&mut self, to: NodeId) {
+        if !self.chain.is_new() || self.peers.heights().any(|(peer, _)| peer == to) {
+            return;
+        }
+
+        let own = status_of(self.config.network, &self.current.agreement);
+        let round = own.round.saturating_sub(1);
+        self.repair(to, &Status { round, proposal: false, prevotes: 0, precommits: 0, ..own });
     }
 
     fn send_proposal(&mut self, to: NodeId, round: u32) {
@@ -369,6 +384,17 @@ pub(super) fn missing_votes(agreement: &Agreement, status: &Status) -> Vec<Vote>
         }
     }
     missing
+}
+
+/// For a peer that is several rounds behind, the precommits that ended our previous round. The votes of our own round
+/// may be too few to make it skip ahead, and a relay that stays behind does not ask for the votes of later rounds.
+fn votes_to_skip_ahead(agreement: &Agreement, status: &Status) -> Vec<Vote> {
+    let previous = agreement.round().saturating_sub(1);
+    if previous <= status.round {
+        return Vec::new();
+    }
+
+    agreement.votes(previous, VoteKind::Precommit).cloned().collect()
 }
 
 /// The bit of an authority in [`Status`].

@@ -7,6 +7,7 @@ mod oracle;
 mod overload;
 mod rejoin;
 mod reverts;
+mod sparse;
 
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]

@@ -270,22 +270,15 @@ impl Transition<'_> {
     }
 }
 
-/// Why the nodes cannot decide a block, however long they wait.
+/// Too few nodes are connected to decide a block, however long they wait.
 #[derive(Clone, Copy)]
-pub(super) enum Stall {
-    NoQuorum {
-        quorum: usize,
-    },
-    /// Too few nodes have the direct links that they need to start the first height.
-    CannotStart,
+pub(super) struct Stall {
+    pub(super) quorum: usize,
 }
 
 impl Stall {
     fn reason(self) -> String {
-        match self {
-            Stall::NoQuorum { quorum } => format!("a quorum needs {}", counted(quorum, "connected voter")),
-            Stall::CannotStart => "a node needs direct links to a quorum to start height 1".to_owned(),
-        }
+        format!("a quorum needs {}", counted(self.quorum, "connected voter"))
     }
 }
 

@@ -18,7 +18,7 @@ use crate::sim::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::params::revisions::Revision;
-use taonet_consensus::{Message, Replica, Step, Time};
+use taonet_consensus::{Message, Replica, Time};
 
 /// A message takes 20 to 40 ms: slow enough to watch it travel, and well within the timeouts.
 const LINK: Link = Link::delay(20, 20);
@@ -253,17 +253,9 @@ impl Recorder {
     fn stall(&self) -> Option<Stall> {
         let world = &self.world;
         let quorum = self.quorum();
-        if (0..world.len()).all(|node| self.reachable_authorities(node) < quorum) {
-            return Some(Stall::NoQuorum { quorum });
-        }
+        let lacks_quorum = (0..world.len()).all(|node| self.reachable_authorities(node) < quorum);
 
-        let can_start = |node: &usize| {
-            let Some(replica) = world.replica(*node) else { return false };
-            let peers = (0..world.len()).filter(|peer| world.is_up(*peer) && world.hears(*peer, *node));
-            replica.agreement().step() != Step::Waiting || peers.count() + 1 >= quorum
-        };
-        let starters = (0..world.len()).filter(can_start).count();
-        (world.highest() == 0 && starters < quorum).then_some(Stall::CannotStart)
+        lacks_quorum.then_some(Stall { quorum })
     }
 
     /// Adds the closing frame and the totals. The chain had `earlier_height` at the last action.

@@ -84,14 +84,13 @@ fn the_chain_stops_when_a_third_of_the_nodes_are_down() {
 }
 
 #[test]
-fn an_indirect_quorum_cannot_start_the_chain_but_can_continue_it() {
-    let faults = |time: u64| [format!("{time}-cut-n1-n3"), format!("{time}-crash-n2")];
+fn an_indirect_quorum_starts_the_chain_and_continues_it() {
+    for time in [0, 300] {
+        let actions = [format!("{time}-cut-n1-n3"), format!("{time}-crash-n2"), "6000-wait".to_owned()];
+        let recording = run(0, &actions);
 
-    let early = run(0, &faults(0));
-    assert_eq!((early.is_stalled, early.blocks), (true, 0));
-
-    let late = run(0, &[&faults(300)[..], &["6000-wait".to_owned()]].concat());
-    assert!(!late.is_stalled && late.blocks > 1);
+        assert!(!recording.is_stalled && recording.blocks > 1, "from {time} ms on");
+    }
 }
 
 #[test]
