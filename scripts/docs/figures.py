@@ -191,7 +191,7 @@ def agreement() -> Figure:
     def at(milliseconds: float, node: float) -> Point:
         return 44 + 8.3 * milliseconds, 92 + 38 * node
 
-    trace = [line.split() for line in run("sim replay --seed 1 --nodes 4 --short --trace").splitlines()]
+    trace = [line.split() for line in run("sim replay --seed 13 --nodes 4 --short --trace").splitlines()]
     proposer = next(int(row[-1]) for row in trace if "proposal" in row)
     for node in range(4):
         figure.text(at(-3, node), f"n{node}")

@@ -42,7 +42,7 @@ pub struct Context<'a> {
 
 impl Context<'_> {
     /// Proposes `block` in the height and round of `proposal`.
-    fn propose(&self, proposal: &Proposal, block: Block) -> Message {
+    pub(super) fn propose(&self, proposal: &Proposal, block: Block) -> Message {
         let round = (proposal.height, proposal.round);
         let proposal = Proposal::sign(self.key, self.network, round, block.id(), None);
         Message::Proposal(Box::new(ProposedBlock { proposal, block }))
@@ -51,7 +51,7 @@ impl Context<'_> {
     /// Whether `proposal` is this node's own, and offers a new block rather than one from an earlier round. Filters
     /// change only such proposals. A re-proposed block comes with its prevotes, so peers would notice if a filter
     /// replaced the block.
-    fn is_own_new(&self, proposal: &Proposal) -> bool {
+    pub(super) fn is_own_new(&self, proposal: &Proposal) -> bool {
         proposal.proposer == self.key.account() && proposal.valid_round.is_none()
     }
 }

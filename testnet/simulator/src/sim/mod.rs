@@ -22,6 +22,7 @@
 
 pub mod byzantine;
 pub mod checks;
+pub(crate) mod collusion;
 pub mod node;
 pub mod random;
 #[doc(hidden)]

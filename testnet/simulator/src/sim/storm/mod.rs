@@ -18,6 +18,8 @@
 //! 6. If the authorities are all honest, there are *accidents* too, which may overlap: the network is reverted, blocks
 //!    are mined, and most nodes lose their disks at once. Some nodes may then be guests. In the calm period, an
 //!    operator does what `taonet status` would say.
+//! 7. Some storms are *sparse* from block 0 on (`topology.rs`). Their nodes get all direct links only for a recovery
+//!    from lost disks, and for mining.
 //!
 //! `run.rs` calls `Plan::draw` once, builds a `World` from the plan, and calls `Load::submit_any` for the clients'
 //! traffic. Both draw from the storm's random generator. So adding, removing or reordering a draw changes the storm
@@ -28,8 +30,9 @@ mod miners;
 mod proxies;
 mod run;
 mod timelocks;
+mod topology;
 
-use super::{byzantine, checks::Violation, random::Random, trace, world::World};
+use super::{byzantine, checks::Violation, collusion, random::Random, trace, world::World};
 use serde::{Deserialize, Serialize};
 use taonet_chain::{
     Authority, Body, Call, ConsensusMode, Keypair, Transaction,
@@ -201,6 +204,8 @@ struct Plan {
     duplicated: Vec<usize>,
     /// The Byzantine authorities, each with the number that selects its behavior in [`byzantine::by_number`].
     byzantine: Vec<(usize, u64)>,
+    /// Whether the Byzantine authorities collude, instead of each having its own behavior.
+    colludes: bool,
     /// How far the clock of each node is ahead.
     skews_ms: Vec<i64>,
     /// Whether governance replaces the authorities.
@@ -213,6 +218,8 @@ struct Plan {
     guests: Vec<usize>,
     /// Whether nodes forward messages.
     gossip: bool,
+    /// Whether most pairs of nodes have no direct link.
+    is_sparse: bool,
     /// Whether authorities are elected by stake.
     by_stake: bool,
     /// In stake mode: the length of an era, in blocks.
@@ -256,6 +263,13 @@ impl Plan {
         if plan.has_accidents && random.chance(60) {
             plan.guests = (1..usize::from(nodes)).filter(|_| random.chance(40)).collect();
         }
+
+        // These draws have their own generator, so a seed that gets neither keeps its storm.
+        let mut random = Random::new(random.clone().bits());
+        plan.colludes = random.chance(25);
+        // Nobody fetches blocks from a guest, so it cannot be a relay.
+        plan.is_sparse = plan.guests.is_empty() && random.chance(40);
+        plan.gossip |= plan.is_sparse;
 
         plan
     }
@@ -317,6 +331,11 @@ impl Plan {
     fn apply(&self, world: &mut World) {
         for (node, skew) in self.skews_ms.iter().enumerate() {
             world.set_skew(node, *skew);
+        }
+
+        if self.colludes {
+            let nodes = Vec::from_iter(self.byzantine.iter().map(|(node, _)| *node));
+            return collusion::collude(world, &nodes);
         }
         for &(node, behavior) in &self.byzantine {
             if let Some(filter) = byzantine::by_number(behavior) {

@@ -19,7 +19,7 @@ mod accidents;
 mod authorities;
 mod operator;
 
-use super::{Load, Plan, Report, Storm};
+use super::{Load, Plan, Report, Storm, topology::Topology};
 use crate::sim::{Link, START_MS, checks::Violation, node::Options, random::Random, world::World};
 use authorities::{change_authorities, elect_by_stake, next_set};
 use std::collections::BTreeSet;
@@ -124,6 +124,9 @@ impl Run {
     }
 
     fn run(&mut self) -> Result<(), Violation> {
+        let is_reliable = |node: &usize| self.world.is_up(*node) && self.world.is_honest(*node);
+        let reliable = Vec::from_iter((0..self.world.len()).filter(is_reliable));
+        self.draw_topology(&reliable)?;
         start_late_authority(self)?;
 
         while self.world.now() < self.end {
@@ -137,6 +140,16 @@ impl Run {
         recover_quorum(self)?;
         self.finish_report();
         Ok(())
+    }
+
+    /// In a sparse storm, replaces the links with a few that connect `core`.
+    fn draw_topology(&mut self, core: &[usize]) -> Result<(), Violation> {
+        if !self.plan.is_sparse {
+            return Ok(());
+        }
+
+        self.faults.topology = Some(Topology::draw(core, self.world.len(), &mut self.random));
+        self.faults.cut(&mut self.world)
     }
 
     /// Runs one period of random faults and transactions.
@@ -179,6 +192,8 @@ impl Run {
 /// The current cuts and lost disks.
 #[derive(Debug, Default)]
 struct Faults {
+    /// The links that exist at all; `None` if every pair of nodes has one.
+    topology: Option<Topology>,
     /// The nodes on one side of a partition.
     side: BTreeSet<usize>,
     /// Links that are cut in one direction, as `(from, to)`, in addition to the partition.
@@ -193,7 +208,7 @@ struct Faults {
 }
 
 impl Faults {
-    /// Removes all cuts except those in `hidden_duplicates`.
+    /// Removes all cuts except those of `topology` and `hidden_duplicates`.
     fn clear(&mut self, world: &mut World) -> Result<(), Violation> {
         self.side.clear();
         self.one_way.clear();
@@ -211,7 +226,11 @@ impl Faults {
         world.rewire_all(|a, b| {
             let is_hidden =
                 self.hidden_duplicates.contains(&(a, b)) || self.hidden_duplicates.contains(&(b, a));
-            is_hidden || self.side.contains(&a) != self.side.contains(&b) || self.one_way.contains(&(a, b))
+            let is_missing = self.topology.as_ref().is_some_and(|topology| !topology.links(a, b));
+            is_hidden
+                || is_missing
+                || self.side.contains(&a) != self.side.contains(&b)
+                || self.one_way.contains(&(a, b))
         })
     }
 
@@ -360,11 +379,21 @@ fn start_late_authority(run: &mut Run) -> Result<(), Violation> {
             run.world.crash(node);
         }
     }
+    run.draw_topology(&quorum)?;
     check_progress(run, &quorum)
 }
 
 /// Ends all faults. All honest nodes must decide.
 fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
+    // A node that has lost its disk needs direct links, which the operator adds as `taonet status` says.
+    let needs_direct_links = !run.faults.wiped(&run.world).is_empty();
+    if needs_direct_links {
+        run.faults.topology = None;
+    } else {
+        let honest = Vec::from_iter((0..run.world.len()).filter(|node| run.world.is_honest(*node)));
+        run.draw_topology(&honest)?;
+    }
+
     run.faults.clear(&mut run.world)?;
     let world = &mut run.world;
     world.set_links(Link::CALM);
@@ -378,6 +407,7 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
         // Every node may have lost its log, and none is Byzantine. So an operator steps in, and all must come back.
         let all = Vec::from_iter(0..world.len());
         operator::repair(run)?;
+        run.draw_topology(&all)?;
         return check_progress(run, &all);
     }
 
@@ -399,6 +429,7 @@ fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
 
     let wiped = run.faults.wiped(&run.world);
     let quorum = draw_quorum(&run.world, Vec::new(), wiped, &mut run.random);
+    run.draw_topology(&quorum)?;
     run.faults.clear(&mut run.world)?;
 
     for node in 0..run.world.len() {

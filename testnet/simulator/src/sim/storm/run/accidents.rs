@@ -68,6 +68,7 @@ pub(super) fn revert_without_some(run: &mut Run) -> Result<(), Violation> {
     for node in absent {
         world.crash(node);
     }
+    run.draw_topology(&running)?;
     revert(run)?;
 
     let have_followed = |world: &World| running.iter().all(|node| world.is_on_branch(*node));
@@ -80,6 +81,7 @@ pub(super) fn revert_without_some(run: &mut Run) -> Result<(), Violation> {
 /// Does what `taonet dev mine` does. That command needs the owner's nodes to run and to hear each other, but it does
 /// not know whether they have lost their disks, or what a guest has. The node that is asked must refuse by itself.
 fn mine(run: &mut Run) -> Result<(), Violation> {
+    run.faults.topology = None;
     run.faults.clear(&mut run.world)?;
     let Run { world, random, timing, .. } = run;
 
