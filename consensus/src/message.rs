@@ -15,7 +15,7 @@
 
 use crate::{
     Error,
-    snapshot::{Chunk, MAX_KEY_BYTES, MAX_RESPONSE_BYTES, MAX_SET_CHANGES, Position, SnapshotManifest},
+    snapshot::{Chunk, MAX_KEY_BYTES, MAX_SET_CHANGES, Position, SnapshotManifest},
     tendermint::Step,
     timing::{Control, Time},
 };
@@ -281,12 +281,12 @@ impl Message {
     }
 }
 
-/// Takes as many blocks as fit into one response. The first block is always taken.
-pub(crate) fn fit_blocks(blocks: impl Iterator<Item = CommittedBlock>) -> Vec<CommittedBlock> {
-    let mut room = MAX_RESPONSE_BYTES;
+/// Takes as many blocks as fit into `bytes`. The first block is always taken.
+pub(crate) fn fit_blocks(blocks: impl Iterator<Item = CommittedBlock>, bytes: usize) -> Vec<CommittedBlock> {
+    let mut room = bytes;
     let fits = |block: &CommittedBlock| {
         let size = borsh::object_length(block).unwrap_or(usize::MAX);
-        let fits = size <= room || room == MAX_RESPONSE_BYTES;
+        let fits = size <= room || room == bytes;
         room = room.saturating_sub(size);
         fits
     };
@@ -492,7 +492,7 @@ mod tests {
     #[test]
     fn a_full_answer_fits_into_a_message() {
         let many = std::iter::repeat_with(|| committed(MAX_AUTHORITIES, 0));
-        let blocks = fit_blocks(many.take(10 * MAX_BLOCKS_PER_RESPONSE));
+        let blocks = fit_blocks(many.take(10 * MAX_BLOCKS_PER_RESPONSE), crate::snapshot::MAX_RESPONSE_BYTES);
         assert!(blocks.len() > 50);
         assert!(Message::Blocks(blocks).encode().len() <= MAX_MESSAGE_BYTES);
     }

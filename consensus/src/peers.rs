@@ -9,7 +9,7 @@
 //!    If a peer is only one height ahead, the node first waits for one heartbeat. In that time, the node will probably
 //!    decide the height without help.
 //! 3. Peers with the fewest failures are asked first. A failure is a timeout or a wrong response; a useful response
-//!    cancels one failure. An unresponsive peer therefore delays the node by [`MAX_RESPONSE_MS`] only once, and is
+//!    cancels one failure. An unresponsive peer therefore delays the node by a timeout only once, and is
 //!    asked last from then on. However, a *stranger* (a peer that is not an authority) can clear its record by
 //!    reconnecting with a new key. For that reason, every second request goes to an authority, if any authority is
 //!    ahead. Blocks that arrive after the timeout are still used, because under overload every response is late.
@@ -17,6 +17,7 @@
 //!    remembers this, and prefers peers that may still have the blocks.
 //! 5. Each peer gets a limited number of response bytes per second ([`RateLimiter`]). A request above the limit is
 //!    answered later; only the latest such request of each peer is kept.
+//! 6. On a slow link, timeouts grow and responses shrink (`pace.rs`).
 //!
 //! Statuses are sent directly, not by gossip, because a status is unsigned and only the connection identifies its
 //! sender.
@@ -28,11 +29,17 @@
 //!
 //! To serve a peer, the caller asks `allows`, and then calls `count_response`, or `postpone` if the answer was no.
 
+mod pace;
+
+#[cfg(test)]
+pub(crate) use pace::MAX_RESPONSE_MS;
+
 use crate::{
     message::{Message, NodeId, Status},
     snapshot::MAX_RESPONSE_BYTES,
     timing::Time,
 };
+use pace::{ResponseSize, ResponseTimeout};
 use std::collections::BTreeMap;
 use taonet_chain::AuthoritySet;
 
@@ -42,9 +49,6 @@ pub(crate) const MAX_PEERS: usize = 512;
 
 /// How many authorities get the status at each heartbeat. If there are more, one is enough while blocks are decided.
 const STATUSES_PER_HEARTBEAT: usize = 3;
-
-/// How long a response may take: ten times the transfer time of a full response on a slow link.
-pub(crate) const MAX_RESPONSE_MS: Time = 2_000;
 
 /// The rate limit for responses to one peer, in bytes per millisecond. This is 8 MB per second, which is faster than
 /// the peer can verify the data.
@@ -97,6 +101,8 @@ impl RateLimiter {
 struct Peer {
     status: Option<Status>,
     limiter: RateLimiter,
+    timeout: ResponseTimeout,
+    response_size: ResponseSize,
     /// A request that exceeded the rate limit and will be answered later.
     postponed: Option<Message>,
     /// The first height of the last request for blocks that timed out.
@@ -204,8 +210,8 @@ impl Peers {
         for peer in self.all.values_mut() {
             peer.limiter.updated = peer.limiter.updated.min(now);
         }
-        if let Some(request) = &mut self.request {
-            request.until = now.saturating_add(MAX_RESPONSE_MS);
+        if let Some(request) = self.request.take() {
+            self.request(request.peer, request.message, now);
         }
     }
 
@@ -229,6 +235,11 @@ impl Peers {
         if let Some(peer) = self.all.get_mut(peer) {
             peer.limiter.take(bytes);
         }
+    }
+
+    /// The size of the responses with blocks that a connected peer gets.
+    pub(crate) fn response_size(&mut self, peer: &NodeId) -> Option<&mut ResponseSize> {
+        self.all.get_mut(peer).map(|peer| &mut peer.response_size)
     }
 
     /// Stores a request that exceeds the rate limit, replacing any earlier postponed request. Returns the time at which
@@ -280,8 +291,11 @@ impl Peers {
     pub(crate) fn is_waiting(&mut self, now: Time) -> bool {
         if let Some(request) = self.request.take_if(|request| now >= request.until) {
             self.failed(&request.peer);
-            if let (Some(peer), Message::Fetch(first)) = (self.all.get_mut(&request.peer), request.message) {
-                peer.overdue = Some(first);
+            if let Some(peer) = self.all.get_mut(&request.peer) {
+                peer.timeout.on_timeout();
+                if let Message::Fetch(first) = request.message {
+                    peer.overdue = Some(first);
+                }
             }
         }
 
@@ -290,15 +304,21 @@ impl Peers {
 
     /// Remembers the request sent to `peer`.
     pub(crate) fn request(&mut self, peer: NodeId, message: Message, now: Time) {
-        self.request = Some(Request { peer, message, until: now.saturating_add(MAX_RESPONSE_MS) });
+        let timeout = self.all.get(&peer).map(|peer| peer.timeout).unwrap_or_default();
+        self.request = Some(Request { peer, message, until: now.saturating_add(timeout.ms) });
     }
 
     /// Removes and returns the request that `response` answers; `None` if the response came too late or was not
     /// requested.
-    pub(crate) fn take_request(&mut self, peer: &NodeId, response: &Message) -> Option<Message> {
+    pub(crate) fn take_request(&mut self, peer: &NodeId, response: &Message, now: Time) -> Option<Message> {
         let request =
-            self.request.take_if(|request| request.peer == *peer && is_answer(&request.message, response));
-        request.map(|request| request.message)
+            self.request.take_if(|request| request.peer == *peer && is_answer(&request.message, response))?;
+
+        // The other responses are short, so they say nothing about the speed of the link.
+        if matches!(response, Message::Blocks(_) | Message::Chunks { .. }) {
+            self.all.get_mut(peer)?.timeout.on_response(request.until.saturating_sub(now));
+        }
+        Some(request.message)
     }
 
     /// If `response` answers a request for blocks that has timed out, forgets the request and returns its first height.
@@ -407,7 +427,7 @@ mod tests {
 
     /// Simulates an empty response from this peer, and returns the request that it answers.
     fn answered(all: &mut Peers, peer: u8) -> Option<Message> {
-        all.take_request(&node(peer), &Message::Blocks(Vec::new()))
+        all.take_request(&node(peer), &Message::Blocks(Vec::new()), 0)
     }
 
     fn peers(heights: &[u64]) -> Peers {
@@ -429,7 +449,7 @@ mod tests {
             .map(|stranger| {
                 all.add(node(stranger), 0);
                 all.set_status(&node(stranger), at(9));
-                all.request_blocks(4, 1, Time::from(stranger) * MAX_RESPONSE_MS, &authorities)
+                all.request_blocks(4, 1, Time::from(stranger) * 60_000, &authorities)
             })
             .collect();
         assert_eq!(asked.iter().filter(|peer| **peer == Some(node(0))).count(), 4, "{asked:?}");
@@ -495,7 +515,7 @@ mod tests {
     fn a_peer_that_lacks_the_block_is_asked_after_those_that_may_have_it() {
         let mut all = peers(&[9, 9, 9]);
         assert_eq!(all.request_blocks(4, 1, 0, &AuthoritySet::default()), Some(node(0)));
-        assert_eq!(all.take_request(&node(0), &Message::AuthoritySetChanges(Vec::new())), None);
+        assert_eq!(all.take_request(&node(0), &Message::AuthoritySetChanges(Vec::new()), 0), None);
         assert_eq!(answered(&mut all, 0), Some(Message::Fetch(4)));
         all.lacks(&node(0), 4);
         assert!(

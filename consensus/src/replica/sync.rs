@@ -5,7 +5,7 @@
 //! these blocks. Later steps execute them one by one (`take_block`), and decide each through the agreement. If the peer
 //! offers a snapshot instead, `restore.rs` takes over.
 //!
-//! The serving side is `on_request`, with `Chain::respond` at the end of the file. `Peers` chooses whom to ask, and
+//! The serving side is `on_request`, which gets its answer from `response_to`. `Peers` chooses whom to ask, and
 //! keeps the one open request and the rate limits.
 
 use super::{Chain, Replica};
@@ -181,8 +181,7 @@ impl<S: Store> Replica<S> {
 
         // Answering this kind of request reads a whole block, even if the answer is short.
         let reads_block = matches!(request, Message::FetchAuthoritySetChanges(_));
-        let trusted = self.config.trust.map(|(height, _)| height);
-        if let Some(response) = self.chain.respond(request, self.restore.is_some(), trusted) {
+        if let Some(response) = self.response_to(&from, request) {
             // Make mined blocks durable before a peer gets them. Otherwise, after a power failure, this node would mine
             // other blocks at the same heights.
             self.must_sync |= self.has_unsynced_blocks;
@@ -195,6 +194,36 @@ impl<S: Store> Replica<S> {
         Acceptance::Accept
     }
 
+    /// The response to a peer's request; `None` if the data is not available. The store holds only one snapshot, so a
+    /// node that is receiving a snapshot cannot serve one.
+    fn response_to(&mut self, from: &NodeId, request: Message) -> Option<Message> {
+        let is_restoring = self.restore.is_some();
+
+        match request {
+            Message::Fetch(height @ 1..) if height <= self.chain.head.height => {
+                let size = self.peers.response_size(from)?;
+                let blocks = fit_blocks(self.chain.store.blocks_from(height), size.room(height, self.now));
+
+                if !blocks.is_empty() {
+                    size.on_sent(height, borsh::object_length(&blocks).unwrap_or(usize::MAX), self.now);
+                    Some(Message::Blocks(blocks))
+                } else if is_restoring {
+                    None
+                } else {
+                    self.chain.snapshot_from(height).map(|manifest| Message::Snapshot(Box::new(manifest)))
+                }
+            }
+            Message::FetchAuthoritySetChanges(height) => {
+                let trusted = self.config.trust.map(|(height, _)| height);
+                self.chain.changes_from(height, trusted).map(Message::AuthoritySetChanges)
+            }
+            Message::FetchChunks { height, first, from } if !is_restoring => {
+                self.chain.chunks(height, first, from)
+            }
+            _ => None,
+        }
+    }
+
     pub(super) fn answer_postponed(&mut self, peer: NodeId) {
         if let Some(request) = self.peers.take_postponed(&peer) {
             self.on_request(peer, request);
@@ -202,7 +231,7 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn on_response(&mut self, from: NodeId, response: Message) -> Acceptance {
-        match (self.peers.take_request(&from, &response), response) {
+        match (self.peers.take_request(&from, &response, self.now), response) {
             (Some(Message::Fetch(first)), Message::Blocks(blocks)) => self.on_blocks(from, first, blocks),
             (Some(Message::Fetch(first)), Message::Snapshot(manifest)) => {
                 self.on_snapshot(from, first, manifest)
@@ -404,25 +433,6 @@ fn position_bit(agreement: &Agreement, voter: &AuthorityId) -> u128 {
 }
 
 impl<S: Store> Chain<S> {
-    /// The response to a peer's request; `None` if the data is not available. The store holds only one snapshot, so a
-    /// node that is receiving a snapshot cannot serve one.
-    fn respond(&mut self, request: Message, is_restoring: bool, trusted: Option<u64>) -> Option<Message> {
-        match request {
-            Message::Fetch(height @ 1..) if height <= self.head.height => {
-                match fit_blocks(self.store.blocks_from(height)) {
-                    blocks if !blocks.is_empty() => Some(Message::Blocks(blocks)),
-                    _ if is_restoring => None,
-                    _ => self.snapshot_from(height).map(|manifest| Message::Snapshot(Box::new(manifest))),
-                }
-            }
-            Message::FetchAuthoritySetChanges(height) => {
-                self.changes_from(height, trusted).map(Message::AuthoritySetChanges)
-            }
-            Message::FetchChunks { height, first, from } if !is_restoring => self.chunks(height, first, from),
-            _ => None,
-        }
-    }
-
     /// A snapshot at `height` or later. Uses the stored snapshot if it is recent enough, and takes a new one otherwise.
     fn snapshot_from(&mut self, height: u64) -> Option<SnapshotManifest> {
         let is_current = |kept: &SnapshotManifest| {

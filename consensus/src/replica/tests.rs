@@ -3,6 +3,7 @@
 mod agreement;
 mod fuzz;
 mod rejoin;
+mod slow_link;
 mod snapshots;
 mod sync;
 
