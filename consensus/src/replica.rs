@@ -15,6 +15,7 @@
 //! `wal.rs` logs it, `agreement.rs` acts on it, and `sync.rs` catches up. The others can wait for a second reading.
 
 mod agreement;
+mod attendance;
 mod branches;
 pub mod control;
 mod first_height;
@@ -43,6 +44,7 @@ use crate::{
     timing::{self, Backoff, Control, Time},
 };
 use agreement::CurrentHeight;
+use attendance::Attendance;
 use first_height::Gathering;
 use messages::NextHeight;
 use recall::Recall;
@@ -79,6 +81,7 @@ pub struct Replica<S> {
     mempool: Mempool,
     resend: Resend,
     evidence: Vec<Evidence>,
+    attendance: Attendance,
     peers: Peers,
     received: Option<ReceivedBlocks>,
     restore: Option<Restore>,
@@ -140,6 +143,7 @@ impl<S: Store> Replica<S> {
             mempool: Mempool::default(),
             resend: Resend::default(),
             evidence: Vec::new(),
+            attendance: Attendance::default(),
             peers: Peers::default(),
             received: None,
             restore: None,

@@ -157,6 +157,9 @@ pub(crate) async fn start(
     // Peers connect whatever their branch is. The driver tells the network which branch it is on.
     let peers = join_peers(&config, Network { genesis: genesis_hash, branch: 0 }, &mut registry).await?;
     let peer_addresses = peers.listening.clone();
+    for address in &peer_addresses {
+        tracing::info!("listening for peers on {}", address.clone().of_node(config.key.account()));
+    }
 
     // The context is what the servers share. They reach the driver through its channels.
     let (requests, received_requests) = mpsc::channel(MAX_WAITING_REQUESTS);

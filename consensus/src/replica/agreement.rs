@@ -279,6 +279,7 @@ impl<S: Store> Replica<S> {
         let log = self.next_log();
         let block = CommittedBlock { block, certificate };
         self.chain.store.commit(&block, &outcome, &log);
+        self.take_attendance(&block, is_received);
 
         // A series of received or mined blocks is synced to disk only once, at the end. Blocks lost in a crash can be
         // requested or mined again.

@@ -79,6 +79,7 @@ impl<S: Store> Replica<S> {
         self.peers.remove(peer);
         self.peer_branches.remove(peer);
         self.recall.on_disconnected(peer);
+        self.note_departure(peer);
     }
 
     pub(super) fn on_status(&mut self, from: NodeId, status: Status) -> Acceptance {

@@ -6,6 +6,7 @@
 //! reads from their folders and processes ([`Recorded`]). The [`Verdict`] lists each [`Problem`] with a way to fix it.
 
 mod absences;
+mod distant;
 mod facts;
 mod lost_quorum;
 mod problem;

@@ -54,6 +54,7 @@ mod tables;
 mod terminal;
 mod tidy;
 mod time;
+mod topologies;
 mod values;
 mod verdicts;
 mod whole_network;

@@ -167,6 +167,7 @@ impl Monitor {
             let began = Instant::now();
             let mut snapshot = self.ask_peers(&mut last).await;
             snapshot.names = authority_names(&snapshot, &last.snapshot);
+            snapshot.note_unheard(self.own.observer.unheard_authorities());
 
             last.began = began;
             last.snapshot = snapshot;

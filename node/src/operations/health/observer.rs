@@ -45,6 +45,7 @@ struct Observed {
     refused: BTreeMap<AccountId, Instant>,
     /// The peers that have sent a message since [`Observer::take_heard`] was last called.
     heard: BTreeSet<AccountId>,
+    unheard_authorities: BTreeSet<AccountId>,
 }
 
 /// The transaction of [`Facts::waiting`], and when it was first seen.
@@ -94,6 +95,11 @@ impl Observer {
         locked(&self.0).as_mut().map(|observed| mem::take(&mut observed.heard)).unwrap_or_default()
     }
 
+    /// The authorities whose votes and blocks have stopped arriving.
+    pub(crate) fn unheard_authorities(&self) -> BTreeSet<AccountId> {
+        locked(&self.0).as_ref().map(|observed| observed.unheard_authorities.clone()).unwrap_or_default()
+    }
+
     /// The facts, without the name and the links; `None` until the replica is open.
     pub(crate) fn facts(&self) -> Option<Facts> {
         let last = locked(&self.0);
@@ -140,6 +146,7 @@ impl Observed {
             watched: None,
             refused: BTreeMap::new(),
             heard: BTreeSet::new(),
+            unheard_authorities: BTreeSet::new(),
         }
     }
 
@@ -180,6 +187,7 @@ impl Observed {
 
         self.behind_since = if is_behind { self.behind_since.or(Some(now)) } else { None };
         self.refused.retain(|_, at| now < *at + REFUSAL_MEMORY);
+        self.unheard_authorities = replica.unheard_authorities();
         self.renewed_at = now;
 
         let facts = &mut self.facts;

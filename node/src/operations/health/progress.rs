@@ -73,14 +73,21 @@ impl HealthSnapshot {
             return None;
         }
         let name = self.name(&node.account);
-        let sentence =
+        let mut sentence =
             format!("the authority {name} only observes, because it does not know what it has signed");
 
         // Its questions are not forwarded, so it needs a direct link to every other authority.
         let has_closed_link =
             best.authorities.iter().any(|seat| self.is_closed_either_way(&node.account, &seat.id));
-        let first_step = if has_closed_link { self.heal() } else { self.restart(&node.account) };
+        let mut first_step = if has_closed_link { self.heal() } else { self.restart(&node.account) };
         let needs_restart = !has_closed_link && self.is_member(&node.account);
+
+        let missing_links = self.missing_links(node, best);
+        if !missing_links.is_empty() && !has_closed_link {
+            let names = self.names_of(&missing_links);
+            sentence += &format!(", and has no direct link to {names}");
+            first_step = format!("make sure that the peers in its node.toml include {names}; {first_step}");
+        }
 
         let mut remedy = format!("it votes again when every other authority has answered it; {first_step}");
         if self.waits_for_recovery() {

@@ -10,6 +10,7 @@
 //! This file has the queries and the texts of hints. The checks that use them are further methods of
 //! `HealthSnapshot`, in `verdict.rs` (start there), `absences.rs`, `progress.rs` and `lost_quorum.rs`.
 
+use super::distant::Distant;
 use super::facts::Facts;
 use super::problem::Problem;
 use crate::{
@@ -39,6 +40,8 @@ pub struct HealthSnapshot {
     pub silent: Vec<AccountId>,
     /// The names that authorities had when they last answered.
     pub names: Vec<(AccountId, String)>,
+    /// What votes show about the authorities that could not be asked. It must be the last field that is encoded.
+    pub distant: Distant,
     /// The nodes that were asked directly, if there were several.
     #[borsh(skip)]
     pub asked: Vec<AccountId>,
@@ -129,6 +132,7 @@ impl HealthSnapshot {
         }
 
         self.names.extend(other.names);
+        self.distant.add(other.distant);
     }
 
     /// Whether a node has answered, has failed to, or is a member.
@@ -242,7 +246,8 @@ impl HealthSnapshot {
         is_linked: impl Fn(&AccountId, &AccountId) -> bool,
     ) -> Vec<AccountId> {
         let all = self.nodes.iter().flat_map(|other| other.connected.iter().chain([&other.account]));
-        let mut unvisited = Vec::from_iter(BTreeSet::from_iter(all.copied()));
+        let seats = node.authorities.iter().map(|seat| seat.id);
+        let mut unvisited = Vec::from_iter(BTreeSet::from_iter(all.copied().chain(seats)));
         unvisited.retain(|account| *account != node.account && self.may_take_part(account, node));
 
         // A guest of a shared network forwards votes, but no blocks. So it does not connect the owner's nodes.
@@ -255,8 +260,50 @@ impl HealthSnapshot {
         while let Some(known) = found.get(next).copied() {
             found.extend(unvisited.extract_if(.., |other| is_linked(&known, other)));
             next += 1;
+
+            // The known links end here, but votes may show that the network goes on.
+            if next == found.len() {
+                let distant =
+                    Vec::from_iter(unvisited.extract_if(.., |other| self.is_heard_from_afar(other, &found)));
+                found.extend(distant);
+            }
         }
         found
+    }
+
+    /// Records which authorities the surveying node has not heard at the last heights.
+    pub(super) fn note_unheard(&mut self, mut authorities: BTreeSet<AccountId>) {
+        let Some(own) = self.nodes.first() else { return };
+        if self.have_all_answered(&self.heard_by(own)) {
+            return;
+        }
+
+        // Once the chain has stopped, the last heights no longer show who is there.
+        if own.due_ms > Some(own.patience_ms) {
+            let seats = own.authorities.iter().map(|seat| seat.id);
+            authorities = seats.filter(|id| !own.prevotes.contains(id)).collect();
+        }
+        self.distant = Distant::seen_at(own.account, authorities);
+    }
+
+    /// Whether a node that has not answered counts as connected to `group`, by way of others that have not either.
+    fn is_heard_from_afar(&self, account: &AccountId, group: &[AccountId]) -> bool {
+        self.facts(account).is_none()
+            && self.distant.is_heard(account, group)
+            && !self.have_all_answered(group)
+    }
+
+    /// The authorities that `node` hears, but only through other nodes.
+    pub(super) fn missing_links(&self, node: &Facts, best: &Facts) -> Vec<AccountId> {
+        let mut missing = self.group_of(node);
+        missing.retain(|id| {
+            best.authorities.power(id) > 0 && *id != node.account && !node.connected.contains(id)
+        });
+        missing
+    }
+
+    fn have_all_answered(&self, accounts: &[AccountId]) -> bool {
+        accounts.iter().all(|account| self.facts(account).is_some())
     }
 
     /// The node that represents the network. It has the first node's genesis and the newest branch, is in the group

@@ -2,6 +2,7 @@
 //!
 //! A network is healthy if rules 1 to 3 hold:
 //! 1. All nodes answer, and all nodes and authorities hear each other, also by way of others (`absences.rs`).
+//!    An authority that is too far away to be asked is judged by its votes (`distant.rs`).
 //! 2. All nodes are on one branch, have the same block if they have the same height, and make blocks in the same way.
 //! 3. Every authority votes, and the blocks and transactions that are due come (`progress.rs`).
 //! 4. What follows from another problem is left out. For example, a node that is cut off is not also behind.
@@ -89,13 +90,12 @@ impl HealthSnapshot {
         voters.retain(|account| self.facts(account).is_none_or(|node| node.may_vote));
         verdict.lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
 
-        for account in &voters {
-            if self.facts(account).is_none() && best.authorities.power(account) > 0 {
-                let name = self.name(account);
-                verdict
-                    .notes
-                    .push(format!("{name} is connected but could not be asked, so its state is unknown"));
-            }
+        voters.retain(|account| self.facts(account).is_none() && best.authorities.power(account) > 0);
+        if !voters.is_empty() {
+            let names = self.names_of(&voters);
+            verdict
+                .notes
+                .push(format!("{names} could not be asked; only links, votes and blocks were checked"));
         }
     }
 
