@@ -11,6 +11,7 @@ mod causes;
 pub mod change;
 mod commits;
 mod compute;
+pub(super) mod paid_as;
 #[doc(hidden)]
 pub mod pay;
 mod reasons;
@@ -75,7 +76,7 @@ impl Epoch {
 
     /// Whether the incentive of a neuron was withheld because the neuron belongs to the subnet's owner.
     pub fn is_withheld(&self, uid: usize) -> bool {
-        self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
+        self.payments.iter().any(|paid| paid.uid == Some(uid) && paid_as::WITHHELD.contains(&paid.reason))
     }
 
     /// Whether validators were paid what was set aside for miners, because nobody mined.
@@ -91,15 +92,13 @@ impl Epoch {
 
     /// The alpha that a validator and its stakers received.
     pub(super) fn dividends_paid(&self, uid: usize) -> u64 {
-        let own =
-            self.payments.iter().filter(|paid| paid.uid == Some(uid) && DIVIDENDS.contains(&paid.reason));
+        let own = self
+            .payments
+            .iter()
+            .filter(|paid| paid.uid == Some(uid) && paid_as::DIVIDENDS.contains(&paid.reason));
         own.map(|paid| paid.amount).sum()
     }
 }
-
-/// The reasons of the payments to a validator and its stakers.
-const DIVIDENDS: [&str; 4] =
-    ["take", "dividends to stakers", "take of root dividends", "root dividends to claim"];
 
 /// The alpha that was set aside for an epoch, by recipients.
 #[allow(missing_docs)]
@@ -328,9 +327,6 @@ pub struct EarnedBy {
     /// The dividends for `root_stake`, in alpha.
     pub for_root: f64,
 }
-
-/// The reason of the [`Paid`] that destroys root's part of an epoch. [`Sums::withheld`] includes it.
-pub(super) const ROOT_RECYCLED: &str = "root dividends recycled";
 
 /// A payment.
 #[derive(Clone, Debug, PartialEq, Serialize)]

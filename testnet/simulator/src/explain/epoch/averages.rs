@@ -6,6 +6,7 @@
 use super::{
     EarnedBy, Neuron,
     causes::{Causes, LOW, Loss, NO_UID},
+    paid_as,
     shortfall::{Participant, Role},
 };
 use crate::explain::{percent, ratio, share_of_u16};
@@ -31,7 +32,8 @@ impl Causes<'_> {
     pub(super) fn losses_of_miner(&self, miner: &Neuron) -> Option<Vec<Loss>> {
         let epoch = self.epoch;
         // The owner's hotkeys have an incentive too, but it is withheld.
-        let incentives = epoch.payments.iter().filter(|paid| paid.reason == "incentive" && paid.amount > 0);
+        let incentives =
+            epoch.payments.iter().filter(|paid| paid.reason == paid_as::INCENTIVE && paid.amount > 0);
         let paid: Vec<&Neuron> = incentives.filter_map(|paid| epoch.neurons.get(paid.uid?)).collect();
         let average = |value: &dyn Fn(&Neuron) -> f64| {
             paid.iter().map(|neuron| value(neuron)).sum::<f64>() / paid.len() as f64

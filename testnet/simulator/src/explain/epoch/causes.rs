@@ -14,10 +14,10 @@
 //!
 //! `reasons.rs` has the other methods of `Causes`. Its `why_no_incentive`, `why_no_dividends` and `why_silent` return
 //! `None` if nothing is missing, and `lending` returns `None` if a hotkey lends no stake to child keys. Payments are
-//! selected by their `reason`, whose texts come from `kind` in `compute.rs`.
+//! selected by their `reason`, whose texts come from `paid_as.rs`.
 
 use super::{
-    ABOVE_HALF, Epoch, IDLE_MECHANISM, Neuron, Paid,
+    ABOVE_HALF, Epoch, IDLE_MECHANISM, Neuron, Paid, paid_as,
     shortfall::{Baseline, Participant, Role, Shortfall, why_no_alpha},
 };
 use crate::explain::{
@@ -239,11 +239,11 @@ impl<'e> Causes<'e> {
         match (who.role, neuron) {
             _ if self.staked_after_epoch(who) => 0,
             (Role::Owner, _) => epoch.sums.owner,
-            (Role::Miner, _) => sum(&["incentive"]),
+            (Role::Miner, _) => sum(&[paid_as::INCENTIVE]),
             (Role::Validator, Some(neuron)) if self.is_child(neuron) => neuron.validated,
-            (Role::Validator, _) => sum(&super::DIVIDENDS),
-            (Role::Staker, _) => sum(&["dividends to stakers"]),
-            (Role::RootStaker, _) => sum(&["root dividends to claim"]),
+            (Role::Validator, _) => sum(&paid_as::DIVIDENDS),
+            (Role::Staker, _) => sum(&[paid_as::STAKERS]),
+            (Role::RootStaker, _) => sum(&[paid_as::ROOT_STAKERS]),
         }
     }
 

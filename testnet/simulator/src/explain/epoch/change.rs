@@ -15,7 +15,7 @@
 
 mod wording;
 
-use super::{Epoch, replay::Replay};
+use super::{Epoch, paid_as, replay::Replay};
 use crate::{
     HarnessError,
     explain::{BlockTrace, Names, emission::alpha_per_block, trace::EpochRun},
@@ -186,7 +186,7 @@ impl<'t> Inputs<'t> {
 
     /// All rewards of a hotkey, without what was withheld.
     fn pay(&self, hotkey: AccountId) -> u64 {
-        self.paid(hotkey, |reason| !reason.starts_with("withheld"))
+        self.paid(hotkey, |reason| !paid_as::WITHHELD.contains(&reason))
     }
 }
 
@@ -324,8 +324,9 @@ impl<'a> Pair<'a> {
         add(Kind::Owner, old_mined * (is_paid - was_paid));
 
         // The owner's cut is paid outside the consensus.
-        let [old_cut, cut] =
-            both.map(|(inputs, uid)| i128::from(inputs.paid(inputs.hotkey(uid), |why| why == "owner's cut")));
+        let [old_cut, cut] = both.map(|(inputs, uid)| {
+            i128::from(inputs.paid(inputs.hotkey(uid), |why| why == paid_as::OWNER_CUT))
+        });
         let [was_owner, is_owner] =
             both.map(|(inputs, uid)| inputs.run.ran.subnet.owner_uid.map(usize::from) == Some(uid));
         add(if was_owner == is_owner { Kind::Emission } else { Kind::Owner }, cut - old_cut);

@@ -12,8 +12,8 @@
 //! `reasons::add` needs everything else.
 
 use super::{
-    ABOVE_HALF, ChildDividends, EarnedBy, Epoch, IDLE_MECHANISM, NO_OWNER, Neuron, Paid, PendingAlpha,
-    ROOT_RECYCLED, Rules, Sums, Unearned, Weight, reasons, replay::Replay,
+    ABOVE_HALF, ChildDividends, EarnedBy, Epoch, IDLE_MECHANISM, NO_OWNER, Neuron, Paid, PendingAlpha, Rules,
+    Sums, Unearned, Weight, paid_as, reasons, replay::Replay,
 };
 use crate::{
     HarnessError,
@@ -179,18 +179,16 @@ fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &
 
 /// The name of a kind of payment, and the sum to which it belongs.
 fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
-    // These texts appear in the JSON output. Other modules of `explain` also select payments by them, or by their
-    // first word.
     match payment {
-        Payment::OwnerCut => ("owner's cut", &mut sums.owner),
-        Payment::Incentive => ("incentive", &mut sums.miners),
-        Payment::Withheld { recycled: true } => ("withheld and recycled", &mut sums.withheld),
-        Payment::Withheld { recycled: false } => ("withheld and burned", &mut sums.withheld),
-        Payment::Take => ("take", &mut sums.takes),
-        Payment::Stakers => ("dividends to stakers", &mut sums.stakers),
-        Payment::RootTake => ("take of root dividends", &mut sums.takes),
-        Payment::RootStakers => ("root dividends to claim", &mut sums.root),
-        Payment::RootRecycled => (ROOT_RECYCLED, &mut sums.withheld),
+        Payment::OwnerCut => (paid_as::OWNER_CUT, &mut sums.owner),
+        Payment::Incentive => (paid_as::INCENTIVE, &mut sums.miners),
+        Payment::Withheld { recycled: true } => (paid_as::WITHHELD_RECYCLED, &mut sums.withheld),
+        Payment::Withheld { recycled: false } => (paid_as::WITHHELD_BURNED, &mut sums.withheld),
+        Payment::Take => (paid_as::TAKE, &mut sums.takes),
+        Payment::Stakers => (paid_as::STAKERS, &mut sums.stakers),
+        Payment::RootTake => (paid_as::ROOT_TAKE, &mut sums.takes),
+        Payment::RootStakers => (paid_as::ROOT_STAKERS, &mut sums.root),
+        Payment::RootRecycled => (paid_as::ROOT_RECYCLED, &mut sums.withheld),
     }
 }
 
@@ -340,7 +338,7 @@ fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
 
     let nobody_earned = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
-    let is_recycled = epoch.payments.iter().any(|paid| paid.reason == ROOT_RECYCLED);
+    let is_recycled = epoch.payments.iter().any(|paid| paid.reason == paid_as::ROOT_RECYCLED);
     let root = if is_recycled { 0 } else { root };
 
     // If miners have got more than their part, that came out of the parts of validators and root.

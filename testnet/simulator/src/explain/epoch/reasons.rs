@@ -20,7 +20,7 @@
 use super::{
     Epoch, Ignored, Neuron,
     causes::{Causes, NO_UID},
-    commits, no_vote,
+    commits, no_vote, paid_as,
 };
 use crate::explain::{
     Names, amount, percent, ratio,
@@ -288,7 +288,7 @@ impl Causes<'_> {
     pub(super) fn why_no_incentive(&self, neuron: &Neuron) -> Option<String> {
         let epoch = self.epoch;
         let mut own = epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
-        if let Some(paid) = own.find(|paid| paid.reason.starts_with("withheld")) {
+        if let Some(paid) = own.find(|paid| paid_as::WITHHELD.contains(&paid.reason)) {
             return Some(format!(
                 "the subnet's owner cannot mine, so its incentive of {} α was {}",
                 amount(paid.amount),

@@ -8,13 +8,13 @@
 //! empty label continues the step before. `page.formula` prints only with `--formulas`. `page.amounts()` formats base
 //! units with four decimals, or with nine under `--formulas`. `share` shows a fraction with four.
 //!
-//! Payments are selected by their `reason`, whose texts come from `kind` in `explain/epoch/compute.rs`. A
+//! Payments are selected by their `reason`, whose texts come from `explain/epoch/paid_as.rs`. A
 //! `bond_formula` of 2 means Yuma 3, and 1 means the original formula.
 
 mod null;
 
 use super::{INDENT, MAX_ENTRIES, Page, grouped, percent, share};
-use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Paid, ROOT_RECYCLED, Weight, no_vote};
+use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Paid, Weight, no_vote, paid_as};
 use std::cmp::Reverse;
 
 /// Weights and shares below this value are not shown.
@@ -321,19 +321,24 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     let tokens = page.amounts();
     let sums = epoch.sums;
     // `sums.withheld` includes root's recycled part, which gets a line of its own.
-    let recycled =
-        epoch.payments.iter().filter(|paid| paid.reason == ROOT_RECYCLED).map(|paid| paid.amount).sum();
+    let recycled = epoch
+        .payments
+        .iter()
+        .filter(|paid| paid.reason == paid_as::ROOT_RECYCLED)
+        .map(|paid| paid.amount)
+        .sum();
+    let withheld = "withheld from the owner's own miners";
     let parts = [
         ("owner", sums.owner),
         ("miners", sums.miners),
-        ("withheld from the owner's own miners", sums.withheld.saturating_sub(recycled)),
+        (withheld, sums.withheld.saturating_sub(recycled)),
         ("validators' takes", sums.takes),
         ("stakers", sums.stakers),
         ("root", sums.root),
         ("dust", sums.dust),
     ];
 
-    let shown = parts.iter().filter(|(name, amount)| *amount > 0 || !name.starts_with("withheld"));
+    let shown = parts.iter().filter(|(name, amount)| *amount > 0 || *name != withheld);
     let shown = shown.filter(|(name, _)| page.formulas || *name != "dust");
     let shown: Vec<String> = shown.map(|(name, amount)| format!("{name} {} α", tokens(*amount))).collect();
     page.list(if epoch.is_null() { " 5 paid" } else { " 8 paid" }, &shown);
@@ -402,11 +407,11 @@ fn payments(page: &mut Page, epoch: &Epoch) {
         let row = [
             name.clone(),
             uid.map_or_else(|| "–".into(), |uid| uid.to_string()),
-            sum(&["owner's cut", "incentive"]),
-            sum(&["take", "take of root dividends"]),
-            sum(&["dividends to stakers"]),
-            sum(&["root dividends to claim"]),
-            sum(&["withheld and recycled", "withheld and burned"]),
+            sum(&[paid_as::OWNER_CUT, paid_as::INCENTIVE]),
+            sum(&[paid_as::TAKE, paid_as::ROOT_TAKE]),
+            sum(&[paid_as::STAKERS]),
+            sum(&[paid_as::ROOT_STAKERS]),
+            sum(&paid_as::WITHHELD),
         ];
         if row[2..].iter().any(|cell| cell != "·") {
             rows.push(row);
@@ -454,7 +459,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         page.table(INDENT, ["FOR", "ALPHA"], &rows);
     }
 
-    if own().any(|paid| ["incentive", "take"].contains(&paid.reason)) {
+    if own().any(|paid| [paid_as::INCENTIVE, paid_as::TAKE].contains(&paid.reason)) {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
     // Rounding alone makes a smaller difference.

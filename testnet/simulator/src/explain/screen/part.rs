@@ -17,7 +17,7 @@ use super::{
 };
 use crate::explain::{
     epoch::{
-        Epoch, FROZEN_BONDS, Neuron, Paid, ROOT_RECYCLED, Sums, Weight, no_vote,
+        Epoch, FROZEN_BONDS, Neuron, Paid, Sums, Weight, no_vote, paid_as,
         pay::{Pay, Role, Shortfall},
     },
     ratio,
@@ -33,8 +33,8 @@ pub struct PaymentKind {
     pub title: &'static str,
     /// Returns the total that an epoch paid for this kind of payment.
     pub sum: fn(&Sums) -> u64,
-    /// A payment is of this kind if its [`Paid::reason`] starts with this text.
-    reason: &'static str,
+    /// A payment is of this kind if its [`Paid::reason`] is one of these.
+    reasons: &'static [&'static str],
     /// A description of who gets this kind of payment, and how much.
     rule: &'static str,
     /// Those who can get this kind of payment.
@@ -47,7 +47,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "miners",
         title: "Miners",
         sum: |sums| sums.miners,
-        reason: "incentive",
+        reasons: &[paid_as::INCENTIVE],
         role: Some(Role::Miner),
         rule: "miners get their part of the alpha in proportion to their incentives; by default, that part is half of \
                what the owner's cut leaves",
@@ -56,7 +56,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "takes",
         title: "Validators’ takes",
         sum: |sums| sums.takes,
-        reason: "take",
+        reasons: &[paid_as::TAKE, paid_as::ROOT_TAKE],
         role: Some(Role::Validator),
         rule: "each validator keeps a fraction of its dividends, called its take; its stakers get the rest",
     },
@@ -64,7 +64,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "stakers",
         title: "Stakers of alpha",
         sum: |sums| sums.stakers,
-        reason: "dividends",
+        reasons: &[paid_as::STAKERS],
         role: Some(Role::Staker),
         rule: "each validator earns dividends for the alpha that is staked with it. The validator keeps its take, and \
                the rest goes to its stakers in proportion to their stakes",
@@ -73,7 +73,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "root",
         title: "Stakers on root",
         sum: |sums| sums.root,
-        reason: "root",
+        reasons: &[paid_as::ROOT_STAKERS],
         role: Some(Role::RootStaker),
         rule: "TAO on root adds to a validator's vote, and earns a part of its dividends while the moving prices sum \
                to more than 1. The validator keeps its take, and its stakers on root can claim the rest",
@@ -82,7 +82,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "owner",
         title: "Owner",
         sum: |sums| sums.owner,
-        reason: "owner",
+        reasons: &[paid_as::OWNER_CUT],
         role: Some(Role::Owner),
         rule: "the subnet's owner gets its cut of this alpha, whatever the weights are (see `taonet subnets split`); \
                the cut becomes stake with the owner's hotkey",
@@ -91,7 +91,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "withheld",
         title: "Withheld",
         sum: |sums| sums.withheld,
-        reason: "withheld",
+        reasons: &[paid_as::WITHHELD_RECYCLED, paid_as::WITHHELD_BURNED, paid_as::ROOT_RECYCLED],
         role: None,
         rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled. Under runtime \
                495, root's part is recycled if no hotkey with a UID on root earns root dividends",
@@ -100,7 +100,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         word: "unearned",
         title: "Earned by nobody",
         sum: |sums| sums.unearned,
-        reason: "unearned",
+        reasons: &[],
         role: None,
         rule: "alpha that was set aside is not paid if nobody qualifies for it",
     },
@@ -126,9 +126,8 @@ impl PaymentKind {
 
     /// The payments of this kind in an epoch, the largest first.
     pub fn payments<'e>(&self, epoch: &'e Epoch) -> Vec<&'e Paid> {
-        let reason = |paid: &Paid| if paid.reason == ROOT_RECYCLED { "withheld" } else { paid.reason };
         let mut own: Vec<_> =
-            epoch.payments.iter().filter(|paid| reason(paid).starts_with(self.reason)).collect();
+            epoch.payments.iter().filter(|paid| self.reasons.contains(&paid.reason)).collect();
         own.retain(|paid| paid.amount > 0);
         own.sort_by_key(|paid| Reverse(paid.amount));
         own
