@@ -338,10 +338,7 @@ pub(super) fn make_with(
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
 
-    // These are not part of `genesis`, because a network on several computers finds its chain by the genesis hash.
-    for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
-        genesis.params.entry(setting.to_owned()).or_insert(true.into());
-    }
+    add_new_settings(&mut genesis);
 
     let (dir, lock) = home.create_locked(id)?;
     let fill_folder = || {
@@ -358,6 +355,14 @@ pub(super) fn make_with(
             let _ = ownership::remove_network(&dir);
             Err(error)
         }
+    }
+}
+
+/// Adds the settings of new networks. They are not part of `genesis`, because a network on several computers finds its
+/// chain by the genesis hash.
+pub(super) fn add_new_settings(genesis: &mut Genesis) {
+    for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
+        genesis.params.entry(setting.to_owned()).or_insert(true.into());
     }
 }
 

@@ -1,6 +1,7 @@
 //! Shared networks, on loopback addresses. `scripts/test/hosts.sh` runs the manual's commands across namespaces.
 
 mod addresses;
+mod exported;
 mod restoring;
 
 use crate::home::{Home, TAONET, nodes, number, text, until};

@@ -109,6 +109,7 @@ fn the_commands_that_change_a_network_fit() {
             "logs n0",
             "status",
             "save lab.taonet",
+            "export nodes net",
             "down lab",
         ] {
             show(&home, line, width);

@@ -10,8 +10,10 @@
 //!
 //! The three commands are independent of each other. `Start` lets `network::hosts` (or `remote::joining` for `--join`)
 //! prepare one node or neuron, and then replaces this process with it. `Export` prints what `network::kubernetes`
-//! generates. `Join` reads the lines, each of which is a `ShardResult` from `offline/sim.rs`.
+//! generates, or leaves the work to `export_nodes.rs`. `Join` reads the lines, each of which is a `ShardResult` from
+//! `offline/sim.rs`.
 
+use super::export_nodes::{ExportNodes, host};
 use crate::{
     cli::{
         input::lookup::{network_file, read_text},
@@ -75,15 +77,6 @@ pub(crate) struct Start {
     rpc_cors: Option<String>,
 }
 
-fn host(text: &str) -> Result<String, &'static str> {
-    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
-    if is_plain && !text.is_empty() {
-        Ok(text.to_owned())
-    } else {
-        Err("use a name or an IPv4 address, without a port")
-    }
-}
-
 impl Start {
     /// Replaces this process with the process of the node or neuron.
     pub(crate) fn run(self, global: &Global) -> CommandResult {
@@ -142,6 +135,8 @@ impl Start {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Export {
+    /// Write a genesis and a folder for each node, with new secret keys, to run with `taonet node`
+    Nodes(ExportNodes),
     /// Print the manifests for a network file, or for a Job that runs a simulation or an experiment in shards
     Kubernetes(Kubernetes),
 }
@@ -169,10 +164,19 @@ pub(crate) struct Kubernetes {
 }
 
 impl Export {
+    pub(crate) fn run(self, parser: clap::Command, output: Output) -> CommandResult {
+        match self {
+            Export::Nodes(nodes) => nodes.run(output),
+            Export::Kubernetes(kubernetes) => kubernetes.run(parser, output),
+        }
+    }
+}
+
+impl Kubernetes {
     /// Prints the manifests. `parser` is the top-level clap parser of `taonet`, and is used to validate the command of
     /// a Job.
-    pub(crate) fn run(self, parser: clap::Command, output: Output) -> CommandResult {
-        let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
+    fn run(self, parser: clap::Command, output: Output) -> CommandResult {
+        let Kubernetes { setup, name, image, programs_image, shards, words } = self;
         let manifests = Manifests { name, image, programs_image };
 
         let objects = if let Some(file) = setup {

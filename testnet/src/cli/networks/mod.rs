@@ -5,6 +5,7 @@ pub(crate) mod dev;
 pub(crate) mod down;
 pub(crate) mod drill;
 mod evm_keys;
+mod export_nodes;
 pub(crate) mod load;
 pub(crate) mod localnet;
 pub(crate) mod logs;

@@ -1,5 +1,6 @@
 //! Networks on other computers and in containers.
 
+pub(crate) mod export;
 pub mod hosts;
 pub(crate) mod joining;
 pub mod kubernetes;

@@ -9,11 +9,12 @@ use crate::{
 use std::{env, fs, process::Command};
 
 /// These pages cannot run here as they are written: they need the SDK or other computers, or have placeholders.
-const NOT_RUN: [&str; 11] = [
+const NOT_RUN: [&str; 12] = [
     "drill.md",
     "install.md",
     "localnet.md",
     "many-machines.md",
+    "own-nodes.md",
     "public-network.md",
     "python-recipes.md",
     "real-model.md",

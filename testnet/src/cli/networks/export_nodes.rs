@@ -1,0 +1,204 @@
+//! `taonet export nodes`: checks what the user asks for, lets `network::remote::export` write the network, and prints
+//! the commands that start it.
+
+use crate::{
+    cli::{
+        input::lookup::Source,
+        output::{CliError, CommandResult, Output, system},
+    },
+    network::{
+        plan::{Options, limits::MAX_NODES},
+        remote::export::{self, Exported, loopback},
+    },
+};
+use clap::Args;
+use std::{
+    fs, io,
+    net::Ipv4Addr,
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
+use taonet_chain::{ConsensusMode, text::quoted};
+use taonet_node::files;
+use taonet_simulator::harness::{NetworkSpec, Preset};
+use taonet_subnets::values;
+
+/// The network file of a user who names none.
+const DEFAULT_NETWORK: &str = r#"
+[[subnet]]
+name = "tour"
+validators = [{ name = "judge", stake = "5000" }]
+miners = [{ name = "smart", policy = "two-opt" }, { name = "simple", policy = "sweep" }]
+"#;
+
+/// The longest block time: an hour.
+const MAX_SLOT_MS: u64 = 3_600_000;
+
+/// How many neurons' commands are printed.
+const SHOWN_NEURONS: usize = 8;
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportNodes {
+    /// The folder to write; it must be new or empty
+    folder: PathBuf,
+    /// The number of nodes on this computer, up to 64 [default: that of the network file, or 4]
+    #[arg(long, conflicts_with = "hosts", value_parser = clap::value_parser!(u16).range(1..))]
+    nodes: Option<u16>,
+    /// The host names or IPv4 addresses of the computers that will run n0, n1, … [default: this computer]
+    #[arg(long, value_delimiter = ',', value_parser = peer_host)]
+    hosts: Vec<String>,
+    /// Take the subnets, neurons, accounts and parameters from this network file [default: the subnet `tour`, with a
+    /// validator and two miners]
+    #[arg(long, value_name = "FILE")]
+    setup: Option<PathBuf>,
+    /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
+    #[arg(long, value_name = "MODE", default_value_t)]
+    consensus: ConsensusMode,
+    /// The time between two blocks, such as 250ms [default: `slot_ms` of the network file, or 12s]
+    #[arg(long, value_name = "TIME", value_parser = block_time)]
+    blocks: Option<u64>,
+}
+
+/// Parses a host name or an IPv4 address.
+pub(super) fn host(text: &str) -> Result<String, &'static str> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
+    if is_plain && !text.is_empty() {
+        Ok(text.to_owned())
+    } else {
+        Err("use a name or an IPv4 address, without a port")
+    }
+}
+
+/// Like [`host`], with one spelling for each host, because the nodes of one host need different ports.
+fn peer_host(text: &str) -> Result<String, &'static str> {
+    let host = host(text)?.to_ascii_lowercase();
+    let is_numeric = host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    if is_numeric && host.parse::<Ipv4Addr>().ok().is_none_or(|ip| ip.is_unspecified()) {
+        return Err("use an address at which the other nodes can reach this one, such as 10.0.0.1");
+    }
+    Ok(if host == "localhost" { Ipv4Addr::LOCALHOST.to_string() } else { host })
+}
+
+fn block_time(text: &str) -> Result<u64, String> {
+    match values::millis(text, None).map_err(|error| error.to_string())? {
+        slot_ms @ 1..=MAX_SLOT_MS => Ok(slot_ms),
+        _ => Err(format!("use a time from 1ms to {}s", MAX_SLOT_MS / 1_000)),
+    }
+}
+
+impl ExportNodes {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
+        self.check_folder()?;
+        let source = match &self.setup {
+            Some(file) => Source::read(file)?,
+            None => Source::new("the default network", DEFAULT_NETWORK),
+        };
+        let invalid = |what: String| {
+            CliError::usage(format!("{}: {what}", source.name), "Correct the file and run it again.")
+        };
+
+        let setup = self.apply_flags(source.setup()?);
+        if setup.network.preset == Preset::Localnet {
+            return Err(invalid("the preset localnet needs its public keys; choose another one".to_owned()));
+        }
+        let hosts = self.hosts(usize::from(setup.network.authorities))?;
+
+        let options = Options { folder: source.folder.clone(), ..Options::of(setup.clone()) };
+        let neurons = options.check_processes().and_then(|()| options.neurons()).map_err(invalid)?;
+
+        let exported = export::write(&self.folder, &setup, self.consensus, &neurons, &hosts).map_err(
+            |error| match error.kind() {
+                io::ErrorKind::InvalidInput => invalid(error.to_string()),
+                _ => system(format!("cannot write the whole network into {}", self.folder.display()), &error)
+                    .into(),
+            },
+        )?;
+
+        if hosts.iter().any(|host| loopback(host).is_none()) {
+            output.warn(
+                "warning: this is a development network, so anyone who reaches a node can create TAO and change \
+                 parameters. Outside a private network, write `dev = false` in genesis.toml before the first start.",
+            );
+        }
+        output.verbatim(&exported, || instructions(&self.folder, &exported));
+        Ok(ExitCode::SUCCESS)
+    }
+
+    fn check_folder(&self) -> Result<(), CliError> {
+        const HINT: &str = "Name a new or empty folder.";
+        let name = files::utf8_path(&self.folder).map_err(|error| CliError::usage(error, HINT))?;
+
+        match fs::read_dir(&self.folder).map(|mut entries| entries.next()) {
+            Ok(None) => Ok(()),
+            Ok(Some(_)) => Err(CliError::usage(format!("{name} is not empty, and may hold keys"), HINT)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            Err(error) => Err(CliError::usage(format!("cannot use {name}: {error}"), HINT)),
+        }
+    }
+
+    /// The flags override the network file.
+    fn apply_flags(&self, mut setup: NetworkSpec) -> NetworkSpec {
+        let network = &mut setup.network;
+        network.slot_ms = self.blocks.or(network.slot_ms);
+        network.authorities = match self.hosts.len() {
+            0 => self.nodes.unwrap_or(network.authorities),
+            count => u16::try_from(count).unwrap_or(u16::MAX),
+        };
+        setup
+    }
+
+    /// The host of each node.
+    fn hosts(&self, nodes: usize) -> Result<Vec<String>, CliError> {
+        if nodes > MAX_NODES {
+            let message = format!("the network has {nodes} nodes, and the limit is {MAX_NODES}");
+            return Err(CliError::usage(message, "Choose fewer with --nodes or --hosts."));
+        }
+        if self.hosts.is_empty() {
+            return Ok(vec![Ipv4Addr::LOCALHOST.to_string(); nodes]);
+        }
+
+        let local = self.hosts.iter().find(|host| loopback(host).is_some());
+        let remote = self.hosts.iter().find(|host| loopback(host).is_none());
+        if let Some((local, remote)) = local.zip(remote) {
+            let hint = "Name this computer by the address at which the others reach it.";
+            return Err(CliError::usage(format!("{remote} cannot reach a node at {local}"), hint));
+        }
+        Ok(self.hosts.clone())
+    }
+}
+
+/// What the user does next.
+fn instructions(folder: &Path, exported: &Exported) -> String {
+    let word = |path: &Path| quoted(&path.to_string_lossy());
+    let is_local = exported.nodes.iter().all(|node| loopback(&node.host).is_some());
+    let mut lines = vec![format!("Wrote a network with new secret keys to {}\n", word(folder))];
+
+    if is_local {
+        lines.push("Start each node in a terminal of its own:".to_owned());
+    } else {
+        lines.push(
+            "Give each host genesis.toml, and move its node's folder beside it. Never start".to_owned(),
+        );
+        lines.push("a second copy of that folder: it would sign twice. Then start the nodes:".to_owned());
+    }
+    for node in &exported.nodes {
+        let place = if is_local { String::new() } else { format!("  # on {}", node.host) };
+        lines.push(format!("  taonet node --dir {}{place}", word(&node.dir)));
+    }
+
+    let place = if is_local { "" } else { ", on the host of n0" };
+    if let Some(first) = exported.nodes.first() {
+        lines.push(format!("\nCheck the network{place}:\n  taonet status --rpc {}", first.rpc));
+    }
+
+    if !exported.neurons.is_empty() {
+        lines.push(format!("\nStart the validators and miners{place}:"));
+    }
+    for neuron in exported.neurons.iter().take(SHOWN_NEURONS) {
+        lines.push(format!("  {}", word(&neuron.script)));
+    }
+    if exported.neurons.len() > SHOWN_NEURONS {
+        lines.push(format!("  # and {} more in that folder", exported.neurons.len() - SHOWN_NEURONS));
+    }
+    lines.join("\n") + "\n"
+}

@@ -1,0 +1,181 @@
+//! Writes a network whose nodes the user starts by hand, for `taonet export nodes`.
+//!
+//! ```text
+//! genesis.toml
+//! n0/ n1/ …          node.toml, key, never-signed
+//! keys/              sudo, NAME.cold, NAME.hot
+//! neurons/           NAME.sh, which starts a miner or a validator
+//! ```
+//!
+//! Rules:
+//! 1. The genesis is that of a network file, with a new secret key in place of each public one (`keyring.rs`).
+//! 2. It stays that of a development network, because other networks do not use miners at private addresses. Clients of
+//!    such a network can stop and revert a node, so the API listens only on a loopback address.
+//! 3. A node knows that it is new from `never-signed`, which its first start removes. With `trust_empty`, it would also
+//!    vote at once after it has lost its database.
+//! 4. Everything is checked before the first file is written, and no file is ever replaced.
+
+mod keyring;
+mod neuron_scripts;
+
+use super::{P2P_PORT, RPC_PORT};
+use crate::network::{
+    plan::{add_new_settings, invalid},
+    stored::record::NeuronRecord,
+};
+use keyring::{Keyring, new_key};
+use serde::Serialize;
+use std::{
+    fs, io,
+    net::{Ipv4Addr, SocketAddr},
+    path::{Path, PathBuf},
+};
+use taonet_chain::{AccountId, ConsensusMode, DevOptions, Genesis, Keypair, Timing};
+use taonet_node::{
+    config::{FILE_NAME, NodeFile, create_never_signed, save_key},
+    files,
+};
+use taonet_p2p::Address;
+use taonet_simulator::harness::NetworkSpec;
+
+/// From this block time on, a network has mainnet's timeouts, which leave time for slow links.
+const SLOW_BLOCKS_MS: u64 = 1_000;
+
+/// The mode of the files that hold no secret.
+const READABLE: u32 = 0o644;
+
+/// What was written. This is the command's JSON.
+#[derive(Serialize)]
+pub(crate) struct Exported {
+    pub(crate) genesis: PathBuf,
+    pub(crate) nodes: Vec<ExportedNode>,
+    pub(crate) neurons: Vec<neuron_scripts::ExportedNeuron>,
+    pub(crate) keys: Vec<keyring::ExportedKey>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct ExportedNode {
+    pub(crate) name: String,
+    pub(crate) dir: PathBuf,
+    pub(crate) account: AccountId,
+    pub(crate) host: String,
+    pub(crate) p2p: String,
+    pub(crate) rpc: String,
+}
+
+/// A node whose key and addresses are chosen.
+struct PlannedNode<'a> {
+    name: String,
+    key: Keypair,
+    host: &'a str,
+    /// What is added to the default ports: the number of earlier nodes on the same host.
+    port_offset: u16,
+}
+
+/// Writes the network of `setup` into `folder`, with one node on each of `hosts`.
+///
+/// # Errors
+/// Returns `InvalidInput` if the network is invalid. Nothing is written in that case.
+pub(crate) fn write(
+    folder: &Path,
+    setup: &NetworkSpec,
+    consensus: ConsensusMode,
+    neurons: &[NeuronRecord],
+    hosts: &[String],
+) -> io::Result<Exported> {
+    let mut nodes = Vec::<PlannedNode<'_>>::new();
+    for (index, host) in hosts.iter().enumerate() {
+        let previous = nodes.iter().rfind(|node| node.host == host);
+        let port_offset = previous.map_or(0, |node| node.port_offset + 1);
+        nodes.push(PlannedNode { name: format!("n{index}"), key: new_key()?, host, port_offset });
+    }
+    let first_node = nodes.first().ok_or_else(|| invalid("a network needs a node"))?;
+
+    let authorities = Vec::from_iter(nodes.iter().map(|node| node.key.account()));
+    let mut keyring = Keyring::new(setup)?;
+    let mut genesis = genesis(setup, consensus)?;
+    keyring.replace_accounts(&mut genesis, &authorities)?;
+    genesis.id = format!("taonet-{}", hex::encode(&genesis.sudo.0[..3]));
+    genesis.build().map_err(invalid)?;
+    let scripts = neuron_scripts::plan(neurons, &keyring, &first_node.rpc_url())?;
+
+    // The genesis comes first, so that of two simultaneous exports only one goes on.
+    fs::create_dir_all(folder)?;
+    let genesis_file = folder.join(NodeFile::default().genesis);
+    files::create(&genesis_file, genesis.to_toml().as_bytes(), READABLE)?;
+
+    Ok(Exported {
+        genesis: genesis_file,
+        keys: keyring.write(folder)?,
+        nodes: nodes.iter().map(|node| node.write(folder, &nodes)).collect::<io::Result<_>>()?,
+        neurons: scripts.iter().map(|script| script.write(folder)).collect::<io::Result<_>>()?,
+    })
+}
+
+/// The genesis of a description, still with its public keys.
+fn genesis(setup: &NetworkSpec, consensus: ConsensusMode) -> io::Result<Genesis> {
+    let mut genesis = setup.genesis().map_err(invalid)?;
+    add_new_settings(&mut genesis);
+
+    // Elected authorities get the same root stakes as in the development preset.
+    let options = DevOptions { authorities: setup.network.authorities, consensus, ..DevOptions::default() };
+    let mut stakes = Genesis::dev(options).root.stakes;
+    stakes.retain(|stake| genesis.authorities.iter().any(|authority| authority.account == stake.hotkey));
+    genesis.root.stakes.extend(stakes);
+    genesis.consensus = consensus;
+
+    let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
+    let timeouts = if slot_ms < SLOW_BLOCKS_MS { Timing::DEV } else { Timing::MAINNET };
+    genesis.timing = Timing { slot_ms, ..timeouts };
+
+    // The chain's time begins whenever the user starts the nodes.
+    genesis.timestamp_ms = 0;
+    Ok(genesis)
+}
+
+/// The address of a host that means this computer.
+pub(crate) fn loopback(host: &str) -> Option<Ipv4Addr> {
+    host.parse().ok().filter(Ipv4Addr::is_loopback)
+}
+
+impl PlannedNode<'_> {
+    /// The address at which peers reach the node.
+    fn peer_address(&self) -> String {
+        Address::of_host(self.host, P2P_PORT + self.port_offset).of_node(self.key.account()).to_string()
+    }
+
+    fn rpc_address(&self) -> SocketAddr {
+        (loopback(self.host).unwrap_or(Ipv4Addr::LOCALHOST), RPC_PORT + self.port_offset).into()
+    }
+
+    fn rpc_url(&self) -> String {
+        format!("http://{}", self.rpc_address())
+    }
+
+    fn write(&self, folder: &Path, all: &[PlannedNode<'_>]) -> io::Result<ExportedNode> {
+        // Behind NAT, a host does not have the address by which others know it, so it listens on all that it has.
+        let listen_ip = loopback(self.host).unwrap_or(Ipv4Addr::UNSPECIFIED);
+        let others = all.iter().filter(|other| other.name != self.name);
+
+        let mut settings = NodeFile { name: self.name.clone(), ..NodeFile::default() };
+        settings.genesis = Path::new("..").join(&settings.genesis);
+        settings.p2p.listen = vec![Address::tcp((listen_ip, P2P_PORT + self.port_offset).into()).to_string()];
+        settings.p2p.peers = others.map(PlannedNode::peer_address).collect();
+        settings.rpc.address = self.rpc_address();
+
+        let dir = folder.join(&self.name);
+        fs::create_dir(&dir)?;
+        save_key(&dir.join(&settings.key), &self.key)?;
+        create_never_signed(&dir)?;
+        files::create(&dir.join(FILE_NAME), settings.try_to_toml()?.as_bytes(), READABLE)?;
+
+        Ok(ExportedNode {
+            name: self.name.clone(),
+            dir,
+            account: self.key.account(),
+            host: self.host.to_owned(),
+            p2p: self.peer_address(),
+            rpc: self.rpc_url(),
+        })
+    }
+}
