@@ -19,7 +19,6 @@ mod checks;
 mod connection;
 mod deadline;
 mod fake_miner;
-mod folder;
 mod long_sleep;
 mod miners;
 mod newcomers;
@@ -34,7 +33,7 @@ pub(crate) use long_sleep::LongSleep;
 pub(crate) use trial::{Progress, Subject};
 pub(crate) use verdict::{Finding, Verdict};
 
-use crate::network::{node::system_failure, waits::outdated_sdk};
+use crate::network::{node::system_failure, programs::isolation, waits::outdated_sdk};
 use std::{
     num::NonZero,
     rc::Rc,
@@ -173,7 +172,9 @@ impl<F: Fn(Event) + Sync> Drill<F> {
         drop(turn);
 
         let mut trial = trial?;
-        for warning in outdated_sdk::warnings(trial.record()) {
+        for warning in
+            outdated_sdk::warnings(trial.record()).into_iter().chain(isolation::warnings(trial.record())?)
+        {
             (self.show)(Event::Warning(warning));
         }
 

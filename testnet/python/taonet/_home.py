@@ -63,9 +63,8 @@ def inherited(added: Mapping[str, str] | None) -> dict[str, str]:
     home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
     own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
 
-    # The programs get a copy of the user's home, unless the test gives them a home itself.
-    if "HOME" not in (added or {}):
-        own["TAONET_PRIVATE_HOME"] = "1"
+    # The programs get a home of their own, unless the test gives them one itself.
+    own["TAONET_PRIVATE_HOME"] = "0" if "HOME" in (added or {}) else "1"
 
     # `python3` in a command is the Python of this test, also if its environment is not activated.
     own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])

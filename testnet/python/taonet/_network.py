@@ -383,7 +383,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
         if self._saved is None:
             self.checkpoint(SHARED)
-            may_crash, files = self._may_crash | self._killed, ProgramFiles(self._dir, self._neurons)
+            may_crash, files = self._may_crash | self._killed, ProgramFiles(**self._ask("files"))
             self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files)
             return
         saved, now, self.timeout = self._saved, self._states(), self._saved.timeout

@@ -1,50 +1,75 @@
-"""The files that programs have saved, so that each test of a module finds them as the first one did."""
+"""The files that programs save: their snapshot for the tests of a module, and the warnings about the user's own."""
 
 from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterable
-from contextlib import suppress
+import warnings
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
-# The network's copy of the user's home, which all its programs share.
-COMMON_HOME = ".home"
-
-# These keep their contents: downloads, and the keys that taonet has written.
-UNTOUCHED = (".cache", "hotkeys")
+from ._pipe import Pipe
+from ._program import TaonetError
 
 
 class ProgramFiles:
-    """A snapshot of the common home, and of the folders in each neuron's folder: its `HOME` and the SDK's state."""
+    """A snapshot of the folders in which programs save files. The program `taonet` names them.
 
-    def __init__(self, network: Path, neurons: Iterable[str]) -> None:
-        self._network = network
-        # No node or neuron can have this name.
-        self._snapshot = network / ".program-files"
+    All programs share the `common` folders. The `untouched` entries keep their contents: downloads and keys.
+    """
 
-        for name in (COMMON_HOME, *neurons):
-            (self._snapshot / name).mkdir(parents=True)
-            for entry in self._entries(network, name):
-                copy(entry, self._snapshot / name / entry.name)
+    def __init__(self, snapshot: str, common: list[str], neurons: Mapping[str, str], untouched: list[str]) -> None:
+        self._common = [Path(folder) for folder in common]
+        self._neurons = {name: Path(folder) for name, folder in neurons.items()}
+        self._untouched = {Path(entry) for entry in untouched}
+
+        folders = [*self._common, *self._neurons.values()]
+        self._snapshots = {folder: Path(snapshot, str(number)) for number, folder in enumerate(folders)}
+        for folder, saved in self._snapshots.items():
+            saved.mkdir(parents=True)
+            for entry in self._entries(folder):
+                copy(entry, saved / entry.name)
 
     def restore(self, neurons: Iterable[str], with_common_home: bool) -> None:
         """Puts back the files of neurons whose programs do not run."""
-        for name in (COMMON_HOME, *neurons) if with_common_home else neurons:
-            for entry in self._entries(self._network, name):
+        # A neuron that was removed before the snapshot has no folder.
+        folders = [self._neurons[name] for name in neurons if name in self._neurons]
+        for folder in folders + (self._common if with_common_home else []):
+            for entry in self._entries(folder):
                 if is_folder(entry):
                     shutil.rmtree(entry)
                 else:
                     entry.unlink()
-            for entry in self._entries(self._snapshot, name):
-                copy(entry, self._network / name / entry.name)
+            for entry in self._snapshots[folder].iterdir():
+                copy(entry, folder / entry.name)
 
-    @staticmethod
-    def _entries(root: Path, name: str) -> list[Path]:
-        """What programs can have saved in `root/name`. The files directly in a neuron's folder are taonet's own."""
-        folder = root / name
-        entries = [entry for entry in folder.iterdir() if entry.name not in UNTOUCHED] if folder.is_dir() else []
-        return entries if name == COMMON_HOME else [entry for entry in entries if is_folder(entry)]
+    def _entries(self, folder: Path) -> list[Path]:
+        """What programs can have saved in a folder. The files directly in a neuron's folder are taonet's own."""
+        entries = [entry for entry in folder.iterdir() if entry not in self._untouched] if folder.is_dir() else []
+        return entries if folder in self._common else [entry for entry in entries if is_folder(entry)]
+
+
+@contextmanager
+def reporting_changes(network: Path, env: Mapping[str, str]) -> Iterator[None]:
+    """At the end, stops the network's programs, and warns if they could change the user's files or have done so."""
+    owner = os.getpid()
+    yield
+    if os.getpid() != owner or not network.exists():
+        return
+
+    try:
+        with closing(Pipe(env)) as pipe:
+            messages = pipe.ask("programs", dir=str(network), ask="finish")
+    except TaonetError as error:
+        messages = [f"cannot tell whether the programs have changed your files: {error.sentence}"]
+
+    for message in messages:
+        try:
+            warnings.warn(message, stacklevel=1)
+        except UserWarning as warning:
+            # This is advice, so it must not fail a test that turns warnings into errors.
+            warnings.showwarning(warning, UserWarning, __file__, 0)
 
 
 def is_folder(path: Path) -> bool:

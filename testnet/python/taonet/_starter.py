@@ -29,6 +29,7 @@ from ._home import inherited, temporary_home
 from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
 from ._program import call
+from ._program_files import reporting_changes
 from ._proxy import bypassing_proxy
 from ._shim import shim_for
 from ._sim import Sim
@@ -152,6 +153,7 @@ class Taonet(Auditor, Driller):
         # The network's own helpers have started no process yet. Replace them with these, which `_cleanup` closes.
         network._pipe, network._commands = pipe, commands
         self.networks.append(network)
+        self._cleanup.enter_context(reporting_changes(network._dir, own))
 
         # Let the official SDK work in this process: a thread makes the blocks that it waits for, and the shim patches
         # it.

@@ -156,7 +156,7 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
 
     // A program may end because it is outdated, and may write that just before.
     let sentence = match report(trial) {
-        Some(line) => format!("it wrote `{:.QUOTED$}`", trial.folder.as_original(line.trim())),
+        Some(line) => format!("it wrote `{:.QUOTED$}`", trial.with_original_paths(line.trim())),
         None if !goes_on? => "it stopped sending weights that could not count".into(),
         None => {
             return Err(Stop::Failed(format!(

@@ -6,9 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use taonet_node::files;
 
-/// The file in a neuron's folder that `shim/taonet_sleeps.py` writes.
-const FILE: &str = "longest-sleep.json";
-
+/// `shim/taonet_sleeps.py` writes these fields.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct LongSleep {
     pub(crate) seconds: f64,
@@ -21,7 +19,7 @@ pub(crate) struct LongSleep {
 impl LongSleep {
     /// `None` if no sleep of the neuron's program was shortened.
     pub(super) fn of(neuron: &NeuronRecord) -> Option<LongSleep> {
-        serde_json::from_str(&files::read_own(&neuron.log.with_file_name(FILE)).ok()?).ok()
+        serde_json::from_str(&files::read_own(&neuron.folder().longest_sleep()).ok()?).ok()
     }
 }
 

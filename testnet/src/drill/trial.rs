@@ -18,10 +18,7 @@
 //! Weights are *sent* once a block has taken them, and have *counted* once the chain has stored them. With
 //! commit-reveal, that is later.
 
-use super::{
-    deadline::{Deadline, Load},
-    folder::Folder,
-};
+use super::deadline::{Deadline, Load};
 use crate::{
     network::{
         NewNetwork, Running,
@@ -33,7 +30,7 @@ use crate::{
         calls::{CallOutcome, MAX_CALLS, Row as Sent, Wanted},
         faults::neuron_links::{self, NeuronChange, Traffic},
         plan::Options,
-        programs::failure::Diagnosis,
+        programs::{failure::Diagnosis, isolation::workdir},
         stored::record::{Home, NetworkRecord, NeuronRecord},
         waits::{
             MAX_STRETCH, TIMEOUT_VARIABLE,
@@ -119,8 +116,7 @@ pub(super) struct Baseline {
 pub(super) struct Trial<'d> {
     pub(super) subject: &'d Subject,
     pub(super) network: Running,
-    pub(super) folder: Folder,
-    /// When the folder was copied.
+    /// A moment before any of its programs had started.
     pub(super) created: SystemTime,
     /// The validator's index among the network's neurons.
     pub(super) index: usize,
@@ -227,22 +223,16 @@ impl<'d> Trial<'d> {
 
         let home = Home::find();
         let mut options = subject.options.clone();
-        let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Fix the network file."))?;
-        let commands = Vec::from_iter(neurons.into_iter().filter_map(|neuron| neuron.program));
-        let folder = Folder::copy(&options.folder, &commands, home.path())?;
         let created = SystemTime::now();
-        options.folder = folder.path();
         prepare(&mut options);
 
-        let new = NewNetwork { syncs: Syncs::Off, copies_home: true, ..NewNetwork::new(&home, &options) };
+        let new = NewNetwork { syncs: Syncs::Off, is_drill: true, ..NewNetwork::new(&home, &options) };
         let until_ready = async |network: &Running, held_back, _: &mut Screen| {
             let record = &network.record;
             let node = &network.nodes[0];
             Blocks::of(record).await?.during(record, serving::start(node, record, held_back)).await
         };
-        let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await;
-        let network =
-            network.map_err(|error| ApiError { sentence: folder.as_original(&error.sentence), ..error })?;
+        let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await?;
 
         let blocks = Blocks::of(&network.record).await?;
         Ok(Trial {
@@ -250,7 +240,6 @@ impl<'d> Trial<'d> {
             index: neuron_links::position(&network.record, &subject.name)?,
             height: blocks.control.hold().await?,
             network,
-            folder,
             created,
             baseline: Baseline::default(),
             baseline_weights: None,
@@ -302,6 +291,11 @@ impl<'d> Trial<'d> {
 
     pub(super) fn validator(&self) -> &NeuronRecord {
         &self.record().neurons[self.index]
+    }
+
+    /// A line of a log, with the paths that the user knows.
+    pub(super) fn with_original_paths(&self, line: &str) -> String {
+        workdir::with_original_paths(&self.record().folder().isolation(), line)
     }
 
     /// The state of the validator's program.

@@ -215,7 +215,7 @@ fn traceback_of(trial: &Trial) -> Vec<String> {
 }
 
 fn with_original_paths(trial: &Trial, lines: &[String]) -> Vec<String> {
-    lines.iter().map(|line| trial.folder.as_original(line)).collect()
+    lines.iter().map(|line| trial.with_original_paths(line)).collect()
 }
 
 fn keep_logs(trial: &Trial) -> Option<String> {

@@ -39,7 +39,7 @@ fn lines(trial: &Trial) -> Vec<String> {
     let log = &trial.validator().log;
 
     // Find the files that have changed since the folder was copied.
-    let mut folders = vec![trial.folder.root().to_owned(), log.with_file_name("")];
+    let mut folders = vec![trial.record().folder().isolation().workdir_root(), log.with_file_name("")];
     let mut changed = Vec::new();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {

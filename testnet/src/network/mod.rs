@@ -84,7 +84,7 @@ use node::{Node, failure, system_failure};
 use plan::Preset;
 use ports::Ports;
 use process::{OwnerLock, Process};
-use programs::{failure, home_copy, sleeps, wallet};
+use programs::{failure, isolation, sleeps, wallet};
 use record::{Home, NetworkRecord, NeuronRecord, NodeRecord};
 use remote::visitors::Opening;
 use std::{io, time::Duration};
@@ -129,8 +129,8 @@ pub(crate) struct NewNetwork<'a> {
     /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
     pub(crate) production: Production,
     pub(crate) opening: Opening,
-    /// Whether the programs get a copy of the user's home instead of the real one.
-    pub(crate) copies_home: bool,
+    /// Whether this is a check of the drill, whose programs always get copies of the user's files.
+    pub(crate) is_drill: bool,
 }
 
 impl<'a> NewNetwork<'a> {
@@ -144,7 +144,7 @@ impl<'a> NewNetwork<'a> {
             syncs: Syncs::On,
             production: Production::Interval,
             opening: Opening::default(),
-            copies_home: false,
+            is_drill: false,
         }
     }
 }
@@ -220,12 +220,10 @@ impl Running {
             let (mut network, _claims) = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
 
-            // The neurons' environment depends on these steps, so they come first: the copy of the home, the limit
+            // The neurons' environment depends on these steps, so they come first: their isolation, the limit
             // on the programs' sleeps, and each program's own ports at the nodes. A scenario sends the market's
             // sales itself.
-            if new.copies_home {
-                home_copy::request(&network.record.dir).map_err(unwritable)?;
-            }
+            isolation::create(&network.record, options.setup.as_ref(), new.is_drill)?;
             sleeps::store(&network.record, options.setup.as_ref())?;
             if !options.held {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
@@ -234,6 +232,10 @@ impl Running {
 
             if !network.runs_neurons() {
                 return Ok(network);
+            }
+
+            if network.record.neurons.iter().any(isolation::runs_program) {
+                isolation::prepare(&network.record)?;
             }
 
             // A scenario makes the blocks of a held network, and each block waits for the programs.

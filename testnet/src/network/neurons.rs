@@ -28,7 +28,7 @@ use super::{
     ports::Ports,
     process::{Process, stop_all, wait_until},
     process_manager::taonet,
-    programs::{home_copy, proxy, sdk, shim, user_home, wallet, wrapper},
+    programs::{isolation, proxy, sdk, shim, user_home, wallet, wrapper},
     stored::{
         folders::unwritable,
         layout::NeuronDir,
@@ -264,9 +264,9 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
             if let Some(path) = path_with(Path::new(command.get_program())) {
                 command.env("PATH", path);
             }
-            if let Some(copy) = home_copy::prepare(&network.dir)? {
-                command.envs(home_copy::environment(&copy));
-            }
+            let copies = network.folder().isolation();
+            let workdir = isolation::workdir::of(&copies, &neuron.workdir)?;
+            command.envs(isolation::home::environment(&copies));
             // A home may also be left from an earlier program of this neuron.
             if neuron.sdk == Some(true) || neuron.folder().undecided().is_set() || user_home::of(dir).is_dir()
             {
@@ -278,14 +278,14 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
             // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
             command.env("TAONET_SCORES_FILE", neuron.scores_file());
-            command.envs(sdk::environment(network, neuron)).arg("wrap").arg(&neuron.workdir).arg(program)
+            command.envs(sdk::environment(network, neuron)).arg("wrap").arg(workdir).arg(program)
         }
         None => command.arg(if neuron.role == VALIDATOR { VALIDATOR } else { MINER }),
     };
 
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
-    let key = if neuron.sdk == Some(true) { dir.join(wallet::HOTKEY_FILE) } else { neuron.folder().key() };
+    let key = if neuron.sdk == Some(true) { neuron.folder().hotkey() } else { neuron.folder().key() };
     let listen_port = if neuron.role == MINER { neuron.axon_port } else { None };
     let listen = listen_port.map(|port| format!("127.0.0.1:{port}"));
 
@@ -399,8 +399,12 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     let none = || request_failure(ApiError::not_found("no node runs", &network.how_to_resume()));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
 
+    if isolation::runs_program(neuron) {
+        isolation::prepare(network)?;
+    }
+
     // A custom program always has ports of its own. A built-in neuron has them only after a fault.
-    if (neuron.program.is_some() && !neuron.is_idle()) || OwnLink::of(neuron).is_some() {
+    if isolation::runs_program(neuron) || OwnLink::of(neuron).is_some() {
         ports::open(network, &[neuron]).await?;
     }
 

@@ -5,7 +5,7 @@
 
 use super::{
     process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, notes::OrphanMark, open_files, stop_all},
-    programs::user_home,
+    programs::{isolation::read_only, user_home},
     stored::record::{Home, NetworkRecord, NeuronRecord, NodeRecord},
 };
 use std::{
@@ -141,9 +141,11 @@ impl Home {
             }
         }
 
+        // To a restricted program, every other network looks stopped.
+        let sees_processes = read_only::restricting_network().is_none();
         for record in &records {
             // Killed processes leave their links, and so did version 0.2.0.
-            if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
+            if sees_processes && !record.is_running() && !OwnerLock::is_taken(&record.dir) {
                 for home in user_home::all(record) {
                     user_home::unlink(&home);
                 }

@@ -5,6 +5,7 @@
 //! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
 //! already uses all of the crate's dependencies.
 
+mod isolation;
 mod restarts;
 mod vendoring;
 

@@ -299,9 +299,8 @@ fn a_drill_changes_no_file_of_the_user() {
     File::create(at("repo/subnet/model/huge")).and_then(|file| file.set_len(1 << 31)).expect("a file");
     let report = drill(&home, "work/repo/subnet", "true");
     assert!(report.contains("model/huge they exceed 1 GiB") && report.contains("absolute paths"), "{report}");
-    let names =
-        Vec::from_iter(fs::read_dir(home.0.path()).expect("a folder").flatten().map(|one| one.file_name()));
-    assert!(names.iter().all(|name| !name.to_string_lossy().starts_with("drill.")), "{names:?}");
+    let mut left = fs::read_dir(home.0.path()).expect("a folder").flatten();
+    assert!(left.all(|entry| !entry.path().join(".isolation").exists()));
 }
 
 #[test]

@@ -15,7 +15,7 @@ FRAGILE = """
 import os, taonet
 chain = taonet.Chain()
 for metagraph in chain.blocks():
-    assert not os.path.exists("crash")
+    assert not os.path.exists("{folder}/crash")
     chain.set_weights({1: 1, 2: 0.5})
 """
 
@@ -29,7 +29,7 @@ def folder(tmp_path_factory):
     """A new subnet. The program fragile.py is a validator that ignores permits, and raises if `crash` exists."""
     folder = tmp_path_factory.mktemp("changes") / "mood"
     subprocess.run(["taonet", "init", "--python", folder], check=True)
-    (folder / "fragile.py").write_text(FRAGILE)
+    (folder / "fragile.py").write_text(FRAGILE.replace("{folder}", str(folder)))
     return folder
 
 

@@ -24,7 +24,7 @@ def test_waiting_miners_start_no_process_and_keep_their_connections(taonet, subn
     net.epochs(2)
     incentives = {neuron.name: neuron.incentive for neuron in net.metagraph() if neuron.axon}
     assert incentives == pytest.approx({f"m-{number}": 1 / 8 for number in range(1, 9)}, abs=0.001)
-    assert Path("started").read_text().split() == ["pipe"] * 8
+    assert (net.folder("m-1") / "workdir/started").read_text().split() == ["pipe"] * 8
 
 
 def test_a_miner_survives_the_loss_of_its_uid(taonet, subnet):
@@ -61,7 +61,7 @@ def test_a_timeout_says_what_it_waits_for(taonet, subnet):
     validator = subnet / "validator.py"
     validator.write_text(validator.read_text().replace("if scores:", "if scores and not Path('mute').exists():"))
     net = taonet.up("subnet.toml")
-    Path("mute").touch()
+    (net.folder("judge") / "workdir/mute").touch()
     net.blocks(2)
     net.epochs(1, wait=False)
     net.blocks(8, wait=False)
@@ -143,4 +143,4 @@ def test_a_restart_does_not_take_the_old_program_for_the_new_one(taonet, subnet)
     net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy.command": "python3 large.py; exit"})
     for starts in (2, 3, 4):
         net.restart("lazy")
-        assert Path("loaded").read_text().count("\n") == starts
+        assert (net.folder("lazy") / "workdir/loaded").read_text().count("\n") == starts

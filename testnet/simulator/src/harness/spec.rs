@@ -20,6 +20,7 @@
 //! genesis also changes the blocks of existing descriptions.
 
 mod choices;
+pub(crate) mod isolate;
 pub(crate) mod limits;
 mod market;
 mod refusal;
@@ -467,7 +468,7 @@ impl NetworkSpec {
         let mut genesis = self.preset();
         genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);
-        genesis.params.extend(self.network.params.clone());
+        genesis.params.extend(self.network.chain_params());
         genesis = self.under_runtime(genesis.with_revision(self.revision()?));
 
         // The file may have the SDK's name for a parameter that the preset sets too.

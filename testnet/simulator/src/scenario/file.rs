@@ -387,7 +387,7 @@ impl HarnessError {
     }
 
     /// An error at the value with this path.
-    pub(super) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> HarnessError {
+    pub(crate) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> HarnessError {
         HarnessError::at(text, places::of(text, path).value, sentence)
     }
 }

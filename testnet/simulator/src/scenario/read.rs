@@ -41,12 +41,12 @@ use super::{
     runtime,
 };
 use crate::{
-    harness::{HarnessError, NetworkSpec},
+    harness::{HarnessError, NetworkSpec, spec::isolate},
     old_names::renew,
     sim::Link,
 };
 use places::{At, Invalid, Valid, invalid, located};
-use syntax::{parse, parse_with_runtime};
+use syntax::{parse, parse_description};
 use taonet_chain::{
     encoding::expect_serialized,
     genesis::{ParamText, ParamTexts, dumps, extras, history::unbounded, runtime::KEY},
@@ -91,7 +91,7 @@ pub fn read(text: &str) -> Result<Checked, HarnessError> {
 
 /// Reads and checks a scenario as it is written, without its `fails_if` change.
 fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
-    let mut scenario: Scenario = parse_with_runtime(text)?;
+    let mut scenario = parse_description(text, |scenario: &mut Scenario| &mut scenario.network)?;
     // Only real processes can run custom programs, so that backend is their default.
     if scenario.setup().has_programs() && !parse::<Table>(text)?.contains_key("on") {
         scenario.on = BackendKind::Processes;
@@ -127,7 +127,7 @@ fn network_file(text: &str) -> Result<NetworkSpec, HarnessError> {
         return Ok(read_unchanged(text)?.scenario.setup());
     }
 
-    let setup = parse_with_runtime(text)?;
+    let setup = parse_description(text, |setup: &mut NetworkSpec| &mut setup.network)?;
     runtime::check(text, &setup)?;
     located(text, check_network(&setup))?;
     Ok(setup)
@@ -150,6 +150,7 @@ pub fn network_tables(text: &str) -> Result<String, HarnessError> {
     network_file(text)?;
     let mut tables: Table = parse(text)?;
     runtime::move_to_network(&mut tables);
+    isolate::move_to_network(&mut tables);
     tables.retain(|key, value| NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty));
     Ok(tables.to_string())
 }
@@ -320,7 +321,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
 
-    let mut params = setup.network.params.clone();
+    let mut params = setup.network.chain_params();
     params.remove(KEY);
     // The genesis checks these settings, which are no parameters.
     extras::SUBSTRATE_HASHES.remove(&mut params);

@@ -13,8 +13,8 @@ use crate::{
     network::{
         faults::neuron_links::ports,
         plan::Preset,
-        programs::{home_copy, proxy, sdk, shim, user_home},
-        record::NetworkRecord,
+        programs::{isolation, proxy, sdk, shim, user_home},
+        record::{NetworkRecord, NeuronRecord},
     },
 };
 use clap::Args;
@@ -90,24 +90,41 @@ impl Run {
 
         // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
         let neuron = network.neurons.iter().find(|neuron| Some(&neuron.name) == self.neuron.as_ref());
-        let home = neuron.map(|neuron| user_home::prepare(&network, neuron)).transpose();
-        let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
-        let copy = home_copy::prepare(&network.dir)
-            .map_err(|error| system("your home cannot be copied for the program", &error))?;
+        let mut command = Command::new(program);
+        command.args(arguments).envs(variables);
+        // Any other command is the user's own, and needs the user's home.
+        if neuron.is_some() || isolation::settings::is_in_test() {
+            set_home(&mut command, &network, neuron)?;
+        }
         crate::network::process::open_files::restore()
             .map_err(|error| system("cannot set the limit of open files", &error))?;
 
         // `exec` returns only if it fails.
-        // A later value replaces an earlier one, so the neuron's home has the last word on `HOME`.
-        let error = Command::new(program)
-            .args(arguments)
-            .envs(variables)
-            .envs(copy.iter().flat_map(|copy| home_copy::environment(copy)))
-            .envs(home.map(|home| ("HOME", home)))
-            .exec();
+        let error = command.exec();
         let hint = "Name a program on the search path, as in `taonet run -- python3 validator.py`.";
         Err(CliError::usage(format!("cannot run {}: {error}", program.display()), hint))
     }
+}
+
+/// Gives the command that will replace this process the home of the network's programs, or that of one neuron.
+fn set_home(
+    command: &mut Command,
+    network: &NetworkRecord,
+    neuron: Option<&NeuronRecord>,
+) -> Result<(), CliError> {
+    let copies = network.folder().isolation();
+    isolation::prepare(network)?;
+    command.envs(isolation::home::environment(&copies));
+    // `~/.taonet` may no longer lead to the network.
+    command.envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
+
+    if let Some(neuron) = neuron {
+        let home = user_home::prepare(network, neuron);
+        command.env("HOME", home.map_err(|error| system("the neuron's home cannot be written", &error))?);
+    }
+
+    isolation::restrict_in_current_folder(&copies, command)
+        .map_err(|error| system("your files cannot be made read-only for the program", &error).into())
 }
 
 /// The environment that connects a program to the network. With `neuron`, it also names that neuron's wallet.

@@ -10,8 +10,8 @@ use std::process::ExitCode;
 
 /// Writes the shim beside the networks, and prints its folder.
 pub(crate) fn run(output: Output) -> CommandResult {
-    let folder =
-        shim::write(Home::find().path()).map_err(|error| system("the shim cannot be written", &error))?;
+    let folder = shim::write(&Home::find().folder().shim())
+        .map_err(|error| system("the shim cannot be written", &error))?;
     let folder = folder.to_string_lossy();
     output.verbatim(&json!({ "folder": folder }), || folder.to_string());
     Ok(ExitCode::SUCCESS)

@@ -318,7 +318,8 @@ pub(crate) fn announce(fork: &Fork, setup: &NetworkSpec, screen: &mut Screen) {
 
     let subnets = setup.genesis().map(|genesis| genesis.subnets).unwrap_or_default();
     let of_subnet = subnets.iter().take(setup.subnets.len()).flat_map(|subnet| &subnet.params);
-    let params = setup.network.params.iter().chain(of_subnet);
+    let of_network = setup.network.chain_params();
+    let params = of_network.iter().chain(of_subnet);
     let params: Vec<String> = params.map(|(name, value)| format!("{name} = {}", value.0)).collect();
 
     for (title, list) in [("replaced", places), ("changed", params)] {

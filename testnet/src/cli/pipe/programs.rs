@@ -5,14 +5,19 @@ use crate::{
     cli::output::block_on,
     network::{
         blocks::follow::Follower,
-        programs::{crashes, failure::keep_logs},
+        process::stop_all,
+        programs::{
+            crashes,
+            failure::keep_logs,
+            isolation::{self, file_kinds::CACHE},
+        },
         record::NetworkRecord,
         waits::{IF_IT_SLEEPS, awaited::Awaited, refused},
     },
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 use taonet_node::ApiError;
 
 #[derive(Deserialize)]
@@ -28,6 +33,10 @@ pub(super) enum Ask {
     Timeout,
     /// The error of each program that runs but is dead, by name, and the warnings about the others.
     Troubles,
+    /// Where the programs save their files.
+    Files,
+    /// Stops the programs, which may save files as they end. Returns the warnings about the user's files.
+    Finish,
 }
 
 impl Ask {
@@ -55,11 +64,32 @@ impl Ask {
                     })
                 }
                 Ask::Troubles => troubles(&record),
+                Ask::Files => files(&record),
+                Ask::Finish => {
+                    let programs = record.neurons.iter().filter(|neuron| isolation::runs_program(neuron));
+                    // `taonet down` follows, and reports a process that does not end.
+                    stop_all(&Vec::from_iter(programs.filter_map(|neuron| neuron.process)));
+                    isolation::warnings(&record)?.into()
+                }
             })
         });
 
         answer.map(encode).map_err(|error| error.error)
     }
+}
+
+/// Answers [`Ask::Files`], with the fields of `ProgramFiles` in Python.
+fn files(record: &NetworkRecord) -> Value {
+    let copies = record.folder().isolation();
+    let neurons = record.neurons.iter().map(|neuron| (&neuron.name, neuron.log.parent()));
+    let keys = record.neurons.iter().map(|neuron| neuron.folder().hotkeys());
+
+    json!({
+        "snapshot": record.folder().program_snapshot(),
+        "common": [copies.home(), copies.workdir()],
+        "neurons": BTreeMap::from_iter(neurons),
+        "untouched": Vec::from_iter(keys.chain([copies.home().join(CACHE)])),
+    })
 }
 
 /// Answers [`Ask::Troubles`].

@@ -206,7 +206,7 @@ impl Fork {
         let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
 
         // The description may say `latest`. Its genesis has the numbers.
-        let mut of_network = setup.network.params.clone();
+        let mut of_network = setup.network.chain_params();
         for key in ["runtime", REVISION.key] {
             if let Some(text) = of_network.get_mut(key).filter(|text| text.0.parse::<u16>().is_err()) {
                 *text = described.params.get(key).unwrap_or(text).clone();

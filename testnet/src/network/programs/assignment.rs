@@ -15,6 +15,7 @@ use crate::network::{
     ports::Ports,
     stored::{
         folders::{clear_neuron_folder, remove_folder, set_aside},
+        layout::NeuronDir,
         record::NeuronRecord,
     },
 };
@@ -131,7 +132,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
 
 /// The questions of a validator: from its folder once it has one, and until then from its record.
 pub(crate) fn questions(neuron: &NeuronRecord) -> Result<Option<String>, ApiError> {
-    let Some(file) = neuron.log.parent().map(|dir| dir.join("questions")) else {
+    let Some(file) = neuron.log.parent().map(|dir| NeuronDir::at(dir).questions()) else {
         return Ok(neuron.questions.clone());
     };
     match fs::read_to_string(&file) {
@@ -172,7 +173,7 @@ pub(crate) fn replace(
     ports: &mut Ports,
 ) -> io::Result<NeuronRecord> {
     let dir = network.join(&new.name);
-    let logs = taonet_node::telemetry::log_file::all(&dir.join("log"))
+    let logs = taonet_node::telemetry::log_file::all(&NeuronDir::at(&dir).log())
         .map(|file| Some((fs::read(&file).ok()?, file)));
 
     if old.program.is_none() {

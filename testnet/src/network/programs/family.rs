@@ -8,15 +8,9 @@
 //! 3. After a shell that succeeds, the program has the exit status of the process that ends last. One that SIGTERM ends
 //!    does not count, because scripts stop their helpers in that way.
 
-use super::session;
 use crate::network::process::Process;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, wait};
-use std::{
-    io,
-    os::unix::process::ExitStatusExt,
-    process::{Command, ExitStatus},
-    time::Duration,
-};
+use std::{io, os::unix::process::ExitStatusExt, process::ExitStatus, time::Duration};
 use tokio::{
     signal::unix::{self, SignalKind},
     time::{Instant, timeout},
@@ -42,7 +36,7 @@ pub(super) struct Family {
 
 impl Family {
     /// Starts the shell. From now on, this value collects all children of this process.
-    pub(super) fn start(shell: &mut Command) -> io::Result<Family> {
+    pub(super) fn start(spawn_shell: impl FnOnce() -> io::Result<Pid>) -> io::Result<Family> {
         // If the system refuses, detached processes get out of view, as on systems other than Linux.
         #[cfg(target_os = "linux")]
         let adopts = rustix::process::set_child_subreaper(Some(rustix::process::getpid())).is_ok();
@@ -50,7 +44,7 @@ impl Family {
         let adopts = false;
 
         let child_ended = unix::signal(SignalKind::child())?;
-        let shell = session::spawn(shell)?;
+        let shell = spawn_shell()?;
         Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, adopts, child_ended })
     }
 

@@ -33,9 +33,9 @@ const FILES: [(&str, &str); 16] = [
 /// The variable that names the network's endpoint for the SDK.
 pub(crate) const URL: &str = "TAONET_SDK_URL";
 
-/// Writes the shim into a folder below `parent`, unless it is there already. Returns its folder.
-pub(crate) fn write(parent: &Path) -> io::Result<PathBuf> {
-    let folder = path::absolute(parent.join(".shim"))?;
+/// Writes the shim into a folder, unless it is there already. Returns its absolute path.
+pub(crate) fn write(folder: &Path) -> io::Result<PathBuf> {
+    let folder = path::absolute(folder)?;
     fs::create_dir_all(&folder)?;
 
     for (name, source) in FILES {
@@ -49,7 +49,7 @@ pub(crate) fn write(parent: &Path) -> io::Result<PathBuf> {
 
 /// Writes the shim, and returns the variables that make Python load it. The user's own `PYTHONPATH` follows the shim.
 pub(crate) fn environment(network: &NetworkRecord) -> io::Result<Vec<(&'static str, OsString)>> {
-    let folder = write(&network.dir)?;
+    let folder = write(&network.folder().shim())?;
 
     // The shim is on the path already if taonet runs inside one of its own programs.
     let users_path = env::var_os("PYTHONPATH").filter(|path| !path.is_empty());

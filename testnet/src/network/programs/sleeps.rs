@@ -4,23 +4,13 @@
 //! A network stores the limit of each subnet when it starts, so a restarted program keeps it. The variable
 //! [`VARIABLE`] replaces the `max_sleep` of a network file.
 
-use crate::network::stored::{folders::unwritable, record::NetworkRecord};
-use std::{
-    env,
-    ffi::OsString,
-    fs, io,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use crate::network::stored::{folders::unwritable, layout::NetworkDir, record::NetworkRecord};
+use std::{env, ffi::OsString, fs, io, path::Path, time::Duration};
 use taonet_node::{ApiError, files};
 use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
 
 /// The variable with which a user sets the limit.
 pub(crate) const VARIABLE: &str = "TAONET_MAX_SLEEP";
-
-fn file(network: &Path, netuid: u16) -> PathBuf {
-    network.join(format!("max-sleep.{netuid}"))
-}
 
 fn of_variable() -> io::Result<Option<Duration>> {
     let text = env::var(VARIABLE).ok().filter(|text| !text.is_empty());
@@ -31,7 +21,7 @@ fn of_variable() -> io::Result<Option<Duration>> {
 /// Sets the limit for the programs of a subnet that start from now on. Running programs that started with a limit lose
 /// it with `None`, and get it back with another call.
 pub(crate) fn set(network: &Path, netuid: u16, limit: Option<Duration>) -> io::Result<()> {
-    let file = file(network, netuid);
+    let file = NetworkDir::at(network).max_sleep(netuid);
     match limit {
         Some(limit) => files::replace(&file, format!("{}ms", limit.as_millis()).as_bytes()),
         None if file.exists() => fs::remove_file(file),
@@ -64,7 +54,7 @@ pub(super) fn environment(dir: &Path) -> io::Result<Vec<(&'static str, OsString)
 
     // With a stored limit, the program also learns the file, because `set` may lift the limit while it runs.
     let stored = || {
-        let file = file(dir.parent()?, env::var("TAONET_NETUID").ok()?.parse().ok()?);
+        let file = NetworkDir::at(dir.parent()?).max_sleep(env::var("TAONET_NETUID").ok()?.parse().ok()?);
         let limit = SubnetSpec::read_max_sleep(&files::read_own(&file).ok()?).ok()?;
         Some(vec![millis(limit), ("TAONET_MAX_SLEEP_FILE", file.into())])
     };

@@ -1,5 +1,7 @@
 //! Finds the last traceback in a program's log: one of Python, Node.js or Java, or a panic of Rust or Go.
 
+use crate::network::stored::layout::SHIM;
+
 /// How the lines inside a traceback begin, and those that a runtime prints after it. `│` and `╰` belong to the frame
 /// that the Python library `rich` draws.
 const INSIDE: [&str; 11] = [
@@ -27,9 +29,6 @@ const LIBRARIES: [&str; 7] = [
     "node:",
 ];
 
-/// A part of the path of the shim's files.
-const SHIM: &str = "/.shim/";
-
 /// The line that stands for omitted frames.
 const OMITTED: &str = "  …";
 
@@ -50,7 +49,8 @@ pub(super) fn last(log: &[String]) -> Option<(&[String], &[String])> {
 /// the program itself may be an installed package, so only the shim's frames are left out.
 pub(super) fn own_frames(traceback: &[String]) -> Vec<String> {
     let is_frame = |line: &str| line.starts_with("  File \"") || line.starts_with("    at ");
-    let is_library = |line: &str| line.contains(SHIM) || LIBRARIES.iter().any(|part| line.contains(part));
+    let is_of_shim = |line: &str| line.split('/').any(|name| name == SHIM);
+    let is_library = |line: &str| is_of_shim(line) || LIBRARIES.iter().any(|part| line.contains(part));
     let has_own_frame = traceback.iter().any(|line| is_frame(line) && !is_library(line));
 
     let mut shown = Vec::<String>::new();
@@ -58,7 +58,7 @@ pub(super) fn own_frames(traceback: &[String]) -> Vec<String> {
     for line in traceback {
         // The source lines below a frame are indented further, and go with their frame.
         if is_frame(line) {
-            is_omitted = if has_own_frame { is_library(line) } else { line.contains(SHIM) };
+            is_omitted = if has_own_frame { is_library(line) } else { is_of_shim(line) };
         } else if !line.starts_with("    ") {
             is_omitted = false;
         }

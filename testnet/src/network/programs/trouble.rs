@@ -21,7 +21,10 @@ use crate::network::{
     faults::neuron_links,
     node::tail,
     process::Process,
-    stored::record::{NetworkRecord, NeuronRecord},
+    stored::{
+        layout::NeuronDir,
+        record::{NetworkRecord, NeuronRecord},
+    },
     waits::on_chain::{metagraph, open_axon},
 };
 use rustix::process::{Pid, test_kill_process};
@@ -38,10 +41,6 @@ use tokio::time::sleep;
 
 /// The variable that tells the shim where to put its note.
 pub(super) const NOTE_VARIABLE: &str = "TAONET_FAILURE_FILE";
-
-/// The files in a neuron's folder: the note of the shim, and the report of the wrapper.
-pub(super) const NOTE: &str = "failure.json";
-const REPORT: &str = "trouble.json";
 
 /// How often the wrapper checks the log and the note. It counts checks instead of measuring time, so that the time in
 /// which it is paused does not count as silence.
@@ -108,7 +107,7 @@ pub(crate) struct Trouble {
 
 /// The trouble of a running program.
 pub(crate) fn of(neuron: &NeuronRecord) -> Option<Trouble> {
-    let text = files::read_own(&neuron.log.with_file_name(REPORT)).ok()?;
+    let text = files::read_own(&neuron.folder().watchdog_report()).ok()?;
     let trouble = serde_json::from_str(&text).ok()?;
     neuron.is_running().then_some(trouble)
 }
@@ -169,7 +168,7 @@ fn suspicion(dir: &Path, note: Option<&str>) -> Option<Trouble> {
         return Some(Trouble { kind, traceback, worker, wakes_at: None });
     }
 
-    let log = tail(&dir.join("log"), SEARCHED_LINES);
+    let log = tail(&NeuronDir::at(dir).log(), SEARCHED_LINES);
     let (traceback, _) = traceback::last(&log).filter(|(_, after)| after.is_empty())?;
     let kind = if note.is_some() { Kind::Waits } else { Kind::Silent };
     Some(Trouble {
@@ -182,7 +181,7 @@ fn suspicion(dir: &Path, note: Option<&str>) -> Option<Trouble> {
 
 /// The text of the shim's note, while the process that wrote it lives.
 fn read_note(dir: &Path) -> Option<String> {
-    let text = files::read_own(&dir.join(NOTE)).ok()?;
+    let text = files::read_own(&NeuronDir::at(dir).failure_note()).ok()?;
     let pid = Pid::from_raw(serde_json::from_str::<Note>(&text).ok()?.pid.max(0))?;
     test_kill_process(pid).ok().map(|()| text)
 }
@@ -263,9 +262,10 @@ struct WatchFiles(PathBuf);
 
 impl WatchFiles {
     fn remove(&self) {
-        for name in [NOTE, REPORT] {
+        let folder = NeuronDir::at(&self.0);
+        for file in [folder.failure_note(), folder.watchdog_report()] {
             // They are usually missing.
-            let _ = fs::remove_file(self.0.join(name));
+            let _ = fs::remove_file(file);
         }
     }
 }
@@ -277,7 +277,7 @@ impl Drop for WatchFiles {
 }
 
 fn length_of_log(dir: &Path) -> u64 {
-    fs::metadata(dir.join("log")).map_or(0, |log| log.len())
+    fs::metadata(NeuronDir::at(dir).log()).map_or(0, |log| log.len())
 }
 
 /// Watches the program that this process is about to start, if it belongs to a neuron with this folder.
@@ -303,7 +303,7 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
     let mut suspected = None::<Trouble>;
     let mut reported = None;
     let mut signs = SignsOfLife::default();
-    let report = &dir.join(REPORT);
+    let report = &NeuronDir::at(dir).watchdog_report();
 
     loop {
         sleep(Duration::from_secs(1) / CHECKS_PER_SECOND).await;

@@ -11,13 +11,16 @@
 //! 3. What the program has created directly in its home moves to the user's home when the program ends, unless that
 //!    name is taken there.
 //! 4. The links are removed when the program ends or the network stops, because a copy of the folder may follow them.
-//! 5. What is still in the home when its folder is removed moves to [`SAVED`], with a warning.
-//! 6. In a test or a drill, the links lead to a copy of the user's home ([`home_copy`]). Rules 3 and 5 do not apply
-//!    then: what the program has created stays in its home, and is deleted with it.
+//! 5. What is still in the home when its folder is removed moves to [`HomeDir::saved_files`], with a warning.
+//! 6. If the network has a home of its own ([`common_home`]), the links lead there. Rules 3 and 5 do not apply then:
+//!    what the program has created stays in its home, and is deleted with it.
 
-use super::home_copy;
+use super::isolation::{file_kinds::CACHE, home as common_home};
 use crate::{
-    network::stored::record::{NetworkRecord, NeuronRecord},
+    network::stored::{
+        layout::{HomeDir, NetworkDir, NeuronDir},
+        record::{NetworkRecord, NeuronRecord},
+    },
     screen::wrapping::print_stderr,
 };
 use std::{
@@ -29,15 +32,11 @@ use std::{
 use taonet_chain::text::printable;
 use taonet_node::files::check_own_folder;
 
-const FOLDER: &str = "home";
 const OF_SDK: &str = ".bittensor";
-
-/// A folder in `~/.taonet`, or else beside the networks. No network can have its name.
-const SAVED: &str = "saved.files";
 
 /// The folder that the program of the neuron in `dir` gets as its `HOME`.
 pub(crate) fn of(dir: &Path) -> PathBuf {
-    dir.join(FOLDER)
+    NeuronDir::at(dir).home()
 }
 
 /// The folders that custom programs get as their `HOME`.
@@ -72,11 +71,12 @@ pub(crate) fn prepare(record: &NetworkRecord, neuron: &NeuronRecord) -> io::Resu
         }
     }
 
-    let users_home = home_copy::prepare(network)?.or_else(|| env::home_dir()?.canonicalize().ok());
+    let users_home =
+        common_home::of(&record.folder().isolation()).or_else(|| env::home_dir()?.canonicalize().ok());
     let Some(users_home) = users_home else { return Ok(home) };
 
     // Models are downloaded there, and must not be lost with the network. The user's home may be read-only.
-    let _ = fs::create_dir(users_home.join(".cache"));
+    let _ = fs::create_dir(users_home.join(CACHE));
 
     for entry in fs::read_dir(&users_home).into_iter().flatten().flatten() {
         link(&entry.path(), &home.join(entry.file_name()))?;
@@ -126,9 +126,11 @@ pub(crate) fn try_move(from: &Path, to: &Path) -> bool {
     Command::new("mv").arg("-n").args([from, to]).status().is_ok() && fs::symlink_metadata(from).is_err()
 }
 
-/// Whether this home links to a copy of the user's home, as in a test or a drill.
+/// Whether this home links to the network's own home instead of the user's.
 fn is_private(home: &Path) -> bool {
-    home.ancestors().nth(2).is_some_and(home_copy::exists)
+    home.ancestors()
+        .nth(2)
+        .is_some_and(|network| common_home::of(&NetworkDir::at(network).isolation()).is_some())
 }
 
 /// Moves an entry to the user's home, unless its name is taken there.
@@ -165,9 +167,7 @@ pub(crate) fn warn_of_files(home: &Path) {
 
 /// Moves what programs have saved in their homes to a safe place, before a neuron or a network is removed.
 pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
-    if home_copy::exists(dir)
-        && let Some(cache) = home_copy::new_cache(dir)
-    {
+    if let Some(cache) = common_home::new_cache(&NetworkDir::at(dir).isolation()) {
         move_to_users_home(&cache);
     }
 
@@ -190,7 +190,7 @@ pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Creates `NETWORK-NEURON-1` in [`SAVED`], or the folder with the next free number.
+/// Creates `NETWORK-NEURON-1` in [`HomeDir::saved_files`], or the folder with the next free number.
 fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
     let network = neuron.parent().unwrap_or(neuron);
     let [id, name] = [network, neuron].map(|dir| dir.file_name().unwrap_or_default().display());
@@ -204,6 +204,7 @@ fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
     };
 
     // The folder of the networks may be a temporary one, and the user's home may be read-only.
-    let in_home = env::home_dir().and_then(|users_home| create(users_home.join(".taonet").join(SAVED)).ok());
-    in_home.map_or_else(|| create(network.with_file_name(SAVED)), Ok)
+    let in_home = env::home_dir()
+        .and_then(|users_home| create(HomeDir::at(users_home.join(".taonet")).saved_files()).ok());
+    in_home.map_or_else(|| create(NetworkDir::at(network).home().saved_files()), Ok)
 }

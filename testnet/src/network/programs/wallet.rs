@@ -39,12 +39,6 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-/// The path of the hotkey's file inside a wallet.
-pub(crate) const HOTKEY_FILE: &str = "hotkeys/default";
-
-/// The file with the secret of each key, and the file without it: first the coldkey's, then the hotkey's.
-const FILES: [[&str; 2]; 2] = [["coldkey", "coldkeypub.txt"], [HOTKEY_FILE, "hotkeys/defaultpub.txt"]];
-
 /// What to do if the network cannot start again by itself.
 pub(crate) const DECLARE: &str =
     "it has opened its wallet, which has ed25519 keys; write `sdk = true` beside its command";
@@ -65,20 +59,26 @@ fn openers() -> MutexGuard<'static, BTreeSet<(PathBuf, String)>> {
     OPENERS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// The file with the secret of each key, and the file without it: first the coldkey's, then the hotkey's.
+fn key_files(dir: &Path) -> [[PathBuf; 2]; 2] {
+    let folder = NeuronDir::at(dir);
+    [[folder.coldkey(), folder.public_coldkey()], [folder.hotkey(), folder.public_hotkey()]]
+}
+
 /// Writes the wallet of a neuron into its folder.
 pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
-    let write = |name: &str, value: &serde_json::Value| {
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(dir.join(name))?;
+    let write = |path: PathBuf, value: &serde_json::Value| {
+        let mut file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
         file.write_all(value.to_string().as_bytes())
     };
     let hex = |bytes: &[u8]| json!(format!("0x{}", hex::encode(bytes)));
 
     // A neuron with a wallet gets its log before its first start, which may never come.
     notes::note_unused(&neuron.log)?;
-    fs::create_dir(dir.join("hotkeys"))?;
+    fs::create_dir(NeuronDir::at(dir).hotkeys())?;
 
     let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.sdk == Some(true))];
-    for ([secret_file, public_file], (uri, of_sdk)) in FILES.into_iter().zip(keys) {
+    for ([secret_file, public_file], (uri, of_sdk)) in key_files(dir).into_iter().zip(keys) {
         let key =
             key::of_uri(uri, of_sdk).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
 
@@ -240,8 +240,8 @@ impl Watch {
 fn opens(dir: &Path) -> io::Result<File> {
     use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
     let events = init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)?;
-    for file in FILES.as_flattened() {
-        add_watch(&events, dir.join(file), WatchFlags::OPEN)?;
+    for file in key_files(dir).as_flattened() {
+        add_watch(&events, file, WatchFlags::OPEN)?;
     }
     Ok(events.into())
 }

@@ -15,7 +15,9 @@
 //! 4. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]) and its tracebacks
 //!    ([`trouble`]), and marks the neuron as finished if the program exits with code 0.
 
-use super::{family::Family, hangup, session, sleeps, trouble, user_home, wallet::Watch};
+use super::{
+    family::Family, hangup, isolation::read_only, session, sleeps, trouble, user_home, wallet::Watch,
+};
 use crate::network::{
     process::{Process, notes::OrphanMark, open_files},
     stored::layout::NeuronDir,
@@ -39,10 +41,7 @@ use tokio::{
 /// The environment variable that gives the wrapper the folder of its neuron.
 pub(crate) const DIR_VARIABLE: &str = "TAONET_NEURON_DIR";
 
-/// A file in a neuron's folder. The program does not start while somebody has a lock on it (`start_order.rs`).
-pub(crate) const HELD_BACK: &str = "waits-for-miners";
-
-/// How often the wrapper looks at that lock.
+/// How often the wrapper looks at [`NeuronDir::start_lock`].
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The beginning of the wrapper's last line in the log.
@@ -123,7 +122,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
 
     let mut shell = session::shell(command);
     shell
-        .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, dir.join(trouble::NOTE))))
+        .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, NeuronDir::at(dir).failure_note())))
         .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
         .env_remove(DIR_VARIABLE)
@@ -135,7 +134,12 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         Some(log) => OrphanMark::set(log.as_ref())?,
         None => None,
     };
-    let mut program = Family::start(&mut shell)?;
+    let mut program = Family::start(|| match dir {
+        Some(dir) => {
+            read_only::start_restricted(&NeuronDir::at(dir).network().isolation(), &mut shell, session::spawn)
+        }
+        None => session::spawn(&mut shell),
+    })?;
 
     // Forward signals until the program ends or the wrapper is stopped.
     let ended = loop {
@@ -177,7 +181,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
 
 /// Waits until the program of the neuron with this folder may start.
 async fn until_released(dir: Option<&Path>) {
-    let Some(Ok(marker)) = dir.map(|dir| File::open(dir.join(HELD_BACK))) else { return };
+    let Some(Ok(marker)) = dir.map(|dir| File::open(NeuronDir::at(dir).start_lock())) else { return };
     while marker.try_lock_shared().is_err() {
         sleep(POLL_INTERVAL).await;
     }

@@ -129,6 +129,10 @@ pub(crate) async fn command_with(
         neuron.axon_port = Some(port);
     }
 
+    if neuron.program.is_some() && options.setup.as_ref().is_some_and(|setup| setup.network.is_isolated()) {
+        screen.line("`isolate` has no effect on `taonet start`: the program uses your own files");
+    }
+
     // Others can reach the axon at the address from which this computer reaches the nodes.
     screen.line(format!("{name} is waiting for a node at {}", hosts.join(", ")));
     let ip = own_address(hosts).await;

@@ -29,7 +29,10 @@ use crate::{
         plan,
         ports::Ports,
         process::{OwnerLock, Process},
-        programs::assignment::{self, Programs},
+        programs::{
+            assignment::{self, Programs},
+            isolation,
+        },
         waits::{serving, start_order},
     },
     screen::Screen,
@@ -212,6 +215,7 @@ impl Running {
         record.binary.clone_from(&options.binary);
         let turn = record.take_turn("starting the network").await?;
 
+        isolation::check_unchanged(&record, options.setup.as_ref())?;
         let mut ports = Ports::default();
         record.prepare(options, sdk_port, &mut ports, screen)?;
         if !record.is_running() && !record.folder().kept().is_set() {

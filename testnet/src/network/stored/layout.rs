@@ -25,6 +25,9 @@ use taonet_node::{
     team::{GUESTS_FILE, TEAM_FILE},
 };
 
+/// The name of a folder with the Python shim.
+pub(crate) const SHIM: &str = ".shim";
+
 /// An empty file that records a fact. Unlike a field of the network's record, it is seen at once by commands that are
 /// already running.
 pub(crate) struct Marker(PathBuf);
@@ -101,6 +104,16 @@ impl HomeDir {
     /// What has been downloaded for the fork of a subnet.
     pub(crate) fn fork(&self, netuid: u16, extension: &str) -> PathBuf {
         self.0.join(format!("fork-of-subnet-{netuid}.{extension}"))
+    }
+
+    /// What programs had saved in their homes when their folders were removed.
+    pub(crate) fn saved_files(&self) -> PathBuf {
+        self.0.join("saved.files")
+    }
+
+    /// The Python shim for programs that belong to no network.
+    pub(crate) fn shim(&self) -> PathBuf {
+        self.0.join(SHIM)
     }
 }
 
@@ -241,6 +254,24 @@ impl NetworkDir {
     /// the name.
     pub(crate) fn is_named(&self) -> bool {
         self.kept().is_set() || self.creation_options().exists()
+    }
+
+    pub(crate) fn shim(&self) -> PathBuf {
+        self.0.join(SHIM)
+    }
+
+    /// The longest sleep of a subnet's programs.
+    pub(crate) fn max_sleep(&self, netuid: u16) -> PathBuf {
+        self.0.join(format!("max-sleep.{netuid}"))
+    }
+
+    /// The programs' files as the first test of a pytest module found them.
+    pub(crate) fn program_snapshot(&self) -> PathBuf {
+        self.0.join(".program-files")
+    }
+
+    pub(crate) fn isolation(&self) -> IsolationDir {
+        IsolationDir(self.0.join(".isolation"))
     }
 }
 
@@ -425,6 +456,107 @@ impl NeuronDir {
 
     pub(crate) fn network(&self) -> NetworkDir {
         NetworkDir(parent(&self.0))
+    }
+
+    pub(crate) fn coldkey(&self) -> PathBuf {
+        self.0.join("coldkey")
+    }
+
+    pub(crate) fn hotkey(&self) -> PathBuf {
+        self.hotkeys().join("default")
+    }
+
+    pub(crate) fn public_hotkey(&self) -> PathBuf {
+        self.hotkeys().join("defaultpub.txt")
+    }
+
+    /// The program's `HOME`.
+    pub(crate) fn home(&self) -> PathBuf {
+        self.0.join("home")
+    }
+
+    /// A link to the copy of the program's working folder.
+    pub(crate) fn workdir_link(&self) -> PathBuf {
+        self.0.join("workdir")
+    }
+
+    /// The program does not start while somebody has a lock on this file.
+    pub(crate) fn start_lock(&self) -> PathBuf {
+        self.0.join("waits-for-miners")
+    }
+
+    /// What the shim knows about the program's last traceback.
+    pub(crate) fn failure_note(&self) -> PathBuf {
+        self.0.join("failure.json")
+    }
+
+    /// Exists while the program has shown no work since its last traceback.
+    pub(crate) fn watchdog_report(&self) -> PathBuf {
+        self.0.join("trouble.json")
+    }
+
+    /// The longest sleep that the shim has shortened.
+    pub(crate) fn longest_sleep(&self) -> PathBuf {
+        self.0.join("longest-sleep.json")
+    }
+}
+
+/// The folder with what a network's programs get in place of the user's files.
+pub(crate) struct IsolationDir(PathBuf);
+
+impl IsolationDir {
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+
+    pub(crate) fn network(&self) -> NetworkDir {
+        NetworkDir(parent(&self.0))
+    }
+
+    pub(crate) fn settings(&self) -> PathBuf {
+        self.0.join("settings.json")
+    }
+
+    pub(crate) fn home(&self) -> PathBuf {
+        self.0.join("home")
+    }
+
+    /// It lies in the home, so that it is saved and restored with the files.
+    pub(crate) fn home_is_complete(&self) -> Marker {
+        Marker(self.home().join(".taonet-copy"))
+    }
+
+    pub(crate) fn temporary(&self) -> PathBuf {
+        self.0.join("tmp")
+    }
+
+    /// The user's files that the programs must not change.
+    pub(crate) fn read_only_paths(&self) -> PathBuf {
+        self.0.join("read-only")
+    }
+
+    /// What stays writable, even inside a read-only folder.
+    pub(crate) fn writable_paths(&self) -> PathBuf {
+        self.0.join("writable")
+    }
+
+    /// The copy of the working folders, with its manifest.
+    pub(crate) fn workdir(&self) -> PathBuf {
+        self.0.join("workdir")
+    }
+
+    /// Has each copied file under the absolute path of its original.
+    pub(crate) fn workdir_root(&self) -> PathBuf {
+        self.workdir().join("root")
+    }
+
+    pub(crate) fn workdir_manifest(&self) -> PathBuf {
+        self.workdir().join("manifest.json")
+    }
+
+    /// The state of the working folders at the start, if they are not copied.
+    pub(crate) fn workdir_baseline(&self) -> PathBuf {
+        self.0.join("baseline.json")
     }
 }
 

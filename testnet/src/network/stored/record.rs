@@ -24,6 +24,7 @@ use crate::network::{
     endpoint::Endpoint,
     key,
     process::{OwnerLock, Process},
+    programs::isolation::read_only,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -359,24 +360,27 @@ impl NetworkRecord {
 
         // Keep only the PIDs of ended processes. If a PID in the file is still in use, its process could be unrelated
         // to the network. `find_processes` gets the network's running processes from the operating system
-        // instead.
-        let ended = |process: &Process| !process.is_running();
+        // instead. Landlock hides them from the commands of a restricted program, so those believe the record of
+        // their own network.
         record.dir = dir.canonicalize()?;
+        let is_believed = read_only::restricting_network().is_some_and(|own| own == record.dir);
+        let is_kept = |process: &Process| is_believed || !process.is_running();
+
         // Use the folder's name as the id, because the file in a copied folder still has the id of the original.
         if let Some(name) = record.dir.file_name() {
             record.id = name.to_string_lossy().into_owned();
         }
-        record.supervisor = None;
+        record.supervisor = record.supervisor.filter(|process| is_believed && process.is_running());
 
         // Rebuild all paths from the folder, because those in the file are not trusted.
         for node in &mut record.nodes {
             node.dir = member_folder(&record.dir, &node.name)?;
             node.log = node.folder().log();
-            node.process = node.process.filter(ended);
+            node.process = node.process.filter(is_kept);
         }
         for neuron in &mut record.neurons {
             neuron.log = NeuronDir::at(member_folder(&record.dir, &neuron.name)?).log();
-            neuron.process = neuron.process.filter(ended);
+            neuron.process = neuron.process.filter(is_kept);
         }
 
         Ok((record, pids))

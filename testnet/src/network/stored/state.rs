@@ -441,6 +441,7 @@ impl Running {
             let turn = network.record.take_turn("starting the network").await?;
             network.start_ended_nodes(&turn, screen).await?;
             drop(turn);
+            network::programs::isolation::create(&network.record, options.setup.as_ref(), false)?;
             network::programs::sleeps::store(&network.record, options.setup.as_ref())?;
             network::blocks::sales::start(&network.record, options.setup.as_ref())?;
             network.start_ended_neurons(true, screen).await

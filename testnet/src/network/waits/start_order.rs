@@ -5,13 +5,11 @@
 //!
 //! Rules:
 //! 1. The wrapper of a validator starts at once, but runs the program only when nobody has a lock on the file
-//!    [`HELD_BACK`]. So an interrupted start holds nobody back.
+//!    `NeuronDir::start_lock`. So an interrupted start holds nobody back.
 //! 2. A miner may itself wait for a validator. So the start holds validators back only for as long as a miner may take,
 //!    and then gives the miners that time again.
 
-use crate::network::{
-    neurons::VALIDATOR, node::system_failure, programs::wrapper::HELD_BACK, stored::record::NeuronRecord,
-};
+use crate::network::{neurons::VALIDATOR, node::system_failure, stored::record::NeuronRecord};
 use std::{fs::File, io};
 use taonet_node::ApiError;
 
@@ -33,7 +31,7 @@ pub(crate) fn hold_back<'n>(
     neurons: impl Iterator<Item = &'n NeuronRecord>,
 ) -> Result<Vec<HeldBack>, ApiError> {
     let hold = |validator: &NeuronRecord| {
-        let lock = File::create(validator.log.with_file_name(HELD_BACK))?;
+        let lock = File::create(validator.folder().start_lock())?;
         lock.lock()?;
         Ok(HeldBack { netuid: validator.netuid, lock })
     };

@@ -1,0 +1,306 @@
+//! A copy of the programs' working folder, so that what they save there reaches neither the original nor another
+//! network.
+//!
+//! [`update`] makes the copy, and brings it up to date before a program starts again. `plan` lists what it should have,
+//! and `apply` compares that with what was copied before. The copy of `/a/b` is `ROOT/a/b`, so relative paths between
+//! the copied folders still work.
+//!
+//! Rules:
+//! 1. The copy has the working folder, the Git repository around it, and what a command reaches through `..`.
+//! 2. No link leads out of the copy: what a link points to is copied too. The exceptions are installed packages and
+//!    caches ([`is_installed`]), the credentials of the user's home, and what is neither a file nor a folder.
+//! 3. What exceeds the limits is refused before anything is copied.
+//! 4. An update applies the user's edits, and keeps what the programs have saved. If both have changed a file, the
+//!    programs' version stays, with a warning.
+
+use super::{
+    file_kinds::{BYTECODE, RealPaths, is_installed, users_home},
+    read_only,
+    settings::{Settings, WorkdirKind, read_json},
+    stamp::{Stamp, copy_file},
+};
+use crate::{
+    network::{
+        node::system_failure,
+        stored::{
+            folders::unwritable,
+            layout::{IsolationDir, NetworkDir},
+            record::{NetworkRecord, NeuronRecord},
+        },
+    },
+    screen::wrapping::print_stderr,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs, io,
+    os::unix::fs::symlink,
+    path::{Component, Path, PathBuf},
+};
+use taonet_chain::text::printable;
+use taonet_node::{ApiError, files};
+
+/// The limits of one copy.
+const MAX_FILES: usize = 50_000;
+const MAX_BYTES: u64 = 1 << 30;
+
+/// What the copy has in the place of an original path.
+enum Entry {
+    Folder,
+    File(Stamp),
+    /// A link with this target.
+    Link(PathBuf),
+}
+
+impl Entry {
+    fn stamp(&self) -> Stamp {
+        match self {
+            Entry::Folder => Stamp::Folder,
+            Entry::File(stamp) => stamp.clone(),
+            Entry::Link(target) => Stamp::link_to(target),
+        }
+    }
+}
+
+/// What the copy should have, by the original paths. Each folder comes before its contents.
+#[derive(Default)]
+struct Plan {
+    entries: BTreeMap<PathBuf, Entry>,
+    credentials: Vec<PathBuf>,
+}
+
+/// An entry at the moment when it was copied. The stamps can differ, because file systems round times differently.
+#[derive(Serialize, Deserialize)]
+struct Copied {
+    original: Stamp,
+    copy: Stamp,
+}
+
+/// All that was copied, by the original paths.
+type Manifest = BTreeMap<String, Copied>;
+
+/// The folder in which a program with this working folder starts.
+pub(crate) fn of(dir: &IsolationDir, workdir: &Path) -> io::Result<PathBuf> {
+    let is_copied = Settings::read(dir)?.is_some_and(|settings| settings.workdir == WorkdirKind::Copy);
+    Ok(if is_copied { place_of(dir, workdir) } else { workdir.into() })
+}
+
+/// A program's output, with the paths that the user knows.
+pub(crate) fn with_original_paths(dir: &IsolationDir, text: &str) -> String {
+    text.replace(&*dir.workdir_root().to_string_lossy(), "")
+}
+
+fn place_of(dir: &IsolationDir, original: &Path) -> PathBuf {
+    dir.workdir_root().join(original.strip_prefix("/").unwrap_or(original))
+}
+
+/// The target of a link at `link` that leads to `path`. It is relative, so the network's folder can move.
+fn relative_target(link: &Path, path: &Path) -> PathBuf {
+    let folder = link.parent().unwrap_or(link);
+    let common = folder.iter().zip(path).take_while(|(one, other)| one == other).count();
+    let up = folder.iter().skip(common).map(|_| Component::ParentDir);
+    [Component::CurDir].into_iter().chain(up).chain(path.components().skip(common)).collect()
+}
+
+/// Makes the copy for these programs of a network, or brings it up to date.
+pub(super) fn update(record: &NetworkRecord, programs: &[&NeuronRecord]) -> Result<(), ApiError> {
+    let dir = record.folder().isolation();
+    let plan = plan(record, programs)?;
+    read_only::add(&dir.read_only_paths(), plan.credentials).map_err(unwritable)?;
+
+    let file = dir.workdir_manifest();
+    let mut manifest: Manifest = read_json(&file).map_err(failed(&file))?;
+    fs::create_dir_all(dir.workdir_root()).map_err(unwritable)?;
+
+    // After an error too, the manifest must say what has been copied.
+    let applied = apply(&dir, &plan.entries, &mut manifest);
+    files::replace(&file, &serde_json::to_vec(&manifest).map_err(unwritable)?).map_err(unwritable)?;
+    applied?;
+
+    for neuron in programs {
+        let link = neuron.folder().workdir_link();
+        if link.symlink_metadata().is_err() {
+            symlink(relative_target(&link, &place_of(&dir, &neuron.workdir)), link).map_err(unwritable)?;
+        }
+    }
+    Ok(())
+}
+
+fn apply(
+    dir: &IsolationDir,
+    entries: &BTreeMap<PathBuf, Entry>,
+    manifest: &mut Manifest,
+) -> Result<(), ApiError> {
+    // Remove what the user has changed or deleted, the contents of a folder first.
+    let wanted =
+        BTreeMap::from_iter(entries.iter().map(|(path, entry)| (path.to_string_lossy(), entry.stamp())));
+    let outdated =
+        manifest.extract_if(.., |path, copied| wanted.get(path.as_str()) != Some(&copied.original));
+    for (path, copied) in Vec::from_iter(outdated).into_iter().rev() {
+        let place = place_of(dir, path.as_ref());
+        if is_inside_copy(&place) && Stamp::of(&place).as_ref() == Some(&copied.copy) {
+            remove(&place, &copied.copy).map_err(failed(&place))?;
+        }
+    }
+
+    for (path, entry) in entries {
+        let key = path.to_string_lossy().into_owned();
+        let place = place_of(dir, path);
+        if manifest.contains_key(&key) || !is_inside_copy(&place) {
+            continue;
+        }
+
+        let original = entry.stamp();
+        match Stamp::of(&place) {
+            None => create(path, entry, &place).map_err(failed(path))?,
+            Some(stamp) if stamp == original => {}
+            // A cache that the programs have made before the user had one.
+            Some(Stamp::Folder) if is_installed(&place) => continue,
+            Some(_) => {
+                let place = printable(&place.to_string_lossy()).into_owned();
+                print_stderr(&format!(
+                    "warning: a program has changed {place}, so your version does not replace it. To use yours, \
+                     delete that copy and restart the program."
+                ));
+                continue;
+            }
+        }
+        manifest.extend(Stamp::of(&place).map(|copy| (key, Copied { original, copy })));
+    }
+    Ok(())
+}
+
+/// Whether only real folders lead to a place. A program may have replaced one by a link to the user's files.
+fn is_inside_copy(place: &Path) -> bool {
+    let nearest = place.ancestors().skip(1).find(|folder| folder.symlink_metadata().is_ok());
+    nearest.is_some_and(|folder| folder.is_dir() && folder.canonicalize().is_ok_and(|real| real == folder))
+}
+
+fn create(original: &Path, entry: &Entry, place: &Path) -> io::Result<()> {
+    fs::create_dir_all(place.with_file_name(""))?;
+    match entry {
+        Entry::Folder => fs::create_dir(place),
+        Entry::File(_) => copy_file(original, place),
+        Entry::Link(target) => symlink(target, place),
+    }
+}
+
+/// Removes an entry, unless it is a folder in which a program has saved something.
+fn remove(place: &Path, stamp: &Stamp) -> io::Result<()> {
+    let removed = if *stamp == Stamp::Folder { fs::remove_dir(place) } else { fs::remove_file(place) };
+    match removed {
+        Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => Ok(()),
+        removed => removed,
+    }
+}
+
+fn failed(path: &Path) -> impl Fn(io::Error) -> ApiError {
+    move |error| system_failure(&format!("the programs' files cannot be copied: {}", path.display()), &error)
+}
+
+/// The Git repository around a folder, or else the folder. A repository of the user's whole home does not count.
+pub(super) fn project_around(folder: &Path) -> &Path {
+    let home = users_home();
+    let mut above = folder.ancestors().take_while(|path| Some(*path) != home.as_deref());
+    above.find(|path| path.join(".git").exists()).unwrap_or(folder)
+}
+
+/// The folders that a program needs.
+fn roots_of(neuron: &NeuronRecord) -> Vec<PathBuf> {
+    let command = neuron.program.as_deref().unwrap_or_default();
+    let words = command.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c));
+    let reached = words.filter_map(|word| reached_through_parent(&neuron.workdir, word));
+    reached.chain([project_around(&neuron.workdir).into(), neuron.workdir.clone()]).collect()
+}
+
+/// The folder that a word of a command reaches, if it begins with `..`. For `../other/run.py` that is `../other`, and
+/// for `../run.py` it is `..`.
+fn reached_through_parent(folder: &Path, word: &str) -> Option<PathBuf> {
+    let mut parts = Path::new(word).components().filter(|part| *part != Component::CurDir).peekable();
+    let mut steps = 0;
+    while parts.next_if_eq(&Component::ParentDir).is_some() {
+        steps += 1;
+    }
+    if steps == 0 {
+        return None;
+    }
+
+    let parent = folder.ancestors().nth(steps)?;
+    let child = parts.next().map(|name| parent.join(name)).filter(|path| path.is_dir());
+    Some(child.unwrap_or_else(|| parent.into()))
+}
+
+fn plan(record: &NetworkRecord, programs: &[&NeuronRecord]) -> Result<Plan, ApiError> {
+    let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
+    let networks = record.dir.parent();
+    let is_of_taonet = |path: &Path| {
+        Some(path) == networks || (path.parent() == networks && NetworkDir::at(path).record().exists())
+    };
+    let mut credentials = RealPaths::of_credentials();
+    credentials.0.retain(|path| !workdirs.iter().any(|workdir| workdir.starts_with(path)));
+
+    let mut plan = Plan::default();
+    let mut total: u64 = 0;
+    let mut linked = BTreeSet::new();
+    let mut waiting = Vec::from_iter(programs.iter().flat_map(|neuron| roots_of(neuron)));
+
+    while let Some(path) = waiting.pop() {
+        let is_workdir = workdirs.contains(path.as_path());
+        if plan.entries.contains_key(&path)
+            || path.ends_with(BYTECODE)
+            || (is_of_taonet(&path) && !is_workdir)
+        {
+            continue;
+        }
+
+        // What cannot be read, like a link to nothing, is of no use to the programs either.
+        let Ok(real) = path.canonicalize() else { continue };
+        let Some(stamp) = Stamp::of(&path) else { continue };
+
+        let entry = match stamp {
+            _ if real != path => {
+                waiting.push(real.clone());
+                Entry::Link(relative_target(&path, &real))
+            }
+            _ if credentials.contain(&path) => {
+                plan.credentials.push(path.clone());
+                Entry::Link(real)
+            }
+            Stamp::File { bytes, .. } if path.is_file() => {
+                total = total.saturating_add(bytes);
+                Entry::File(stamp)
+            }
+            Stamp::Folder if is_workdir || !is_installed(&path) => {
+                waiting.extend(fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
+                Entry::Folder
+            }
+            // A link above a working folder would start its program in the original.
+            _ if workdirs.iter().any(|workdir| workdir.starts_with(&path)) => Entry::Folder,
+            _ => Entry::Link(real),
+        };
+
+        if total > MAX_BYTES || plan.entries.len() >= MAX_FILES {
+            return Err(too_large(&path));
+        }
+        if matches!(entry, Entry::Link(_)) {
+            linked.insert(path.clone());
+        }
+        plan.entries.insert(path, entry);
+    }
+
+    // What lies behind a link is reached through it.
+    plan.entries.retain(|path, _| !path.ancestors().skip(1).any(|above| linked.contains(above)));
+    Ok(plan)
+}
+
+fn too_large(path: &Path) -> ApiError {
+    let sentence = format!(
+        "the programs get a copy of their files, so that they cannot change yours; but with {} they exceed {} GiB or \
+         {MAX_FILES} files",
+        path.display(),
+        MAX_BYTES >> 30
+    );
+    let remedy = "Keep models and data sets outside the programs' folder and its Git repository, and give the \
+                  programs their absolute paths.";
+    ApiError::invalid(sentence, remedy)
+}
