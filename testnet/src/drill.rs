@@ -22,11 +22,11 @@ mod fake_miner;
 mod long_sleep;
 mod miners;
 mod newcomers;
+mod program_output;
 mod scoring;
 mod slow_rpc;
 mod trial;
 mod verdict;
-mod written;
 
 pub(crate) use checks::Check;
 pub(crate) use long_sleep::LongSleep;

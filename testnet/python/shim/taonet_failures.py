@@ -1,4 +1,4 @@
-"""Tells a neuron's wrapper whether the program has outlived its last traceback (see `programs/trouble.rs`).
+"""Tells a neuron's wrapper whether the program has outlived its last traceback (see `programs/watchdog.rs`).
 
 A *worker* is a thread, or an asyncio task that nothing awaits.
 
@@ -162,7 +162,7 @@ class Program:
         return worker is self.sender or len(self.jobs) <= 1
 
     def note(self) -> dict[str, Any] | None:
-        """What the wrapper is told, or `None` for nothing. The keys must match `Note` in `programs/trouble.rs`.
+        """What the wrapper is told, or `None` for nothing. The keys must match `Note` in `programs/watchdog.rs`.
 
         A note with `ended` names a worker that has died (rule 3). One without says that the program is alive (rule 4).
         """

@@ -9,8 +9,8 @@
 //! out, whereas `wait` returns `None`. An `ApiError` makes the check *not tried*.
 
 use super::{
+    program_output::OutputSnapshot,
     trial::{Stop, Trial},
-    written::Earlier,
 };
 use crate::network::{calls::Row as Sent, faults::neuron_links::NeuronChange, neurons};
 use std::time::Duration;
@@ -113,7 +113,7 @@ fn mentions_the_version(line: &str) -> bool {
 /// stops sending weights. It fails if it goes on sending weights that cannot count, without a word.
 pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let old = trial.parameter("weights_version_key").await?;
-    let earlier = Earlier::now(trial);
+    let earlier = OutputSnapshot::now(trial);
     trial.set_parameter(ParamId::weights_version_key, VERSION).await?;
     let height = trial.height;
 

@@ -6,8 +6,8 @@
 use super::{
     checks::{Check, Reach},
     long_sleep::LongSleep,
+    program_output::shape,
     trial::{Stop, Trial},
-    written::shape,
 };
 use crate::network::{
     neurons::VALIDATOR,

@@ -36,7 +36,7 @@ use super::{
     programs::{
         crashes::first_crash,
         failure::{Diagnosis, of_program},
-        trouble::{self, Kind},
+        watchdog::{self, Kind},
     },
     stored::record::{NetworkRecord, NeuronRecord},
 };
@@ -327,7 +327,7 @@ impl Wait<'_> {
 /// Whether waiting is pointless: the neuron is silent after a traceback, or will sleep longer than the time `left`.
 pub(crate) fn is_lost(neuron: &NeuronRecord, facts: &Facts, left: Duration) -> bool {
     match facts.trouble {
-        Some(Kind::Waits) => trouble::of(neuron).is_some_and(|trouble| trouble.sleeps_beyond(left)),
+        Some(Kind::Waits) => watchdog::trouble(neuron).is_some_and(|trouble| trouble.sleeps_beyond(left)),
         _ => facts.state() == State::Silent,
     }
 }
@@ -367,7 +367,7 @@ async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> 
     }
 
     // Put the likeliest explanation in front of the general advice.
-    let first = match trouble::of(neuron).map(|trouble| trouble.kind) {
+    let first = match watchdog::trouble(neuron).map(|trouble| trouble.kind) {
         _ if !diagnosis.blames_program => return diagnosis,
         Some(Kind::Ended | Kind::Unsure) => return diagnosis,
         Some(Kind::Silent) => "if it only waits to try again, let it print a line after the traceback",

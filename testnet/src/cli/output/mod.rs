@@ -27,7 +27,7 @@ pub(crate) use taonet_simulator::{
 };
 
 use crate::{
-    network::programs::{hangup, wrapper::received},
+    network::programs::{terminal, wrapper::received},
     screen::{
         Screen, WIDTH, for_terminal,
         wrapping::{fit_stderr, print_stderr, stderr_width},
@@ -319,7 +319,7 @@ impl Signals {
         let listen = || {
             let interrupt = signal(SignalKind::interrupt())?;
             let terminate = signal(SignalKind::terminate())?;
-            Ok(Signals { interrupt, terminate, hangup: hangup::listen()? })
+            Ok(Signals { interrupt, terminate, hangup: terminal::listen_for_hangup()? })
         };
         listen().map_err(|error: io::Error| system("cannot watch for signals", &error).into())
     }

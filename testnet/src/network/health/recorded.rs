@@ -9,7 +9,7 @@ use crate::network::{
     blocks::held::Held,
     faults::links::Faults,
     node::NodeState,
-    programs::trouble,
+    programs::watchdog,
     stored::{
         layout::NetworkDir,
         record::{NetworkRecord, NeuronRecord, NodeRecord},
@@ -186,7 +186,7 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
     // A process may still run although its program has stopped working.
     // `may_crash` is turned off, so that the status also reports a neuron whose crash the waits would excuse.
     let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();
-    if let Some(trouble) = trouble::of(neuron)
+    if let Some(trouble) = watchdog::trouble(neuron)
         && [State::Dead, State::Silent].contains(&state)
     {
         let name = &neuron.name;

@@ -3,8 +3,8 @@
 
 use super::{
     failure::{Diagnosis, of_program},
-    trouble::{self, Kind},
     wallet,
+    watchdog::{self, Kind},
 };
 use crate::network::{
     stored::record::{NetworkRecord, NeuronRecord},
@@ -74,7 +74,8 @@ pub(crate) fn death(neuron: &NeuronRecord) -> Option<ApiError> {
 
 /// What a user should know about a program, although nothing fails because of it.
 pub(crate) fn warning(neuron: &NeuronRecord) -> Option<String> {
-    let trouble = trouble::of(neuron).filter(|trouble| [Kind::Silent, Kind::Waits].contains(&trouble.kind));
+    let trouble =
+        watchdog::trouble(neuron).filter(|trouble| [Kind::Silent, Kind::Waits].contains(&trouble.kind));
     let about = if neuron.folder().opened_wallet().is_set() {
         wallet::DECLARE.to_owned()
     } else {

@@ -1,7 +1,7 @@
 //! What a user is told about a neuron that fails, and the logs that stay after a failed start.
 //!
-//! `of_program` builds the error for a neuron, and `with_kept_logs` saves the logs. `trouble::of` has what the wrapper
-//! has found out about a program that still runs after a traceback.
+//! `of_program` builds the error for a neuron, and `with_kept_logs` saves the logs. `watchdog::trouble` has what the
+//! wrapper has found out about a program that still runs after a traceback.
 //!
 //! This file parses text that is written elsewhere. `refused` and `with_remedy` depend on the wording of the nodes' log
 //! lines about refusals (`taonet_node::refusals`), and `latest_run` on the wrapper's last line, which begins with
@@ -15,7 +15,7 @@
 
 use super::{
     isolation::{read_only, workdir},
-    sdk, traceback, trouble, wallet,
+    sdk, traceback, wallet, watchdog,
     wrapper::ENDED,
 };
 use crate::network::{
@@ -61,7 +61,7 @@ impl From<ApiError> for Diagnosis {
 pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis {
     let refused = refused(neuron);
     let log = output(neuron, SEARCHED_LINES);
-    let trouble = trouble::of(neuron);
+    let trouble = watchdog::trouble(neuron);
 
     let mut text = match &trouble {
         Some(trouble) => format!("{check}; {trouble}"),
@@ -171,7 +171,7 @@ fn latest_run(log: &[String]) -> &[String] {
 
 /// The last traceback of a program's latest run, without the frames of libraries; empty if there is none.
 pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
-    if let Some(trouble) = trouble::of(neuron) {
+    if let Some(trouble) = watchdog::trouble(neuron) {
         return traceback::own_frames(&Vec::from_iter(
             trouble.traceback.iter().map(|line| without_colors(line)),
         ));

@@ -3,19 +3,18 @@
 
 pub(crate) mod assignment;
 pub(crate) mod crashes;
-pub(crate) mod ended;
+pub(crate) mod exit_reason;
 pub(crate) mod failure;
-mod family;
-pub(crate) mod hangup;
 mod imports;
 pub(crate) mod isolation;
+mod process_tree;
 pub(crate) mod proxy;
 pub(crate) mod sdk;
-mod session;
 pub(crate) mod shim;
 pub(crate) mod sleeps;
+pub(crate) mod terminal;
 mod traceback;
-pub(crate) mod trouble;
 pub(crate) mod user_home;
 pub(crate) mod wallet;
+pub(crate) mod watchdog;
 pub(crate) mod wrapper;

@@ -6,17 +6,17 @@
 //!
 //! Rules:
 //! 1. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. The program
-//!    is the shell and all processes that it starts ([`Family`]). It has no terminal ([`session`]).
+//!    is the shell and all processes that it starts ([`ProcessTree`]). It has no terminal ([`terminal`]).
 //! 2. If the shell fails, or the wrapper is stopped, or its supervisor ends
 //!    ([`crate::network::process::follow_supervisor`]), the whole program gets SIGTERM. SIGKILL follows after
 //!    [`STOP_TIMEOUT`]. The wrapper ends last, and returns the program's exit code.
 //! 3. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
 //!    pauses the program and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the program.
 //! 4. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]) and its tracebacks
-//!    ([`trouble`]), and marks the neuron as finished if the program exits with code 0.
+//!    ([`watchdog`]), and marks the neuron as finished if the program exits with code 0.
 
 use super::{
-    family::Family, hangup, isolation::read_only, session, sleeps, trouble, user_home, wallet::Watch,
+    isolation::read_only, process_tree::ProcessTree, sleeps, terminal, user_home, wallet::Watch, watchdog,
 };
 use crate::network::{
     process::{Process, notes::OrphanMark, open_files},
@@ -53,8 +53,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// `taonet wrap`: runs `command` in `folder` until it ends or the wrapper is stopped.
 pub fn wrap(folder: &Path, command: &str) -> ExitCode {
-    if session::is_launcher() {
-        let Err(error) = open_files::restore().and_then(|()| session::launch(command));
+    if terminal::is_launcher() {
+        let Err(error) = open_files::restore().and_then(|()| terminal::launch(command));
         return cannot_run(folder, command, &error);
     }
 
@@ -103,7 +103,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     // Without a handler, a signal ends the wrapper immediately.
     let [terminate, interrupt, pause, resume, kill] =
         &mut all.map(|number| signal(SignalKind::from_raw(number.as_raw())).ok());
-    let hangup = &mut hangup::listen()?;
+    let hangup = &mut terminal::listen_for_hangup()?;
 
     // A validator may be held back until the miners are ready. A signal must be able to end that wait.
     tokio::select! {
@@ -118,11 +118,11 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     // Start the watches before the program, so that they miss nothing that it does.
     let mut watch = dir.and_then(Watch::start);
     let home = dir.map(user_home::of).filter(|home| home.is_dir());
-    let mut troubles = Box::pin(trouble::watch(dir));
+    let mut troubles = Box::pin(watchdog::watch(dir));
 
-    let mut shell = session::shell(command);
+    let mut shell = terminal::shell(command);
     shell
-        .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, NeuronDir::at(dir).failure_note())))
+        .envs(dir.map(|dir| (watchdog::NOTE_VARIABLE, NeuronDir::at(dir).failure_note())))
         .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
         .env_remove(DIR_VARIABLE)
@@ -134,11 +134,13 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         Some(log) => OrphanMark::set(log.as_ref())?,
         None => None,
     };
-    let mut program = Family::start(|| match dir {
-        Some(dir) => {
-            read_only::start_restricted(&NeuronDir::at(dir).network().isolation(), &mut shell, session::spawn)
-        }
-        None => session::spawn(&mut shell),
+    let mut program = ProcessTree::start(|| match dir {
+        Some(dir) => read_only::start_restricted(
+            &NeuronDir::at(dir).network().isolation(),
+            &mut shell,
+            terminal::spawn,
+        ),
+        None => terminal::spawn(&mut shell),
     })?;
 
     // Forward signals until the program ends or the wrapper is stopped.

@@ -15,7 +15,7 @@ use crate::{
         health::asking::ANSWER_TIMEOUT,
         neurons::VALIDATOR,
         node::NodeState,
-        programs::{failure::of_program, trouble},
+        programs::{failure::of_program, watchdog},
         stored::record::{NetworkRecord, NeuronRecord},
     },
     screen::Screen,
@@ -67,12 +67,12 @@ impl Awaited {
         }
 
         // A program that has printed a traceback is always a suspect, and the likeliest one.
-        for neuron in record.neurons.iter().filter(|neuron| trouble::of(neuron).is_some()) {
+        for neuron in record.neurons.iter().filter(|neuron| watchdog::trouble(neuron).is_some()) {
             if awaited.suspects.iter().all(|(suspect, _)| suspect.name != neuron.name) {
                 awaited.suspects.push((neuron.clone(), "its process runs".to_owned()));
             }
         }
-        awaited.suspects.sort_by_key(|(neuron, _)| trouble::of(neuron).is_none());
+        awaited.suspects.sort_by_key(|(neuron, _)| watchdog::trouble(neuron).is_none());
         awaited
     }
 
@@ -129,7 +129,7 @@ impl Awaited {
         if let Some(refusal) = refusal {
             missing += &format!(" (refused: {})", refusal.name);
         }
-        if let Some(trouble) = trouble::of(neuron) {
+        if let Some(trouble) = watchdog::trouble(neuron) {
             missing += &format!(" ({})", trouble.sentence());
         }
 

@@ -11,7 +11,7 @@ use super::{
     state::{Facts, Life, OnChain},
 };
 use crate::network::{
-    calls::Wanted, faults::neuron_links, neurons::VALIDATOR, node::NodeState, programs::trouble,
+    calls::Wanted, faults::neuron_links, neurons::VALIDATOR, node::NodeState, programs::watchdog,
     stored::record::NeuronRecord,
 };
 use std::{
@@ -48,7 +48,7 @@ impl Facts {
             is_awaited: neuron.is_awaited(),
             may_crash: env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named),
             life,
-            trouble: trouble::of(neuron).map(|trouble| trouble.kind),
+            trouble: watchdog::trouble(neuron).map(|trouble| trouble.kind),
             ..Facts::default()
         }
     }

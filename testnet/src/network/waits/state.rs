@@ -9,10 +9,10 @@
 //!    or committed weights. After a restart, both start until they send a transaction or their axon accepts
 //!    connections.
 //! 2. Afterwards a custom validator *owes* weights from each epoch until it has set the next ones.
-//! 3. A traceback counts only while the program has done nothing since (`trouble.rs`).
+//! 3. A traceback counts only while the program has done nothing since (`watchdog.rs`).
 //! 4. A program that may crash, and has, is treated like one that the user has paused.
 
-use crate::network::programs::trouble::Kind;
+use crate::network::programs::watchdog::Kind;
 
 /// A miner must publish its axon within this number of blocks.
 pub(crate) const BLOCKS_TO_SERVE: u64 = 4;

@@ -1,4 +1,5 @@
-//! Starts a program's shell without a controlling terminal, as a service manager does.
+//! The controlling terminal: starts a program's shell without one, as a service manager does, and listens for the
+//! SIGHUP that it sends when it closes.
 //!
 //! If a background process reads from its terminal, the kernel stops it without a message. That would happen to every
 //! password prompt. Without a terminal, the prompt fails at once, and the program logs its own error.
@@ -11,11 +12,12 @@ use rustix::process::{Pid, setsid};
 use std::{
     convert::Infallible,
     env,
-    fs::File,
+    fs::{self, File},
     io,
     os::unix::process::CommandExt,
     process::{Command, Stdio},
 };
+use tokio::signal::unix::{self, SignalKind};
 
 /// Set in the environment of a launcher.
 const LAUNCHER_VARIABLE: &str = "TAONET_NEW_SESSION";
@@ -67,4 +69,27 @@ pub(super) fn is_launcher() -> bool {
 pub(super) fn launch(command: &str) -> io::Result<Infallible> {
     setsid()?;
     Err(shell(command).exec())
+}
+
+/// Catches SIGHUP, unless the caller of this process has it ignored, as `nohup` does.
+pub(crate) fn listen_for_hangup() -> io::Result<Option<unix::Signal>> {
+    let is_ignored = is_ignored_by_status().unwrap_or_else(is_ignored_by_child);
+    if is_ignored {
+        return Ok(None);
+    }
+    unix::signal(SignalKind::hangup()).map(Some)
+}
+
+/// Linux shows the ignored signals as a mask, whose lowest bit is SIGHUP.
+fn is_ignored_by_status() -> Option<bool> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    Some(u64::from_str_radix(mask.trim(), 16).ok()? & 1 != 0)
+}
+
+/// Safe Rust cannot ask whether a signal is ignored. But a child inherits that, and can try SIGHUP on itself.
+fn is_ignored_by_child() -> bool {
+    let mut probe = Command::new("/bin/sh");
+    probe.args(["-c", "kill -HUP $$"]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    probe.status().is_ok_and(|status| status.success())
 }

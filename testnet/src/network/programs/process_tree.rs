@@ -20,7 +20,7 @@ use tokio::{
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The shell of a custom program, and all processes that it has started.
-pub(super) struct Family {
+pub(super) struct ProcessTree {
     /// Also the number of the shell's process group.
     shell: Pid,
     /// The exit status of the program so far. `None` while the shell runs.
@@ -34,9 +34,9 @@ pub(super) struct Family {
     child_ended: unix::Signal,
 }
 
-impl Family {
+impl ProcessTree {
     /// Starts the shell. From now on, this value collects all children of this process.
-    pub(super) fn start(spawn_shell: impl FnOnce() -> io::Result<Pid>) -> io::Result<Family> {
+    pub(super) fn start(spawn_shell: impl FnOnce() -> io::Result<Pid>) -> io::Result<ProcessTree> {
         // If the system refuses, detached processes get out of view, as on systems other than Linux.
         #[cfg(target_os = "linux")]
         let adopts = rustix::process::set_child_subreaper(Some(rustix::process::getpid())).is_ok();
@@ -45,7 +45,7 @@ impl Family {
 
         let child_ended = unix::signal(SignalKind::child())?;
         let shell = spawn_shell()?;
-        Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, adopts, child_ended })
+        Ok(ProcessTree { shell, status: None, has_failed: false, has_lost_group: false, adopts, child_ended })
     }
 
     /// Sends a signal to each process once.

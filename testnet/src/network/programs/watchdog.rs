@@ -2,7 +2,7 @@
 //!
 //! The program's wrapper ([`watch`]) forms a suspicion from the log and from a note that taonet's Python shim writes.
 //! It then watches for signs of life. While there are none, it keeps a report in the neuron's folder, which other
-//! commands read with [`of`].
+//! commands read with [`trouble`].
 //!
 //! The *shim* is Python code that taonet loads into the program through `PYTHONPATH`. Read `keep_report` first: it
 //! calls `suspicion` whenever the log or the note changes, and `SignsOfLife::confirm` at each check. The fields of
@@ -106,7 +106,7 @@ pub(crate) struct Trouble {
 }
 
 /// The trouble of a running program.
-pub(crate) fn of(neuron: &NeuronRecord) -> Option<Trouble> {
+pub(crate) fn trouble(neuron: &NeuronRecord) -> Option<Trouble> {
     let text = files::read_own(&neuron.folder().watchdog_report()).ok()?;
     let trouble = serde_json::from_str(&text).ok()?;
     neuron.is_running().then_some(trouble)

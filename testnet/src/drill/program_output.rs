@@ -15,11 +15,11 @@ const MAX_BYTES: u64 = 1 << 20;
 const MAX_FILES: usize = 32;
 
 /// The [`shape`] of every line that had been written at some moment.
-pub(super) struct Earlier(BTreeSet<String>);
+pub(super) struct OutputSnapshot(BTreeSet<String>);
 
-impl Earlier {
-    pub(super) fn now(trial: &Trial) -> Earlier {
-        Earlier(lines(trial).iter().map(|line| shape(line)).collect())
+impl OutputSnapshot {
+    pub(super) fn now(trial: &Trial) -> OutputSnapshot {
+        OutputSnapshot(lines(trial).iter().map(|line| shape(line)).collect())
     }
 
     /// The first line that `is_wanted`, unless an earlier line differs from it only in its numbers.
