@@ -17,7 +17,7 @@
 //!
 //! A crate that depends on this one needs the following lines in its workspace's `Cargo.toml`, with the source from
 //! which it takes taonet. `taonet init` writes them. Without them, cargo compiles the public `librocksdb-sys`, which
-//! needs libclang and lacks the Snappy compression that the store asks for.
+//! needs libclang and takes longer than everything else together.
 //!
 //! ```toml
 //! [patch.crates-io]
