@@ -1,8 +1,8 @@
 //! Keeps a network and its copy apart, although they have the same genesis and the same keys.
 //!
-//! Two nodes compare their networks' ids when they negotiate the multiplexer. So a copy is refused before the connection
-//! exists, and cannot send a message or displace the peer whose key it has. They agree on the first of these names that
-//! both know:
+//! Two nodes compare their networks' ids when they negotiate the multiplexer. So a copy is refused before the
+//! connection exists, and cannot send a message or displace the peer whose key it has. They agree on the first of these
+//! names that both know:
 //! 1. The name with the network's id.
 //! 2. The name that says only that a node has an id. The ids then differ, and both nodes hang up.
 //! 3. The multiplexer's usual name. A node without an id, such as one of an earlier release, knows only this one.

@@ -39,7 +39,7 @@ use super::{
     },
     output::{CommandResult, system},
 };
-use crate::network::blocks::follow::Follower;
+use crate::network::blocks::block_driver::Follower;
 use answers::{Answer, Json, ParameterUnit, Participant, encode};
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;

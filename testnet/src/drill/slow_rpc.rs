@@ -10,7 +10,7 @@
 use super::trial::{Stop, Trial};
 use crate::network::{
     faults::{links::Change, neuron_links::NeuronChange},
-    waits::look::has_submitted,
+    waits::neuron_facts::has_submitted,
 };
 use std::time::Duration;
 use taonet_node::ApiError;

@@ -35,7 +35,7 @@ use crate::{
         waits::{
             MAX_STRETCH, TIMEOUT_VARIABLE,
             on_chain::parameter,
-            refused, serving,
+            readiness, refused_weights,
             state::{Facts, State},
         },
     },
@@ -230,7 +230,7 @@ impl<'d> Trial<'d> {
         let until_ready = async |network: &Running, held_back, _: &mut Screen| {
             let record = &network.record;
             let node = &network.nodes[0];
-            Blocks::of(record).await?.during(record, serving::start(node, record, held_back)).await
+            Blocks::of(record).await?.during(record, readiness::start(node, record, held_back)).await
         };
         let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await?;
 
@@ -418,7 +418,7 @@ impl<'d> Trial<'d> {
         self.report_progress().await;
 
         let Running { record, nodes, .. } = &self.network;
-        self.blocks.during(record, serving::again(&nodes[0].client, record, started, Vec::new())).await?;
+        self.blocks.during(record, readiness::again(&nodes[0].client, record, started, Vec::new())).await?;
         self.mine(1).await.map(drop)
     }
 
@@ -439,13 +439,13 @@ impl<'d> Trial<'d> {
         let elapsed = self.deadline.began().elapsed();
         (self.show)(Progress::Waiting { what: self.awaited, elapsed, limit: self.deadline.limit() });
 
-        if self.refusals_read_at.elapsed() < refused::POLL_INTERVAL {
+        if self.refusals_read_at.elapsed() < refused_weights::POLL_INTERVAL {
             return;
         }
-        if let Some(error) = refused::latest(self.record(), self.validator()).await
+        if let Some(error) = refused_weights::latest(self.record(), self.validator()).await
             && self.known_refusals.insert(error.name.clone())
         {
-            (self.show)(Progress::Refused(refused::sentence(self.validator(), &error)));
+            (self.show)(Progress::Refused(refused_weights::sentence(self.validator(), &error)));
         }
         self.refusals_read_at = Instant::now();
     }

@@ -12,7 +12,7 @@ use super::{
 use crate::network::{
     neurons::VALIDATOR,
     programs::{crashes, failure},
-    waits::refused,
+    waits::refused_weights,
 };
 use serde::Serialize;
 use std::time::Duration;
@@ -137,8 +137,8 @@ async fn out_of_time(trial: &Trial<'_>) -> Finding {
 
 /// The error for a validator that has not done its work. `hint` is used unless the chain refuses its weights.
 async fn unexplained(trial: &Trial<'_>, sentence: String, hint: &str) -> ApiError {
-    match refused::latest(trial.record(), trial.validator()).await {
-        Some(refusal) => ApiError::invalid(sentence, &refused::hint(trial.validator(), &refusal)),
+    match refused_weights::latest(trial.record(), trial.validator()).await {
+        Some(refusal) => ApiError::invalid(sentence, &refused_weights::hint(trial.validator(), &refusal)),
         None => ApiError::invalid(sentence, hint),
     }
 }

@@ -15,7 +15,7 @@
 //!    different blocks from run to run. The state roots therefore differ between runs.
 //! 4. As on the other backends, the miners have submitted their axons before block 1 is made.
 //! 5. The backend delays a block while a custom program (a user's own miner or validator) still has to publish its axon
-//!    or set its first weights. If a neuron fails, the scenario stops (`waiting.rs`).
+//!    or set its first weights. If a neuron fails, the scenario stops (`block_barrier.rs`).
 //! 6. While programs of the official SDK sleep, blocks are mined without waiting for the slot (`pace.rs`), unless the
 //!    scenario names a block time or has faults.
 //! 7. A block waits for the built-in validators (`rounds.rs`), unless the scenario has faults that could cut them off.
@@ -31,7 +31,7 @@ use super::{
     node,
     programs::{failure::with_kept_logs, sdk, wallet},
     stored::record::{Home, NodeRecord},
-    waits::{self, Goal, Pending, rounds, waiting},
+    waits::{self, Goal, Pending, block_barrier},
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
 use taonet_chain::{
@@ -399,12 +399,16 @@ impl Backend for ProcessBackend {
     fn advance(&mut self) -> Result<(), HarnessError> {
         let next = self.head.height + 1;
         let client = self.client().clone();
-        let ready =
-            self.runtime.block_on(waiting::before_block(&client, &mut self.network.record, None, |_| {}));
+        let ready = self.runtime.block_on(block_barrier::before_block(
+            &client,
+            &mut self.network.record,
+            None,
+            |_| {},
+        ));
         ready.map_err(HarnessError::backend)?;
 
         if self.waits_for_rounds {
-            let ready = rounds::wait(&client, &self.network.record, self.head.height);
+            let ready = block_barrier::for_rounds(&client, &self.network.record, self.head.height);
             self.runtime.block_on(ready).map_err(HarnessError::backend)?;
         }
 

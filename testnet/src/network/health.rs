@@ -8,8 +8,9 @@
 //!
 //! In a `HealthSnapshot`, `best()` is the node that represents the network, `group_of` lists the nodes that can
 //! exchange messages with a node, and `in_time()` assumes that every running node answers and is connected. (The
-//! function `asking::in_time` is unrelated: it puts a timeout on a request.) The first entries of `snapshot.nodes` are
-//! the network's own nodes, in the order of `clients`. Nodes of other computers are added after them.
+//! function `node_requests::in_time` is unrelated: it puts a timeout on a request.) The first entries of
+//! `snapshot.nodes` are the network's own nodes, in the order of `clients`. Nodes of other computers are added after
+//! them.
 //!
 //! Rules:
 //! 1. A wait fails only for a cause that will not go away by itself: a node that is stopped, paused, removed or on
@@ -18,17 +19,17 @@
 //!    is assumed to work.
 //! 2. A wait fails if such a cause is found [`CHECKS_BEFORE_FAILING`] times in a row, and no block comes meanwhile.
 //! 3. The diagnosis is made by [`taonet_node::health`]. This module adds what the network's folder and processes show
-//!    (`recorded.rs`).
+//!    (`folder_facts.rs`).
 
-pub(crate) mod asking;
 pub mod epochs;
+mod folder_facts;
 pub(crate) mod forecast;
-mod recorded;
+pub(crate) mod node_requests;
 
-pub(crate) use recorded::closed_links;
+pub(crate) use folder_facts::closed_links;
 
 use super::{
-    blocks::held::{Held, mode_name},
+    blocks::block_hold::{Held, mode_name},
     faults::{links::Quorum, neuron_links},
     node::NodeState,
     programs::crashes,
@@ -37,7 +38,7 @@ use super::{
         seats::Vacancy,
     },
 };
-use asking::in_time;
+use node_requests::in_time;
 use std::{path::Path, time::Duration};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{
@@ -101,7 +102,7 @@ impl Quorum {
             nodes: statuses.iter().flatten().filter_map(facts).collect(),
             ..HealthSnapshot::default()
         };
-        snapshot.recorded = recorded::of(record, &snapshot, None);
+        snapshot.recorded = folder_facts::of(record, &snapshot, None);
 
         Quorum::in_view(&snapshot)
     }
@@ -140,10 +141,10 @@ impl Health {
 
         // Add what the nodes cannot know.
         let abandoned = Held::read(&record.dir).filter(Held::is_abandoned).map(|held| held.mode);
-        let checkpoint = recorded::checkpoint(&snapshot, &clients).await;
-        snapshot.recorded = recorded::of(record, &snapshot, checkpoint);
+        let checkpoint = folder_facts::checkpoint(&snapshot, &clients).await;
+        snapshot.recorded = folder_facts::of(record, &snapshot, checkpoint);
         let missed_revert = missed_revert_error(&snapshot);
-        let suspended = recorded::suspended_command(record);
+        let suspended = folder_facts::suspended_command(record);
 
         Health { record: record.clone(), snapshot, statuses, clients, abandoned, suspended, missed_revert }
     }
@@ -232,7 +233,7 @@ impl Health {
         }
 
         for neuron in &self.record.neurons {
-            match recorded::neuron_problem(neuron, &self.snapshot) {
+            match folder_facts::neuron_problem(neuron, &self.snapshot) {
                 Some(problem) => verdict.problems.push(problem),
                 None => verdict.notes.extend(crashes::warning(neuron)),
             }
@@ -313,7 +314,10 @@ impl Health {
 
     /// The seats in the authority set that have no node.
     pub(crate) fn vacancies(&self) -> Vec<Vacancy> {
-        recorded::vacancies(&self.record, &self.snapshot).into_iter().map(|(_, vacancy)| vacancy).collect()
+        folder_facts::vacancies(&self.record, &self.snapshot)
+            .into_iter()
+            .map(|(_, vacancy)| vacancy)
+            .collect()
     }
 
     /// The problem if a command has switched to manual blocks, and was suspended or killed before it switched back.

@@ -13,10 +13,10 @@
 //!    again.
 //! 4. No node is removed before another one has all its blocks.
 
+pub(crate) mod deregistration;
 mod loopback;
 mod neurons;
 mod nodes;
-pub(crate) mod replaced;
 
 pub use neurons::{AddedNeuron, NewNeuron};
 

@@ -86,16 +86,16 @@ use ports::Ports;
 use process::{OwnerLock, Process};
 use programs::{failure, isolation, sleeps, wallet};
 use record::{Home, NetworkRecord, NeuronRecord, NodeRecord};
-use remote::visitors::Opening;
+use remote::sharing::Opening;
 use std::{io, time::Duration};
-use stored::{folders::unwritable, kept::Named, ownership, syncs};
+use stored::{folders::unwritable, named_networks::Named, ownership, syncs};
 use taonet_chain::params::runtimes::Runtime;
 use taonet_node::{
     ApiError, ErrorName,
     proto::{Block, Production},
     store::Syncs,
 };
-use waits::{awaited, forbidden, serving, start_order};
+use waits::{readiness, start_order, wait_report, weight_rules};
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
@@ -195,8 +195,8 @@ impl Running {
             let record = &network.record;
             let node = &network.nodes[0];
             let works =
-                async { serving::start(node, record, held_back).await.map_err(|failure| failure.error) };
-            awaited::saying(record, screen, network.with_early_blocks(new.options, works)).await
+                async { readiness::start(node, record, held_back).await.map_err(|failure| failure.error) };
+            wait_report::saying(record, screen, network.with_early_blocks(new.options, works)).await
         };
         Running::start_with(new, screen, nodes_agree, until_ready).await
     }
@@ -259,7 +259,7 @@ impl Running {
             screen.status(" waiting until all miners and validators work");
             match until_ready(&network, held_back, screen).await {
                 Ok(()) => {
-                    let warnings = forbidden::warnings(&network.nodes[0].client, &network.record).await?;
+                    let warnings = weight_rules::warnings(&network.nodes[0].client, &network.record).await?;
                     screen.end_status();
                     for warning in &warnings {
                         Screen::new(false).line(format!("warning: {warning}"));
@@ -311,7 +311,7 @@ impl Running {
     /// Makes one attempt to start the nodes, and waits until they agree on their first blocks.
     async fn try_nodes(&mut self, new: NewNetwork<'_>, screen: &mut Screen) -> Result<(), ApiError> {
         let options = new.options;
-        remote::visitors::share(&self.record.dir, new.opening)?;
+        remote::sharing::share(&self.record.dir, new.opening)?;
 
         let system = |error| system_failure("a process could not be started", &error);
         for index in 0..self.record.nodes.len() {

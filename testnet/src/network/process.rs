@@ -8,7 +8,7 @@
 //!    which stays bound to one process even if the PID is reused. Where the system has or allows none, `kill` is used.
 //! 2. A PID in a file is not trusted. A process belongs to a network only if it has one of the network's files open for
 //!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`]. Notes beside them say which
-//!    processes to ask (`notes.rs`), so that a command does not slow down with the other processes of the computer.
+//!    processes to ask (`pid_files.rs`), so that a command does not slow down with the other processes of the computer.
 //! 3. The supervisor is the process that started the network. Each of the other processes has its own process group, so
 //!    Ctrl-C reaches only the supervisor, which then stops the others in order.
 //! 4. If the supervisor runs in the foreground, the other processes end when the supervisor exits or is killed. The
@@ -18,13 +18,13 @@
 //!    running after `2 * STOP_TIMEOUT`, it is reported to the caller. Such a process is blocked in the kernel, or
 //!    cannot be signaled.
 //! 6. Systems other than Linux have no `/proc`, so `ps.rs` asks `ps` and `lsof` there. Its answer serves for a second
-//!    (`recent.rs`), except while a command waits for a process to stop, pause or resume.
+//!    (`list_cache.rs`), except while a command waits for a process to stop, pause or resume.
 
-pub(crate) mod notes;
+pub(crate) mod list_cache;
 pub(crate) mod open_files;
+pub(crate) mod pid_files;
 mod program;
 pub(crate) mod ps;
-pub(crate) mod recent;
 mod tree;
 mod writers;
 
@@ -76,7 +76,7 @@ impl Process {
     /// # Errors
     /// Fails if the log cannot be opened or the program cannot be started.
     pub fn start(command: &mut Command, log: &Path) -> io::Result<Process> {
-        let pid = notes::start_noted(log, || {
+        let pid = pid_files::start_noted(log, || {
             log_file::end_line(log)?;
             let file = files::append(log)?;
             command.env(LOG_FILE_VARIABLE, log).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
@@ -281,7 +281,7 @@ pub fn wait_until(reached: impl Fn() -> bool) -> bool {
             return false;
         }
         thread::sleep(POLL_INTERVAL);
-        recent::forget();
+        list_cache::forget();
     }
     true
 }
@@ -301,7 +301,7 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
         let left: Vec<Process> = processes.iter().copied().filter(runs).collect();
 
         if left.is_empty() || started.elapsed() > 2 * STOP_TIMEOUT {
-            recent::forget();
+            list_cache::forget();
             return left;
         }
 
@@ -355,7 +355,7 @@ fn all_stats() -> BTreeMap<u32, Stat> {
 /// counted from the last `)`.
 fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
-        return recent::stat(pid);
+        return list_cache::stat(pid);
     }
 
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;

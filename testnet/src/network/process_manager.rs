@@ -1,10 +1,12 @@
 //! Finds and stops the processes of a network, and prepares new ones.
 //!
-//! The PIDs in a record are only hints. A process belongs to the network if the kernel says that it writes to one of the
-//! network's logs or locks.
+//! The PIDs in a record are only hints. A process belongs to the network if the kernel says that it writes to one of
+//! the network's logs or locks.
 
 use super::{
-    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, notes::OrphanMark, open_files, stop_all},
+    process::{
+        OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all,
+    },
     programs::{isolation::read_only, user_home},
     stored::record::{Home, NetworkRecord, NeuronRecord, NodeRecord},
 };

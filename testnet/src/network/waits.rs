@@ -1,12 +1,12 @@
 //! The loop that waits for neurons (miners and validators), at a network's start or before a block.
 //!
-//! Each round collects the facts about every neuron (`look.rs`), derives its state (`state.rs`), and decides whether to
-//! keep waiting for it.
+//! Each round collects the facts about every neuron (`neuron_facts.rs`), derives its state (`state.rs`), and decides
+//! whether to keep waiting for it.
 //!
-//! `serving.rs` calls `until` at a start or a restart, and `waiting.rs` before a block. The decision on one neuron is
-//! in `Wait::must_keep_waiting`: `Ok(true)` keeps it for the next round, `Ok(false)` drops it for the rest of this
-//! wait, and an error ends the wait. A neuron's *first work* is an axon or a successful call for a miner, and weights
-//! for a validator.
+//! `readiness.rs` calls `until` at a start or a restart, and `block_barrier.rs` before a block. The decision on one
+//! neuron is in `Wait::must_keep_waiting`: `Ok(true)` keeps it for the next round, `Ok(false)` drops it for the rest of
+//! this wait, and an error ends the wait. A neuron's *first work* is an axon or a successful call for a miner, and
+//! weights for a validator.
 //!
 //! Rules:
 //! 1. A wait fails when one of its neurons has crashed. Other commands may pause, kill and restart neurons meanwhile;
@@ -16,18 +16,17 @@
 //!    start, a missing permit or a rate limit first gets one epoch to go away.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
 
-pub(crate) mod awaited;
-pub(crate) mod forbidden;
-pub(crate) mod look;
+pub(crate) mod block_barrier;
+pub(crate) mod neuron_facts;
 pub(crate) mod on_chain;
 pub(crate) mod outdated_sdk;
-pub(crate) mod refused;
-pub(crate) mod rounds;
-pub(crate) mod serving;
+pub(crate) mod readiness;
+pub(crate) mod refused_weights;
 pub(crate) mod start_order;
 pub(crate) mod state;
 pub(crate) mod version_key;
-pub(crate) mod waiting;
+pub(crate) mod wait_report;
+pub(crate) mod weight_rules;
 
 use super::{
     faults::neuron_links,
@@ -40,7 +39,7 @@ use super::{
     },
     stored::record::{NetworkRecord, NeuronRecord},
 };
-use look::{Hindrance, Look, has_submitted};
+use neuron_facts::{Hindrance, Look, has_submitted};
 use state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State};
 use std::{env, time::Duration};
 use taonet_node::{ApiError, Client};
@@ -145,7 +144,7 @@ pub(crate) async fn until(
     pending: Vec<Pending>,
     round_done: impl FnMut(&[Pending], Option<&str>),
 ) -> Result<Vec<String>, Diagnosis> {
-    refused::warn_during(&record.clone(), poll(client, record, goal, pending, round_done)).await
+    refused_weights::warn_during(&record.clone(), poll(client, record, goal, pending, round_done)).await
 }
 
 /// The loop of [`until`].
@@ -282,7 +281,7 @@ impl Wait<'_> {
         if let Hindrance::Refusal(refusal) = &hindrance
             && !is_block
             && !has_had_epoch
-            && forbidden::may_pass(refusal)
+            && weight_rules::may_pass(refusal)
         {
             return Ok(false);
         }
@@ -361,9 +360,9 @@ async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> 
     // A validator whose weights are refused is neither asleep nor slow.
     if diagnosis.blames_program
         && let Ok(record) = neuron.network()
-        && let Some(refusal) = refused::latest(&record, neuron).await
+        && let Some(refusal) = refused_weights::latest(&record, neuron).await
     {
-        return ApiError { remedy: refused::hint(neuron, &refusal), ..diagnosis.error }.into();
+        return ApiError { remedy: refused_weights::hint(neuron, &refusal), ..diagnosis.error }.into();
     }
 
     // Put the likeliest explanation in front of the general advice.

@@ -11,7 +11,7 @@ use super::signing;
 use crate::{
     cli::{
         input::{keys, lookup, names::Names},
-        networks::stalled,
+        networks::stall_reports,
         output::{
             self, CommandResult, Output, Signals, amount, block_on, rounded, shorten, table::Table,
             without_control_codes,
@@ -200,9 +200,9 @@ impl Ask {
             }
 
             let start = client.status().await?.height;
-            let buying = stalled::needing_blocks(global, &client, self.buy(&market, &subnets));
+            let buying = stall_reports::needing_blocks(global, &client, self.buy(&market, &subnets));
             let mut report =
-                stalled::waiting_for(output, "the payments and the miners' answers", buying).await?;
+                stall_reports::waiting_for(output, "the payments and the miners' answers", buying).await?;
 
             if has_no_gap && report.beliefs == [Belief::default()] {
                 output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
@@ -219,7 +219,7 @@ impl Ask {
 
             for (netuid, name) in subnets {
                 let mut effect = SubnetSpending { netuid, name, ..SubnetSpending::default() };
-                stalled::needing_blocks(
+                stall_reports::needing_blocks(
                     global,
                     &client,
                     effect.measure(&client, payer, &report.purchases, self.wait.then_some(start)),

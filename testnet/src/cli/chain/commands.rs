@@ -22,7 +22,7 @@ use super::{
 };
 use crate::cli::{
     input::{lookup, names::Names, spellings},
-    networks::stalled,
+    networks::stall_reports,
     output::{CommandResult, EXIT_INTERRUPTED, Output, block_on, reader_gone},
 };
 use clap::{ArgMatches, Args, Command};
@@ -173,10 +173,10 @@ impl ChainCommand {
         }
 
         let signed = session.sign(signing, async |signer| self.plan(session, matches, signer).await);
-        match stalled::needing_blocks(session.names.global(), &session.client, signed).await {
+        match stall_reports::needing_blocks(session.names.global(), &session.client, signed).await {
             // If the transaction was already submitted, the error also says what became of it.
             Err(error) if session.submitted.get().is_some() => {
-                Err(stalled::with_fate(error, &session.client, session.submitted.get()).await)
+                Err(stall_reports::with_fate(error, &session.client, session.submitted.get()).await)
             }
             done => done,
         }
@@ -204,7 +204,8 @@ impl ChainCommand {
             }
 
             let session = Session::new(client, names, makes_blocks, Rc::clone(&submitted));
-            stalled::naming_silent_node(output, &session.client, self.run_at_node(&session, matches)).await
+            stall_reports::naming_silent_node(output, &session.client, self.run_at_node(&session, matches))
+                .await
         };
 
         // Resolves when the user interrupts the command. A query also ends when the reader of its output is gone.

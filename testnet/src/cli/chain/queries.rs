@@ -26,7 +26,7 @@ use crate::cli::{
         keys,
         names::{self, Names},
     },
-    networks::stalled,
+    networks::stall_reports,
     output::stdout,
 };
 use clap::Args;
@@ -249,8 +249,12 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
         (Ok(height), _) => {
             if wanted.wait {
                 session.warn_if_no_block_comes(height).await;
-                stalled::awaiting_blocks(session.names.global(), client, client.wait_for_height(height))
-                    .await?;
+                stall_reports::awaiting_blocks(
+                    session.names.global(),
+                    client,
+                    client.wait_for_height(height),
+                )
+                .await?;
             }
             client.block_at(height).await
         }
@@ -336,7 +340,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     let mut next = async || {
         let block = async { Ok(blocks.message().await?) };
         match wanted.to {
-            Some(_) => stalled::awaiting_blocks(session.names.global(), &session.client, block).await,
+            Some(_) => stall_reports::awaiting_blocks(session.names.global(), &session.client, block).await,
             None => block.await,
         }
     };

@@ -24,7 +24,7 @@ use super::{
 };
 use crate::cli::{
     input::{keys, names::Names},
-    networks::{dev, stalled},
+    networks::{dev, stall_reports},
     output::{Output, amount, ask, for_stderr},
 };
 use clap::Args;
@@ -208,7 +208,7 @@ impl Session {
     async fn forecast(&self, signer: &Signer, call: &Call) -> Result<Forecast, ApiError> {
         let transaction = signer.sign(call.clone()).await?;
         let dry_run = self.client.dry_run(&transaction);
-        let mut forecast = stalled::waiting_for(self.output, "the node's dry run", dry_run).await?;
+        let mut forecast = stall_reports::waiting_for(self.output, "the node's dry run", dry_run).await?;
 
         let error = forecast.error.clone().map(ApiError::from);
         if let Some(error) = error.or_else(|| proxy_calls::inner_error(&forecast.events)) {
@@ -323,14 +323,16 @@ impl Session {
 
         let submitting = signer.submit(call.clone());
         let submitted =
-            match stalled::waiting_for(self.output, "the node to accept the transaction", submitting).await {
+            match stall_reports::waiting_for(self.output, "the node to accept the transaction", submitting)
+                .await
+            {
                 Ok(submitted) => submitted,
                 Err(error) => {
                     // Keep the secret if the connection was lost, because the node may already have accepted the call.
                     if !matches!(error.code, Code::Unknown | Code::Internal) {
                         remove();
                     }
-                    return Err(stalled::with_fate(error, &self.client, None).await);
+                    return Err(stall_reports::with_fate(error, &self.client, None).await);
                 }
             };
         if let Some(file) = &stored {
@@ -346,7 +348,7 @@ impl Session {
 
         // These two calls take the nonce of a transaction that is pending already.
         let replaces = matches!(call, Call::DisputeColdkeySwap | Call::FreezeColdkey { .. });
-        let sent = before.as_ref().map(|before| stalled::Sent { signer: &account, before, replaces });
+        let sent = before.as_ref().map(|before| stall_reports::Sent { signer: &account, before, replaces });
         let mut executed = self.wait(submitted, sent).await?;
 
         // A proxy's transaction succeeds even if its inner call fails, but the command must fail then.
@@ -426,18 +428,18 @@ impl Session {
     }
 
     /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
-    /// `sent` is given only on a development network, where [`stalled::unless_lost`] uses it to detect a lost
+    /// `sent` is given only on a development network, where [`stall_reports::unless_lost`] uses it to detect a lost
     /// transaction.
     async fn wait(
         &self,
         submitted: Submitted,
-        sent: Option<stalled::Sent<'_>>,
+        sent: Option<stall_reports::Sent<'_>>,
     ) -> Result<ExecutedTransaction, ApiError> {
         // `ChainCommand::run` reads this to tell the user the transaction's ID after Ctrl-C or an error.
         let _ = self.submitted.set(submitted.id);
         let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
         let what = "a block with the transaction; `taonet status` shows whether blocks are being made";
-        let executed = stalled::waiting_for(self.output, what, receipt);
+        let executed = stall_reports::waiting_for(self.output, what, receipt);
 
         let Some(sent) = sent else { return executed.await };
         let control = self.client.control().await.ok();
@@ -449,7 +451,7 @@ impl Session {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
 
-        stalled::unless_lost(&self.client, sent, executed).await
+        stall_reports::unless_lost(&self.client, sent, executed).await
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those

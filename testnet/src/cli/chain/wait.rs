@@ -19,7 +19,7 @@
 use crate::{
     cli::{
         input::{keys, lookup, names::Names, spellings},
-        networks::stalled,
+        networks::stall_reports,
         output::{CliError, CommandResult, Output, block_on},
     },
     network::{
@@ -30,11 +30,11 @@ use crate::{
         },
         record::{NetworkRecord, NeuronRecord},
         waits::{
-            awaited::Awaited,
             is_lost,
             on_chain::open_axon,
-            refused,
+            refused_weights,
             state::{Facts, OnChain},
+            wait_report::Awaited,
         },
     },
     screen::Screen,
@@ -124,7 +124,7 @@ impl Wait {
             let mut heads = client.heads(None).await?;
             // This future never succeeds. It fails once it is clear that no more blocks can come.
             let mut stalled =
-                pin!(stalled::awaiting_blocks(global, &client, pending::<Result<(), ApiError>>()));
+                pin!(stall_reports::awaiting_blocks(global, &client, pending::<Result<(), ApiError>>()));
 
             loop {
                 if let Some(record) = &mut record {
@@ -172,7 +172,7 @@ impl Wait {
             }
         };
         let reached = match &network {
-            Some(network) => block_on(refused::warn_during(network, wait)),
+            Some(network) => block_on(refused_weights::warn_during(network, wait)),
             None => block_on(wait),
         };
 

@@ -12,7 +12,7 @@
 use super::lookup;
 use crate::{
     cli::output::{CliError, Output},
-    network::{health::asking, record::Home},
+    network::{health::node_requests, record::Home},
 };
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
@@ -36,7 +36,7 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
             Output::from(global).warn(format!("--{option} has no effect on `taonet {name}`"));
         }
     }
-    asking::announce_waits(is_in(WITH_ONE_RESULT, name) && !global.quiet);
+    node_requests::announce_waits(is_in(WITH_ONE_RESULT, name) && !global.quiet);
 
     match node_address(matches, global, name) {
         Some(address) if is_in(OF_A_NETWORK, name) => {

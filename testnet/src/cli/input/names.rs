@@ -3,7 +3,7 @@
 //! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
 //! name. The name can belong to a neuron (`m5`), a development account (`alice`), or a key from `taonet wallet create`.
 //! Transactions can also be signed with a mnemonic, or with a key file from a wallet of the Bittensor SDK. An account
-//! can be given in any of these forms, as an SS58 address, or as a public key ([`digits`]).
+//! can be given in any of these forms, as an SS58 address, or as a public key ([`hex_accounts`]).
 //!
 //! Rules:
 //! 1. Names come from the user's keys, the network's neurons, and the development accounts. A plain URI such as
@@ -30,8 +30,8 @@
 //! Resolving input has side effects. It may print a remark, and an untrusted name is recorded without an error. So a
 //! command that signs must call `require_trusted` after it has resolved all its arguments.
 
-mod digits;
-pub(crate) mod known;
+pub(crate) mod address_book;
+mod hex_accounts;
 mod two_accounts;
 
 use super::{
@@ -42,8 +42,8 @@ use crate::{
     cli::output::{CliError, remark, without_control_codes},
     network::stored::{accounts::Named, names},
 };
+use address_book::{Known, Name};
 use clap::{Arg, Command};
-use known::{Known, Name};
 use std::{
     any::TypeId,
     ffi::OsString,
@@ -129,7 +129,7 @@ impl Names {
 
     /// Adds the plain URIs of this command line to the network's names, so that later commands can show them as names.
     pub(crate) fn remember(&self) {
-        let mut typed = known::typed_uris(&self.0.words);
+        let mut typed = address_book::typed_uris(&self.0.words);
         // Store a URI only if it is the name under which its account is shown, and the network does not have it
         // yet.
         typed.retain(|(name, _)| {
@@ -149,7 +149,7 @@ impl Names {
 
     /// Returns all names of the network as the table that `taonet explain` uses.
     pub(crate) fn all(&self) -> explain::Names {
-        known::table(self.global(), &self.0.words)
+        address_book::table(self.global(), &self.0.words)
     }
 
     /// Finds the first account that `is_wanted` accepts. If there is none, reloads the names, at most once a second.
@@ -395,7 +395,7 @@ impl Names {
 
     fn no_uid(&self, name: &str, netuid: u16) -> ApiError {
         let sentence = format!("{name} has no UID on subnet {netuid}");
-        let cause = if known::is_only_of_tour(self.global(), name) {
+        let cause = if address_book::is_only_of_tour(self.global(), name) {
             format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
         } else {
             format!(

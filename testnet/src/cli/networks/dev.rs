@@ -16,7 +16,7 @@
 //!
 //! `signing.rs` calls `make_block` to get a transaction of `taonet dev` executed if blocks are made manually.
 
-use super::stalled::naming_paused_nodes;
+use super::stall_reports::naming_paused_nodes;
 use crate::{
     cli::{
         input::{limits, lookup::find, names::Names},

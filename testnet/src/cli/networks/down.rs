@@ -21,7 +21,7 @@ use crate::{
         programs::user_home,
         record::{Home, NetworkRecord},
         stored::{
-            kept, ownership, syncs,
+            named_networks, ownership, syncs,
             trash::{self, Trashed},
             turn::Turn,
         },
@@ -122,7 +122,7 @@ fn is_lasting(record: &NetworkRecord) -> bool {
 /// is asked about an old network or one that is named only in part. `typed` is the name on the command line.
 fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
     let id = &record.id;
-    let is_named = typed.is_some_and(|typed| typed == id || typed == kept::short_name(id));
+    let is_named = typed.is_some_and(|typed| typed == id || typed == named_networks::short_name(id));
     let must_be_named = is_lasting(record);
 
     if must_be_named && !is_named && !record.is_running() {

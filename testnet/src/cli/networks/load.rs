@@ -99,7 +99,7 @@ impl Load {
             let (address, access) = target.nodes.first().cloned().unwrap_or_default();
             // The extra `Ok` keeps the engine's own error apart from the `ApiError` of a stalled network.
             let sent = async { Ok(self.send(target, netuid, &mut screen).await) };
-            super::stalled::awaiting_blocks(global, &access.lazy(&address)?, sent).await?
+            super::stall_reports::awaiting_blocks(global, &access.lazy(&address)?, sent).await?
         });
         screen.end_status();
 

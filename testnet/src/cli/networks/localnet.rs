@@ -5,7 +5,7 @@
 //! ignore into a value of the hidden option `--ignored`. `network::remote::localnet` starts the node, and `follow` then
 //! prints the line `Imported #N` for each block.
 
-mod words;
+mod arguments;
 
 use crate::{
     cli::output::{CliError, CommandResult, Output, Signals, block_on},
@@ -54,7 +54,7 @@ pub(crate) struct Localnet {
 
 /// Prepares the arguments of this process, so that this command accepts what the image accepts.
 pub(crate) fn mark_ignored(words: Vec<OsString>) -> Vec<OsString> {
-    words::mark_ignored::<Localnet>(words)
+    arguments::mark_ignored::<Localnet>(words)
 }
 
 impl Localnet {

@@ -28,7 +28,7 @@ use crate::{
         kubernetes::{Manifests, yaml},
         node::ALL_ORIGINS,
         record::Home,
-        remote::joining,
+        remote::guest_node,
         stored::folders::check_name,
     },
 };
@@ -105,7 +105,7 @@ impl Start {
         // Run a guest node in somebody else's network.
         if let Some(address) = &self.join {
             check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or leave it out."))?;
-            let dir = joining::prepare(&home, (name, address), &access, &mut screen).await?;
+            let dir = guest_node::prepare(&home, (name, address), &access, &mut screen).await?;
             let mut command = Command::new(env::current_exe().map_err(failed)?);
             return Err(failed(command.arg("node").arg("--dir").arg(dir).args(origins).exec()));
         }

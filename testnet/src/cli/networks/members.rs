@@ -4,7 +4,7 @@
 //! `add_neuron` and `remove`), which also update the record. This file adds the warnings, the progress and the result.
 //! `will_stop` and `will_depend` forecast the quorum after a change. They only warn, and never prevent the change.
 
-use super::{stalled::naming_paused_nodes, status::why_no_blocks, up::listen};
+use super::{stall_reports::naming_paused_nodes, status::why_no_blocks, up::listen};
 use crate::{
     cli::output::{CliError, Output, rounded},
     network::{

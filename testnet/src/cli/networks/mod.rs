@@ -16,7 +16,7 @@ pub(crate) mod page;
 pub(crate) mod run;
 pub(crate) mod save;
 pub(crate) mod shim;
-pub(crate) mod stalled;
+pub(crate) mod stall_reports;
 pub(crate) mod status;
 pub(crate) mod up;
 pub(crate) mod watch;

@@ -31,7 +31,7 @@ use crate::{
         output::{CommandResult, Output, block_on, system},
     },
     network::{
-        process::{Writers, notes},
+        process::{Writers, pid_files},
         process_manager::taonet,
         record::NetworkRecord,
     },
@@ -113,7 +113,7 @@ pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
 
         let mut server = taonet(record)?;
         commands::for_network(&mut server, record).args(["page", "--serve"]).process_group(0);
-        notes::start_noted(&log, || {
+        pid_files::start_noted(&log, || {
             let output = files::append(&log)?;
             server.stdin(OwnedFd::from(listener)).stdout(output.try_clone()?).stderr(output);
             Ok(server.spawn()?.id())

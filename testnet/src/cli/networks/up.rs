@@ -3,22 +3,22 @@
 //! The network is up when every node has the same block and the same state root. If the nodes do not reach agreement,
 //! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
 //! then removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`,
-//! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
+//! the command ends with a report on the economy. A network with a name is kept, and `existing_network.rs` resumes it.
 //!
-//! `cli/mod.rs` calls `Up::typed` (in `existing.rs`) to complete the arguments, and then `Up::run`. `Up::start` chooses
-//! between `create`, `resume` and `restore`, and each of them normally ends in `Up::present`. The submodules add more
-//! methods to `Up`. `Up::options` turns the flags into `plan::Options`, from which `Running` starts the processes.
+//! `cli/mod.rs` calls `Up::typed` (in `existing_network.rs`) to complete the arguments, and then `Up::run`. `Up::start`
+//! chooses between `create`, `resume` and `restore`, and each of them normally ends in `Up::present`. The submodules
+//! add more methods to `Up`. `Up::options` turns the flags into `plan::Options`, from which `Running` starts the
+//! processes.
 //!
 //! Cleanup is done by dropping `Running`, which stops the processes and removes the network's folder. So an early
 //! return or a signal leaves nothing behind, unless `detach`, `keep_folder` or (with a name) `remember` came before.
 //!
-//! A new flag that affects the genesis must also be added to `FIXED` and `Up::values` in `existing.rs`. Otherwise it is
-//! silently ignored when a network is resumed.
+//! A new flag that affects the genesis must also be added to `FIXED` and `Up::values` in `existing_network.rs`.
+//! Otherwise it is silently ignored when a network is resumed.
 
-mod existing;
+mod existing_network;
 mod introduction;
 pub(super) mod listen;
-mod others;
 mod report;
 
 use super::{evm_keys, watch};
@@ -345,7 +345,7 @@ impl Up {
         screen.line(format!("\n See it live: {}\n", screen.bold(&page)));
         self.introduce(&network.record, start, detach, screen);
         listen::introduce(&network.record, screen);
-        others::introduce(&network.record, screen)?;
+        introduction::other_networks(&network.record, screen)?;
 
         let height = network.agreement.height;
         let hash = &network.agreement.hash;

@@ -5,11 +5,11 @@
 //!
 //! A *fork* is a genesis that holds a copy of one subnet of another network, its *source*. `read` gets it from a node:
 //! `Download` (in `taonet_runtime`) fetches the source's storage page by page and builds the genesis, and
-//! `saved::Pages` appends each page to a file, so that an interrupted download can be resumed. `of_file` reads a fork
-//! that was saved earlier. `Genesis::fork` is the genesis's record of its source, on which `warnings` is based.
+//! `download::Pages` appends each page to a file, so that an interrupted download can be resumed. `of_file` reads a
+//! fork that was saved earlier. `Genesis::fork` is the genesis's record of its source, on which `warnings` is based.
 
 mod check;
-mod saved;
+mod download;
 
 use crate::{
     cli::{
@@ -80,7 +80,7 @@ impl ForkCommand {
 
         // The downloaded pages are kept until the genesis is known to have been printed.
         if !stdout::has_failed() {
-            saved::Pages::of(self.netuid, self.block.is_some()).remove();
+            download::Pages::of(self.netuid, self.block.is_some()).remove();
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -97,7 +97,7 @@ pub(crate) fn bar(done: u64, all: u64) -> String {
 /// `work` gets the download to continue, a function to report progress, and a function to save a page. Returns the
 /// result of `work` and the finished download.
 async fn download<T>(
-    mut pages: saved::Pages,
+    mut pages: download::Pages,
     screen: &mut Screen,
     work: impl AsyncFnOnce(&mut Download, &mut dyn FnMut(&Progress), &mut dyn FnMut(&[u8])) -> Result<T, ApiError>,
 ) -> Result<(T, Download), CliError> {
@@ -160,7 +160,7 @@ async fn read(
     screen: &mut Screen,
     output: Output,
 ) -> Result<Genesis, CliError> {
-    let pages = saved::Pages::of(netuid, block.is_some());
+    let pages = download::Pages::of(netuid, block.is_some());
     let was_interrupted = pages.path.exists();
     let (genesis, download) = download(pages, screen, async |download, progress, save| {
         download.fork(url, netuid, block, progress, save).await
@@ -195,7 +195,7 @@ pub(crate) async fn open(
     let genesis = match (source.contains("://"), netuid) {
         (true, Some(netuid)) => {
             let genesis = read(source, netuid, None, screen, output).await?;
-            match saved::Pages::of(netuid, false).keep("toml", &genesis) {
+            match download::Pages::of(netuid, false).keep("toml", &genesis) {
                 Ok(file) => screen.done("saved", file),
                 Err(why) => output.warn(format!("warning: {why}").as_str()),
             }

@@ -27,7 +27,7 @@ use crate::cli::{
         signing::{confirm, key_name},
     },
     input::{lookup, names::Names},
-    networks::stalled,
+    networks::stall_reports,
     output::reader_gone,
 };
 use clap::ArgMatches;
@@ -143,11 +143,13 @@ impl Node {
 
                 // Wait for the receipt, but fail if no block can come, or if the node loses the transaction.
                 let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
-                let executed = stalled::needing_blocks(names.global(), client, executed);
-                let sent = stalled::Sent { signer: &origin, before: &before, replaces: false };
-                let executed = match stalled::unless_lost(client, sent, executed).await {
+                let executed = stall_reports::needing_blocks(names.global(), client, executed);
+                let sent = stall_reports::Sent { signer: &origin, before: &before, replaces: false };
+                let executed = match stall_reports::unless_lost(client, sent, executed).await {
                     Ok(executed) => executed,
-                    Err(error) => return Err(stalled::with_fate(error, client, Some(&submitted.id)).await),
+                    Err(error) => {
+                        return Err(stall_reports::with_fate(error, client, Some(&submitted.id)).await);
+                    }
                 };
 
                 match executed.into_result() {

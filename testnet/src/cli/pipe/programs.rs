@@ -4,7 +4,7 @@ use super::answers::{Answer, encode};
 use crate::{
     cli::output::block_on,
     network::{
-        blocks::follow::Follower,
+        blocks::block_driver::Follower,
         process::stop_all,
         programs::{
             crashes,
@@ -12,7 +12,7 @@ use crate::{
             isolation::{self, file_kinds::CACHE},
         },
         record::NetworkRecord,
-        waits::{IF_IT_SLEEPS, awaited::Awaited, refused},
+        waits::{IF_IT_SLEEPS, refused_weights, wait_report::Awaited},
     },
 };
 use serde::Deserialize;
@@ -54,7 +54,7 @@ impl Ask {
                     follower.next_block(&record).await?.into()
                 }
                 Ask::Awaited => Awaited::of(&record).await.summary().into(),
-                Ask::Refused => refused::sentences(&record).await.into(),
+                Ask::Refused => refused_weights::sentences(&record).await.into(),
                 Ask::Timeout => {
                     let awaited = Awaited::of(&record).await;
                     let (diagnosis, remedy) = awaited.diagnosis();

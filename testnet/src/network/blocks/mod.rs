@@ -1,10 +1,10 @@
 //! Controls when a development network makes its blocks: mining, pacing, checkpoints and reverts.
 
+pub(crate) mod block_driver;
+pub(crate) mod block_hold;
 pub(crate) mod checkpoints;
 pub(crate) mod first_blocks;
-pub(crate) mod follow;
-pub(crate) mod held;
-mod one_chain;
+mod fork_guard;
 pub(crate) mod pace;
 pub(crate) mod sales;
 pub mod time;

@@ -2,7 +2,7 @@
 //!
 //! A command that mines calls `will_restore`, `hold`, `mine`, `wait_for_all` and `release`, in this order. It keeps the
 //! `Holding` that `will_restore` returns until the end, and calls `release` even after an error. `skip_to` is a short
-//! example. `prepare_mining` and `prepare_mode` are in `one_chain.rs`, and refuse what could fork the chain.
+//! example. `prepare_mining` and `prepare_mode` are in `fork_guard.rs`, and refuse what could fork the chain.
 //!
 //! Each node reports a `Control`: `height` is its last block, `started` the height that it is deciding (or else
 //! `height`), and `branch` rises with each revert. `produce(Production::Manual, 0)` lets no node start a new height.
@@ -12,24 +12,24 @@
 //!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in
 //!    transit.
 //! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
-//!    is down catches up later, unless that could fork the chain (`one_chain.rs`).
+//!    is down catches up later, unless that could fork the chain (`fork_guard.rs`).
 //! 3. Mining and the end of a hold wait for their *turn*, which is the network's lock (`turn.rs`), unless the command
 //!    has it already.
 //! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
 //!    refuses to start if the nodes have different modes, because there would be no single mode to restore. If it is
-//!    killed, the next command restores the mode (`held.rs`).
+//!    killed, the next command restores the mode (`block_hold.rs`).
 //! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
 //!    would not learn of the change.
 //!
-//! With `--with-neurons`, each block waits for the neurons (`waiting.rs`).
+//! With `--with-neurons`, each block waits for the neurons (`block_barrier.rs`).
 
-pub use super::held::mode_name;
+pub use super::block_hold::mode_name;
 
-use super::held::{Held, Holding};
+use super::block_hold::{Held, Holding};
 use crate::network::{
     health::{
         Health,
-        asking::{in_order, in_time},
+        node_requests::{in_order, in_time},
         with_quorum,
     },
     neurons::VALIDATOR,

@@ -15,7 +15,7 @@
 use crate::{
     network::{
         blocks::checkpoints::{last_branch, store_last_branch},
-        health::{Health, asking::in_time},
+        health::{Health, node_requests::in_time},
         stored::{record::NetworkRecord, turn::Turn},
     },
     screen::Screen,

@@ -19,7 +19,7 @@ pub use crate::network::{
     programs::crashes::{ended, has_ended, none_ended, until_one_ends},
     waits::{
         on_chain::open_axon,
-        serving::{serving, serving_again},
+        readiness::{serving, serving_again},
     },
 };
 
@@ -29,7 +29,7 @@ use crate::{
         node::{self, Node},
         plan,
         stored::record::{AccountRecord, NetworkRecord, NeuronRecord},
-        waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter, refused},
+        waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter, refused_weights},
     },
     screen::Screen,
 };
@@ -161,7 +161,7 @@ pub async fn until(
         let latest = if is_exact { earliest } else { earliest.max(EPOCHS_TO_WEIGHTS) };
 
         let epochs = follow(first, subnet, earliest..=latest, limit, screen);
-        let (reached, epoch_height) = refused::warn_during(record, epochs).await?;
+        let (reached, epoch_height) = refused_weights::warn_during(record, epochs).await?;
         last = reached;
         height = height.max(epoch_height);
     }

@@ -1,15 +1,16 @@
 //! Adds a miner or a validator to a running network.
 //!
 //! Read `add_neuron` first. It builds the record (`plan_neuron`), registers the hotkey (`Chain::register`), writes the
-//! neuron's folder (`neurons::write`), starts its process, and waits for its first work (`serving::again`). The checks
-//! come before the registration, which cannot be undone. An *idle* neuron has the empty command, and so no process.
+//! neuron's folder (`neurons::write`), starts its process, and waits for its first work (`readiness::again`). The
+//! checks come before the registration, which cannot be undone. An *idle* neuron has the empty command, and so no
+//! process.
 //!
 //! Rules:
 //! 1. The neuron has the keys that a network file would give it. A neuron of the development preset keeps its key.
 //! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces one.
 //! 3. If its program fails at the start, the neuron is removed again. It keeps its UID for another attempt.
 
-use super::{Chain, Members, replaced::Replaced, signing_key};
+use super::{Chain, Members, deregistration::Replaced, signing_key};
 use crate::network::{
     key,
     neurons::{self, VALIDATOR},
@@ -23,7 +24,7 @@ use crate::network::{
         names,
         record::NeuronRecord,
     },
-    waits::serving,
+    waits::readiness,
 };
 use serde::Serialize;
 use std::path::PathBuf;
@@ -187,7 +188,7 @@ impl Members<'_> {
         let neuron = &self.record.neurons[index];
         let wait_until_serving = async {
             let started = started?;
-            serving::again(&chain.client, self.record, &[(index, started.1)], Vec::new()).await
+            readiness::again(&chain.client, self.record, &[(index, started.1)], Vec::new()).await
         };
         let mut readiness = wait_until_serving.await;
 

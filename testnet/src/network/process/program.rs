@@ -5,7 +5,7 @@
 //!    wrapper's descendants, and the orphans in their process groups. The wrapper itself does not count.
 //! 2. On Linux, memory that these processes share counts once. Other systems tell only the sum.
 
-use super::{Process, Stat, all_stats, recent, tree};
+use super::{Process, Stat, all_stats, list_cache, tree};
 use rustix::process::Pid;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -46,7 +46,7 @@ impl Process {
 
         let started = match tree::of(self.pid) {
             Some(tree) => started_by(self.pid, &tree),
-            None => recent::all(|all| started_by(self.pid, all)),
+            None => list_cache::all(|all| started_by(self.pid, all)),
         };
 
         // Sum the proportional sizes (PSS), so that memory which these processes share counts once.

@@ -2,10 +2,10 @@
 //!
 //! The PIDs in a network's record cannot be trusted, so `NetworkRecord::find_processes` and `stop` rely on this list.
 //! Whatever is listed here may get signals. `below`, `among` and `noted` all call `find`, and differ in which processes
-//! they ask about, because asking all is slow. The *notes* (`notes.rs`) are files with the PIDs that last had a log or
-//! a lock. A file is *uncertain* if it has no valid note, or may have further writers.
+//! they ask about, because asking all is slow. The *notes* (`pid_files.rs`) are files with the PIDs that last had a log
+//! or a lock. A file is *uncertain* if it has no valid note, or may have further writers.
 
-use super::{Process, notes::Notes, ps, stat, stats};
+use super::{Process, pid_files::Notes, ps, stat, stats};
 use crate::network::stored::layout::ProcessDir;
 use rustix::fs::OFlags;
 use std::{

@@ -1,7 +1,7 @@
 //! Gives the neurons of a resumed or restored network the programs of a network file and of `--run`.
 //!
-//! `stored/kept.rs` and `stored/state.rs` call `Programs::of`, which computes the new records and writes nothing. A
-//! restored network then calls `write` for each neuron. A resumed one calls `replace` for those that differ
+//! `stored/named_networks.rs` and `stored/state.rs` call `Programs::of`, which computes the new records and writes
+//! nothing. A restored network then calls `write` for each neuron. A resumed one calls `replace` for those that differ
 //! (`is_same`), or whose folder is a copy. In a record, `program` is `None` for a built-in neuron, and empty for one
 //! that runs nothing. `sdk == Some(true)` means that its hotkey is an sr25519 key.
 //!

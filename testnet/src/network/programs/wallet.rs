@@ -17,7 +17,7 @@
 use crate::network::{
     key,
     node::failure,
-    process::notes,
+    process::pid_files,
     stored::{
         layout::NeuronDir,
         record::{NetworkRecord, NeuronRecord},
@@ -74,7 +74,7 @@ pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
     let hex = |bytes: &[u8]| json!(format!("0x{}", hex::encode(bytes)));
 
     // A neuron with a wallet gets its log before its first start, which may never come.
-    notes::note_unused(&neuron.log)?;
+    pid_files::note_unused(&neuron.log)?;
     fs::create_dir(NeuronDir::at(dir).hotkeys())?;
 
     let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.sdk == Some(true))];

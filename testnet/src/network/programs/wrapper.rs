@@ -19,7 +19,7 @@ use super::{
     isolation::read_only, process_tree::ProcessTree, sleeps, terminal, user_home, wallet::Watch, watchdog,
 };
 use crate::network::{
-    process::{Process, notes::OrphanMark, open_files},
+    process::{Process, open_files, pid_files::OrphanMark},
     stored::layout::NeuronDir,
 };
 use rustix::process::Signal;

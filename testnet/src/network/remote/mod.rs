@@ -1,12 +1,12 @@
 //! Networks on other computers and in containers.
 
 pub(crate) mod export;
+pub(crate) mod guest_node;
 pub mod hosts;
-pub(crate) mod joining;
 pub mod kubernetes;
 pub(crate) mod localnet;
 mod settings;
-pub(crate) mod visitors;
+pub(crate) mod sharing;
 
 /// The port for connections between nodes.
 const P2P_PORT: u16 = 30_333;

@@ -1,7 +1,8 @@
-//! Creates the folder of a network, and cleans up *leftovers*: folders that taonet has created, but that have no record.
+//! Creates the folder of a network, and cleans up *leftovers*: folders that taonet has created, but that have no
+//! record.
 //!
-//! A command that is killed while it creates or removes a network leaves one. So does a user who deletes the record, and
-//! then the folder still has its databases. That is why a leftover always goes to the trash.
+//! A command that is killed while it creates or removes a network leaves one. So does a user who deletes the record,
+//! and then the folder still has its databases. That is why a leftover always goes to the trash.
 
 use super::{
     layout::NetworkDir,

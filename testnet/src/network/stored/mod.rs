@@ -2,10 +2,10 @@
 
 pub(crate) mod accounts;
 pub(crate) mod folders;
-pub(crate) mod furthest;
-pub(crate) mod kept;
 pub(crate) mod layout;
 pub(crate) mod leftovers;
+pub(crate) mod longest_chain;
+pub(crate) mod named_networks;
 pub(crate) mod names;
 pub(crate) mod ownership;
 pub mod record;

@@ -1,8 +1,8 @@
 //! Saves a network to one file, and starts a network from it. [`Saved`] defines the file's layout.
 //!
 //! `NetworkRecord::save` writes a file. `StateFile::read` checks one, and `Running::restore` writes a new network's
-//! folder from it, and starts that like a kept network (`kept.rs`). `Saved` belongs to the node crate: it has the
-//! chain, and carries the `Description` as JSON text. Every node's database is restored from this one copy of the
+//! folder from it, and starts that like a kept network (`named_networks.rs`). `Saved` belongs to the node crate: it has
+//! the chain, and carries the `Description` as JSON text. Every node's database is restored from this one copy of the
 //! chain.
 //!
 //! Rules:
@@ -14,8 +14,8 @@
 
 use super::{
     folders::{check_name, unwritable},
-    kept::Named,
     layout::NetworkDir,
+    named_networks::Named,
     ownership,
     record::{AccountRecord, Home, NetworkRecord, NeuronRecord, SCHEMA},
     seats::Vacancy,
@@ -24,7 +24,7 @@ use super::{
 use crate::{
     network::{
         self, Options, Running,
-        blocks::held::Held,
+        blocks::block_hold::Held,
         faults::links::Quorum,
         health::{Health, no_quorum},
         key,
@@ -38,7 +38,7 @@ use crate::{
             assignment::{self, Programs},
             failure,
         },
-        remote::visitors::{Opening, share},
+        remote::sharing::{Opening, share},
     },
     screen::Screen,
 };

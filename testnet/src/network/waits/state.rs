@@ -1,8 +1,8 @@
 //! Derives the [`State`] of a neuron from the [`Facts`] about it. Nothing here asks a node or waits.
 //!
-//! `look.rs` collects the facts. `waits.rs` uses `lack` and `holds_block` to decide whether a wait needs a neuron, and
-//! `state` to decide whether it can still expect anything of it. A fact that was not collected keeps its default. So
-//! without `chain` a neuron lacks nothing, and one that runs without trouble counts as `Working`.
+//! `neuron_facts.rs` collects the facts. `waits.rs` uses `lack` and `holds_block` to decide whether a wait needs a
+//! neuron, and `state` to decide whether it can still expect anything of it. A fact that was not collected keeps its
+//! default. So without `chain` a neuron lacks nothing, and one that runs without trouble counts as `Working`.
 //!
 //! Rules:
 //! 1. A miner *starts* until it has an axon, or a call of it has succeeded. A custom validator starts until it has set

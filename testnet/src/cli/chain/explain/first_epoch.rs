@@ -2,7 +2,7 @@
 //! near.
 
 use super::Node;
-use crate::cli::{networks::stalled, output::CliError};
+use crate::cli::{networks::stall_reports, output::CliError};
 use std::time::Duration;
 use taonet_node::{ApiError, Client, proto::Production};
 use tokio::time::sleep;
@@ -35,8 +35,9 @@ impl Node {
             Ok(client.status().await?.height)
         };
 
-        let height =
-            self.client.ask(|client| stalled::needing_blocks(self.names.global(), client, wait(client)));
+        let height = self
+            .client
+            .ask(|client| stall_reports::needing_blocks(self.names.global(), client, wait(client)));
         screen.end_status();
 
         self.height = height?;

@@ -5,7 +5,7 @@
 //! 2. `sdk://ann` and `ann.cold` have one meaning, and get no note. Neither does the key that signs by default.
 //! 3. Where only an ed25519 key works, the name of an owner, `ann.cold` and `ann.hot` mean that key, with a note.
 
-use super::{Names, known::Name};
+use super::{Names, address_book::Name};
 use crate::cli::{input::keys, output};
 use std::env;
 use taonet_chain::keys::DEV_ACCOUNTS;

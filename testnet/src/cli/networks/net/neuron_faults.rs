@@ -11,10 +11,10 @@ use crate::{
             links::Change,
             neuron_links::{self, NeuronChange, Traffic, ports},
         },
-        members::replaced::Replaced,
+        members::deregistration::Replaced,
         neurons,
         record::NetworkRecord,
-        waits::serving,
+        waits::readiness,
     },
 };
 use clap::Args;
@@ -79,7 +79,7 @@ pub(super) async fn change(
         if neuron.is_running() {
             output.note(format!("restarting the built-in {name}, to give it an address of its own"));
             let (client, nonce) = neurons::restart(record, index).await?;
-            serving::serving_again(&client, &record.neurons[index], nonce, record.slot_ms).await?;
+            readiness::serving_again(&client, &record.neurons[index], nonce, record.slot_ms).await?;
         }
     }
 

@@ -13,12 +13,12 @@ use super::{named, select_of, split};
 use crate::{
     cli::output::CliError,
     network::{
-        faults::{lost::after_restart, neuron_links},
+        faults::{lost_database::after_restart, neuron_links},
         health::forecast::will_stop,
         neurons,
         node::{self, NodeState},
         record::{NetworkRecord, NodeRecord},
-        waits::serving,
+        waits::readiness,
     },
     screen::Screen,
 };
@@ -130,11 +130,11 @@ impl Action {
             let neuron = &record.neurons[index];
             screen.status(&format!(" waiting until {} works", neuron.name));
             let works = async {
-                serving::again(&client, record, &[(index, nonce)], Vec::new())
+                readiness::again(&client, record, &[(index, nonce)], Vec::new())
                     .await
                     .map_err(|failure| failure.error)
             };
-            if let Err(failure) = crate::network::waits::awaited::saying(record, screen, works).await {
+            if let Err(failure) = crate::network::waits::wait_report::saying(record, screen, works).await {
                 done.retain(|member| *member != record.nodes.len() + index);
                 failed = failed.or(Some(failure));
             }

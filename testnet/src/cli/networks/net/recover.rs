@@ -7,7 +7,7 @@ use crate::{
     },
     network::{
         faults::recovery::{OwnNode, Survey},
-        health::asking::in_time,
+        health::node_requests::in_time,
         record::NetworkRecord,
     },
 };

@@ -18,7 +18,7 @@ use crate::{
             explain::{disagreement, execute, roles},
             market_note::MarketNote,
         },
-        input::names::known,
+        input::names::address_book,
         output::{block_on, system},
     },
     network::{
@@ -252,7 +252,7 @@ impl Live {
     }
 
     fn names(&self) -> explain::Names {
-        known::table(&Global { network: Some(self.record().id), ..Global::default() }, &[])
+        address_book::table(&Global { network: Some(self.record().id), ..Global::default() }, &[])
     }
 
     /// Connects to the node with the highest block.

@@ -3,7 +3,7 @@
 use super::verdict;
 use crate::{
     cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table},
-    network::health::asking::{in_order, in_time},
+    network::health::node_requests::{in_order, in_time},
 };
 use serde_json::json;
 use taonet_node::{

@@ -1,10 +1,19 @@
 //! What `taonet up` tells a newcomer about a network that is up. The accounts and keys are left to `taonet accounts`.
+//!
+//! It also names the other networks of this computer.
 
 use super::{Start, Up};
 use crate::{
-    cli::networks::status::substrate,
-    network::record::NetworkRecord,
-    screen::{Screen, program, wrapping::stderr_width},
+    cli::{
+        input::last_started,
+        networks::status::substrate,
+        output::{CliError, system},
+    },
+    network::record::{Home, NetworkRecord},
+    screen::{
+        Screen, program,
+        wrapping::{progress_width, stderr_width, wrapped},
+    },
 };
 use taonet_node::proto::Production;
 use taonet_simulator::layout::stack_descriptions;
@@ -63,4 +72,27 @@ impl Up {
         };
         screen.line(format!(" Stop     {stop}\n"));
     }
+}
+
+/// Makes the started network the default for commands in this folder, if possible. Also names the other running
+/// networks, because the user may have forgotten them.
+pub(super) fn other_networks(started: &NetworkRecord, screen: &mut Screen) -> Result<(), CliError> {
+    let all = Home::find().records();
+    let is_chosen = last_started::remember(started, &all)
+        .map_err(|error| system("the network's folder cannot be written", &error))?;
+
+    let others = all.iter().filter(|other| other.id != started.id && other.is_running());
+    let others = Vec::from_iter(others.map(|other| other.id.as_str()));
+    let Some(first) = others.first() else { return Ok(()) };
+
+    let choice = if is_chosen {
+        "In this folder, commands use the new network, unless --network names another.".to_owned()
+    } else {
+        format!("To use the new network, add --network {} to your commands.", started.id)
+    };
+
+    let note = format!(" Also running: {}. {choice}", others.join(", "));
+    screen.line(wrapped(&note, progress_width() + 1, 1).join("\n"));
+    screen.line(format!(" To remove one: {} down {first}\n", program()));
+    Ok(())
 }

@@ -13,7 +13,7 @@ use crate::{
         record::NetworkRecord,
         remote::{
             RPC_PORT,
-            visitors::{self, HIGHEST_PORT, Opening},
+            sharing::{self, HIGHEST_PORT, Opening},
         },
     },
     screen::Screen,
@@ -66,7 +66,7 @@ impl Up {
                     if self.has("sdk_port") { self.sdk_port } else { stored.unwrap_or(self.sdk_port) };
                 check_free(address, record.sharing().node_numbers().collect(), sdk_port)?;
             }
-            return Ok(visitors::share(&record.dir, opening)?);
+            return Ok(sharing::share(&record.dir, opening)?);
         }
 
         // A running network cannot change how it is shared, so the options must agree with it.
@@ -94,7 +94,7 @@ fn check_free(first: SocketAddrV4, numbers: Vec<u16>, sdk_port: u16) -> Result<(
         let remedy = format!("Leave out the port: --listen {}. That shares the SDK's port too.", first.ip());
         return Err(CliError::usage(message, &remedy));
     }
-    Ok(visitors::check_free(first, numbers)?)
+    Ok(sharing::check_free(first, numbers)?)
 }
 
 /// A shared address, as others must write it.

@@ -1,6 +1,6 @@
 //! `taonet fork --check` prints how an epoch of a fork compares with that of its source.
 
-use super::{ForkCommand, download, saved::Pages};
+use super::{ForkCommand, download, download::Pages};
 use crate::cli::output::{
     CommandResult, Output, block_on, failure_if, grouped, printable, table::Table, wrap,
 };

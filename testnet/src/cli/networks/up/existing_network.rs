@@ -25,7 +25,7 @@ use crate::{
         plan,
         record::{Home, NetworkRecord},
         state::StateFile,
-        stored::kept::Named,
+        stored::named_networks::Named,
         time::{Productions, TimeControl},
     },
     screen::Screen,

@@ -4,9 +4,9 @@
 //! uses it to tell why a node is missing, and to word its hints. Nothing here fails: what cannot be read is left out.
 //! `suspended_command` and `neuron_problem` find the problems that do not concern the nodes.
 
-use super::asking::in_time;
+use super::node_requests::in_time;
 use crate::network::{
-    blocks::held::Held,
+    blocks::block_hold::Held,
     faults::links::Faults,
     node::NodeState,
     programs::watchdog,

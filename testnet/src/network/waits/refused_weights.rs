@@ -1,10 +1,10 @@
 //! Reports weights that a validator has sent and the chain has refused. Many programs hide that error, so a wait for
 //! their weights would otherwise look like a wait for a slow program.
 //!
-//! This only reports. The wait goes on, because the validator's next weights may be valid. `forbidden.rs` handles the
-//! other case, in which the chain would refuse any weights of the validator.
+//! This only reports. The wait goes on, because the validator's next weights may be valid. `weight_rules.rs` handles
+//! the other case, in which the chain would refuse any weights of the validator.
 
-use super::{forbidden, version_key};
+use super::{version_key, weight_rules};
 use crate::{
     network::{
         calls::{CallOutcome, Row, Wanted},
@@ -47,7 +47,7 @@ pub(crate) async fn latest(record: &NetworkRecord, validator: &NeuronRecord) -> 
 fn unresolved(calls: &[Row]) -> Option<ApiError> {
     // Sound validators run into the rate limit all the time.
     let errors = calls.iter().filter_map(|call| Some((call, ApiError::from(call.error.clone()?))));
-    let errors = errors.filter(|(_, error)| !forbidden::is_rate_limit(error));
+    let errors = errors.filter(|(_, error)| !weight_rules::is_rate_limit(error));
     let (refused, error) = errors.max_by_key(|(call, _)| call.last_block)?;
 
     // A commit hides its weights, so a new one says nothing about an error that shows only at the reveal.

@@ -21,8 +21,8 @@ use super::{
 use crate::{
     network::{
         NewNetwork, Options, Running,
-        blocks::{held::Held, time::TimeControl},
-        faults::{links::Faults, lost::has_lost_quorum, neuron_links, recovery::resume_if_safe},
+        blocks::{block_hold::Held, time::TimeControl},
+        faults::{links::Faults, lost_database::has_lost_quorum, neuron_links, recovery::resume_if_safe},
         health::Health,
         neurons,
         node::{self, Node, NodeState},
@@ -33,7 +33,7 @@ use crate::{
             assignment::{self, Programs},
             isolation,
         },
-        waits::{serving, start_order},
+        waits::{readiness, start_order},
     },
     screen::Screen,
 };
@@ -389,8 +389,8 @@ impl Running {
         screen.status(" waiting until all miners and validators work");
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;
-        let works = serving::again(&client, &self.record, &started, held_back);
-        let works = crate::network::waits::awaited::saying(&self.record, screen, works).await;
+        let works = readiness::again(&client, &self.record, &started, held_back);
+        let works = crate::network::waits::wait_report::saying(&self.record, screen, works).await;
         works.map_err(|failure| failure.error)?;
         screen.done("neurons", format!("{} started", started.len()));
         Ok(())

@@ -6,9 +6,9 @@
 //! `Hindrance::of`.
 
 use super::{
-    forbidden,
     on_chain::{metagraph, open_axon},
     state::{Facts, Life, OnChain},
+    weight_rules,
 };
 use crate::network::{
     calls::Wanted, faults::neuron_links, neurons::VALIDATOR, node::NodeState, programs::watchdog,
@@ -151,7 +151,7 @@ impl Hindrance {
         if neuron_links::is_excused(neuron, facts.chain.map_or(0, |chain| chain.last_epoch)).await {
             return Ok(Some(Hindrance::Fault));
         }
-        let refusal = if facts.is_validator { forbidden::why(client, neuron).await? } else { None };
+        let refusal = if facts.is_validator { weight_rules::why(client, neuron).await? } else { None };
         Ok(refusal.map(Hindrance::Refusal))
     }
 
@@ -161,7 +161,7 @@ impl Hindrance {
             Hindrance::Fault => {
                 format!("not waiting for {}, because its connection has a fault", neuron.name)
             }
-            Hindrance::Refusal(refusal) => forbidden::not_awaited(neuron, refusal),
+            Hindrance::Refusal(refusal) => weight_rules::not_awaited(neuron, refusal),
         }
     }
 }

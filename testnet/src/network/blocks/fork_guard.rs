@@ -18,7 +18,7 @@
 //! answers.
 
 use super::{
-    held::{Held, mode_name},
+    block_hold::{Held, mode_name},
     time::{Absent, TimeControl, list, remedies},
 };
 use crate::network::{
@@ -27,8 +27,8 @@ use crate::network::{
     node::NodeState,
     stored::{
         folders::unwritable,
-        furthest::furthest,
         layout::NetworkDir,
+        longest_chain::furthest,
         record::{NetworkRecord, NodeRecord},
     },
 };

@@ -5,14 +5,15 @@
 //! after a timeout, and quotes the programs' logs through `of_program`.
 
 use super::{
-    forbidden, lack,
-    look::{Look, has_submitted},
-    outdated_sdk, refused,
+    lack,
+    neuron_facts::{Look, has_submitted},
+    outdated_sdk, refused_weights,
     state::{Lack, OnChain},
+    weight_rules,
 };
 use crate::{
     network::{
-        health::asking::ANSWER_TIMEOUT,
+        health::node_requests::ANSWER_TIMEOUT,
         neurons::VALIDATOR,
         node::NodeState,
         programs::{failure::of_program, watchdog},
@@ -102,17 +103,17 @@ impl Awaited {
                     None => "it has set no weights".to_owned(),
                 };
 
-                let refusal = refused::latest(record, neuron).await;
+                let refusal = refused_weights::latest(record, neuron).await;
                 if let Some(refusal) = &refusal {
-                    self.refusal_hint.get_or_insert_with(|| refused::hint(neuron, refusal));
+                    self.refusal_hint.get_or_insert_with(|| refused_weights::hint(neuron, refusal));
                 }
 
                 // Nothing waits for a validator whose weights the chain would refuse, so it is a suspect, but not
                 // missing.
-                match forbidden::why(&client, neuron).await? {
+                match weight_rules::why(&client, neuron).await? {
                     Some(why) => {
                         unlikely_suspects
-                            .push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
+                            .push((neuron.clone(), format!("{last}; {}", weight_rules::sentence(&why))));
                     }
                     None if facts.lack().is_some() => self.add("weights", neuron, last, refusal),
                     None => unlikely_suspects.push((neuron.clone(), last)),

@@ -1,17 +1,34 @@
 //! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
 //! epoch. `state.rs` says what a block waits for, and `waits.rs` for how long.
+//!
+//! A scenario's blocks also wait for the built-in validators, so that their policies act in the same blocks as in
+//! a simulation, however short the tempo and however busy the computer is.
+//!
+//! A validator is ready when it has seen the last block, has the answers of its round, and has submitted the weights
+//! that are due. A paid round can need a block, for its deposit into a payment channel.
 
-use super::{Goal, Pending, look::Look};
+use super::{
+    Goal, Pending,
+    neuron_facts::{Look, has_pending, has_submitted},
+};
 use crate::network::{
     calls::{CallOutcome, MAX_CALLS, Wanted},
     neurons::VALIDATOR,
-    node::request_failure,
+    node::{NodeState, request_failure},
     programs::{failure::with_kept_logs, wallet},
     stored::record::{NetworkRecord, NeuronRecord},
     waits,
 };
 use std::time::Duration;
-use taonet_node::{ApiError, client::Client};
+use taonet_chain::{Keypair, roles::payments::customer_key};
+use taonet_node::{ApiError, Client, roles::Activity};
+use tokio::time::{Instant, sleep};
+
+/// How long a block waits. A round that takes longer goes on during the next blocks.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// How often a validator is asked.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Waits until the next block may be made. Returns a sentence for each neuron that the block or its epoch lacks. A
 /// scenario passes no `slot`, because each of its blocks takes its own time.
@@ -63,4 +80,39 @@ async fn failed_weights(
         return Ok(None);
     }
     Ok(calls.last().map(|call| format!("the epoch runs without new weights of {}; {call}", validator.name)))
+}
+
+/// Waits until the running built-in validators are ready for the block after `height`.
+pub(crate) async fn for_rounds(client: &Client, record: &NetworkRecord, height: u64) -> Result<(), ApiError> {
+    let started = Instant::now();
+    for neuron in record.neurons.iter().filter(|neuron| neuron.program.is_none()) {
+        while !is_ready(client, neuron, height).await?
+            && NodeState::of(neuron.process) == NodeState::Running
+            && started.elapsed() < PATIENCE
+        {
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+    Ok(())
+}
+
+async fn is_ready(client: &Client, neuron: &NeuronRecord, height: u64) -> Result<bool, ApiError> {
+    // Only validators serve scores, and report their activity there.
+    let Some(scores) = &neuron.scores else { return Ok(true) };
+    let activity = Activity::read(scores).await.unwrap_or_default();
+
+    if activity.height < Some(height) {
+        return Ok(false);
+    }
+    if activity.is_setting_weights && !has_submitted(client, neuron).await? {
+        return Ok(false);
+    }
+
+    // A round in progress holds the block back, unless its deposit is waiting for that very block.
+    if activity.is_asking
+        && let Ok(key) = Keypair::from_uri(&neuron.uri)
+    {
+        return has_pending(client, &customer_key(&key).account()).await;
+    }
+    Ok(true)
 }
