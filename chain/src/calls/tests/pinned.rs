@@ -535,3 +535,17 @@ fn revision_4_has_the_results_of_0_5_0() {
     ];
     assert_eq!(under_both_runtimes("4", 109, &[corrections_of_revision_3]), [of_425, of_495]);
 }
+
+/// Version 0.6.0 has the same revision, and only newer metadata.
+#[test]
+fn revision_4_has_the_results_of_0_6_0() {
+    let of_425 = [
+        "83f8d1d29818df5a47e8ae9ce7cf4ff0dc4ab233c7774f6574c8a53cdf69543f",
+        "f1d735b2d48d6a617ae2412ef199ee78a0f7cdaa27337ef5a8d3bb97e5bb3a02",
+    ];
+    let of_495 = [
+        "ee449bff8e35759458c253e24a99933d1305449d7ed33b4a3a768d4cb39746bb",
+        "a2c6ec0a3c4ede8c4821bd69201e5a08975cc82e6b294737a42173ed467f387c",
+    ];
+    assert_eq!(under_both_runtimes("4", 110, &[corrections_of_revision_3]), [of_425, of_495]);
+}
