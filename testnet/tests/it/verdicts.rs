@@ -1,4 +1,4 @@
-//! Plants faults in real networks. Each must be named by `taonet status`, and mended by the remedy that it prints.
+//! Plants faults in real networks. Each must be named by `taonet status`, and fixed by the remedy that it prints.
 //! Sound networks must stay well.
 
 use crate::{
@@ -92,7 +92,7 @@ impl Net {
     }
 
     /// Runs a command on a computer that knows only the address of a node.
-    fn afar(&self, node: usize, line: &str) -> Output {
+    fn run_remotely(&self, node: usize, line: &str) -> Output {
         let (elsewhere, mut command) = (Home::new(), Command::new(TAONET));
         command
             .args(line.split(' '))
@@ -121,7 +121,7 @@ impl Net {
 
     /// Checks that `status` names these problems, and returns its answer.
     #[track_caller]
-    fn has(&self, names: &[&str]) -> Value {
+    fn assert_problems(&self, names: &[&str]) -> Value {
         let output = self.home.taonet(&["status", "--json"]);
         let verdict: Value = serde_json::from_slice(&output.stdout).expect("JSON");
         assert_eq!(verdict["well"], names.is_empty(), "{verdict}");
@@ -133,15 +133,15 @@ impl Net {
     /// Runs the remedy of the first problem as it is printed. Then the network must be well, have kept its chain, and
     /// execute a transfer.
     #[track_caller]
-    fn mend(&self, names: &[&str]) {
-        self.follow(&self.has(names));
+    fn assert_hint_fixes(&self, names: &[&str]) {
+        self.follow_hint_to_health(&self.assert_problems(names));
     }
 
     #[track_caller]
-    fn follow(&self, verdict: &Value) {
+    fn follow_hint_to_health(&self, verdict: &Value) {
         self.run_remedy(&verdict["problems"][0]);
-        self.has(&[]);
-        self.pay();
+        self.assert_problems(&[]);
+        self.assert_transfer_executes();
     }
 
     #[track_caller]
@@ -160,7 +160,7 @@ impl Net {
 
     /// Waits until `status` names these problems, which take some time to count.
     #[track_caller]
-    fn will_have(&self, names: &[&str]) -> Value {
+    fn wait_for_problems(&self, names: &[&str]) -> Value {
         let mut verdict = Value::Null;
         until(&format!("status names {names:?}"), || {
             verdict = status(&self.home);
@@ -171,8 +171,9 @@ impl Net {
 
     /// Asks on a computer that knows only the address of n0. Its remedy is a sentence, and `steps` do what it says.
     #[track_caller]
-    fn mend_afar(&self, name: &str, remedy: &str, steps: impl FnOnce()) {
-        let ask = || serde_json::from_slice::<Value>(&self.afar(0, "status --json").stdout).expect("JSON");
+    fn assert_remote_hint_fixes(&self, name: &str, remedy: &str, steps: impl FnOnce()) {
+        let ask =
+            || serde_json::from_slice::<Value>(&self.run_remotely(0, "status --json").stdout).expect("JSON");
         let mut verdict = Value::Null;
         until(name, || {
             verdict = ask();
@@ -181,7 +182,7 @@ impl Net {
         assert!(text(&verdict["problems"][0], "remedy").contains(remedy), "{verdict}");
         steps();
         until("it is well from afar", || ask()["well"] == true);
-        self.pay();
+        self.assert_transfer_executes();
     }
 
     fn balance(&self) -> u64 {
@@ -189,7 +190,7 @@ impl Net {
     }
 
     #[track_caller]
-    fn pay(&self) {
+    fn assert_transfer_executes(&self) {
         let before = self.balance();
         if status(&self.home)["blocks"] == "manual" {
             self.run("dev blocks instant");
@@ -210,7 +211,7 @@ fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
     net.node_sees(0, &["AuthorityAbsent"]);
     let log = || fs::read_to_string(text(&nodes(&net.record)[0], "log")).expect("a log");
     until("the node logs it", || log().contains("unhealthy: the authority n3 is connected to no node"));
-    net.mend(&["NodeDown"]);
+    net.assert_hint_fixes(&["NodeDown"]);
     until("the node logs it", || log().contains("healthy again"));
     assert_eq!(log().matches("unhealthy: the authority n3").count(), 1);
 
@@ -218,14 +219,17 @@ fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
     net.run("net pause n3");
     net.node_sees(0, &["NoQuorum"]);
     let shown = &net.run("top")["network"];
-    assert_eq!((&shown["well"], &shown["problems"]), (&json!(false), &net.has(&["NoQuorum"])["problems"]));
-    net.mend(&["NoQuorum"]);
+    assert_eq!(
+        (&shown["well"], &shown["problems"]),
+        (&json!(false), &net.assert_problems(&["NoQuorum"])["problems"])
+    );
+    net.assert_hint_fixes(&["NoQuorum"]);
 
     net.run("net partition n3");
     net.node_sees(0, &["LinksCut"]);
-    net.mend(&["LinksCut"]);
+    net.assert_hint_fixes(&["LinksCut"]);
     net.run("net kill all");
-    net.mend(&["NetworkDown"]);
+    net.assert_hint_fixes(&["NetworkDown"]);
     assert_eq!(net.balance(), 4);
 }
 
@@ -233,14 +237,14 @@ fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
 fn a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() {
     let net = Net::up("--subnets tour --nodes 1");
     net.run("kill m1");
-    net.mend(&["NeuronDown"]);
+    net.assert_hint_fixes(&["NeuronDown"]);
     // The node runs, and does not listen where its file says.
     net.run("net add");
-    let added = text(&net.has(&[])["nodes"][1], "rpc")["http://".len()..].to_owned();
+    let added = text(&net.assert_problems(&[])["nodes"][1], "rpc")["http://".len()..].to_owned();
     // No other test gets the port of a network that has ended. The kernel would give one of its own ports again.
     let free = Net::up("--bare --blocks manual --nodes 1").rpc(0);
     net.edit("n1/node.toml", &added, &free["http://".len()..]);
-    net.mend(&["NodeSilent"]);
+    net.assert_hint_fixes(&["NodeSilent"]);
 
     net.run("up -d --name b --bare --nodes 1");
     net.run("kill n1 -n a");
@@ -252,7 +256,7 @@ fn a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() 
 #[test]
 fn a_fork_is_found_and_its_smaller_side_fetches_the_chain_again() {
     let net = Net::up("--bare --blocks manual --nodes 3");
-    net.pay();
+    net.assert_transfer_executes();
     let fork = |blocks: u64| {
         net.run("net partition n2");
         net.run(&format!("dev fund //Yan 1 --no-wait --rpc {}", net.rpc(2)));
@@ -263,45 +267,46 @@ fn a_fork_is_found_and_its_smaller_side_fetches_the_chain_again() {
     };
     fork(1);
     net.node_sees(0, &["Fork"]);
-    let afar = net.afar(1, "status");
+    let remote = net.run_remotely(1, "status");
     assert!(
-        !afar.status.success() && String::from_utf8_lossy(&afar.stdout).contains("stop n2 on its computer")
+        !remote.status.success()
+            && String::from_utf8_lossy(&remote.stdout).contains("stop n2 on its computer")
     );
-    net.mend(&["Fork"]);
+    net.assert_hint_fixes(&["Fork"]);
     // A node ends when it gets a block that does not follow its own.
     fork(2);
     until("n2 ends", || status(&net.home)["nodes"][2]["state"] == "stopped");
-    net.mend(&["NoQuorum"]);
+    net.assert_hint_fixes(&["NoQuorum"]);
     assert_eq!(net.balance(), 3);
 }
 
 #[test]
 fn nodes_that_differ_in_their_mode_or_branch_are_united() {
     let net = Net::up("--bare --blocks instant --nodes 3");
-    net.pay();
+    net.assert_transfer_executes();
     [Production::Instant, Production::Instant, Production::Manual]
         .into_iter()
         .enumerate()
         .for_each(|(node, mode)| net.produce(node, mode, 0));
     net.node_sees(0, &["ModesDiffer"]);
-    net.mend(&["ModesDiffer"]);
+    net.assert_hint_fixes(&["ModesDiffer"]);
     net.run("dev checkpoint c");
     go_back_alone(&net.rpc(0), "c");
     net.node_sees(1, &["Disagreement"]);
-    net.mend(&["Disagreement"]);
+    net.assert_hint_fixes(&["Disagreement"]);
     assert_eq!(net.balance(), 3);
 }
 
 #[test]
 fn an_authority_that_only_observes_is_named() {
     let net = Net::up("--bare --blocks instant --nodes 4");
-    net.pay();
+    net.assert_transfer_executes();
     net.run("net kill n2 n3");
     fs::remove_dir_all(net.file("n2/db")).expect("removed");
     net.run("net restart n2");
     net.node_sees(0, &["AuthorityAbsent", "Observing"]);
     assert_eq!(status(&net.home)["moving"], false, "two of four vote");
-    net.mend(&["NodeDown", "Observing"]);
+    net.assert_hint_fixes(&["NodeDown", "Observing"]);
     assert_eq!(net.balance(), 2);
 }
 
@@ -315,7 +320,7 @@ fn a_chain_that_is_gone_is_named_and_a_new_one_begins_on_request() {
         }
         // A lone node refuses to start.
         net.home.taonet(&["net", "restart", "all"]);
-        net.mend(&["ChainIsGone"]);
+        net.assert_hint_fixes(&["ChainIsGone"]);
     }
 }
 
@@ -325,7 +330,7 @@ fn a_transaction_at_a_follower_that_nobody_hears_is_executed_after_the_remedy() 
     let follower = text(&net.run("net add"), "rpc").to_owned();
     net.run("net link n1 n0 --mute --one-way");
     net.run(&format!("dev fund //Yan 1 -k //Bob --no-wait --rpc {follower}"));
-    net.mend(&["LinksCut"]);
+    net.assert_hint_fixes(&["LinksCut"]);
     until("it is executed", || net.run("wallet balance //Yan")["balance"] == 1_000_000_000);
 }
 
@@ -335,11 +340,11 @@ fn a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
     net.produce(0, Production::Manual, number(&net.run("query status"), "height") + 1);
     // The block is not due before its slot.
     net.node_sees(1, &["NoBlocks"]);
-    let verdict = net.has(&["NoBlocks"]);
+    let verdict = net.assert_problems(&["NoBlocks"]);
     assert!(
         verdict["moving"] == false && text(&verdict["problems"][0], "sentence").contains("cause is unknown")
     );
-    net.mend(&["NoBlocks"]);
+    net.assert_hint_fixes(&["NoBlocks"]);
 }
 
 /// Lets the replica of n0 decide one block while its clock is fast, and returns the time of that block.
@@ -373,9 +378,9 @@ fn alone_a_block_that_is_ahead_of_the_clock_is_named() {
         decide_ahead(&net, ahead_ms);
         Some(status(&net.home)).filter(|verdict| verdict["problems"][0]["name"] == "BlockAhead")
     });
-    net.follow(&unwell.expect("it is named"));
+    net.follow_hint_to_health(&unwell.expect("it is named"));
     let seconds = decide_ahead(&net, 3_600_000) / 1_000;
-    let problem = &net.has(&["BlockAhead"])["problems"][0];
+    let problem = &net.assert_problems(&["BlockAhead"])["problems"][0];
     assert!(text(problem, "sentence").ends_with(" minutes ahead of the clock of n0"), "{problem}");
     net.node_sees(0, &["BlockAhead"]);
     assert!(net.get(0, "/metrics").1.contains(&format!("\ntaonet_last_block_timestamp_seconds {seconds}")));
@@ -385,11 +390,11 @@ fn alone_a_block_that_is_ahead_of_the_clock_is_named() {
 fn a_killed_command_and_a_vacant_seat_get_remedies_that_work() {
     let net = Net::up("--bare --blocks instant --nodes 4");
     kill(mining(&net.home));
-    net.mend(&["StillHeld"]);
+    net.assert_hint_fixes(&["StillHeld"]);
     for line in ["dev checkpoint c", "net remove n3", "dev revert c"] {
         net.run(line);
     }
-    net.mend(&["VacantSeat"]);
+    net.assert_hint_fixes(&["VacantSeat"]);
 }
 
 #[test]
@@ -403,9 +408,9 @@ fn a_node_that_has_banned_its_peer_is_cut_off() {
     fs::remove_dir_all(net.file("n1/db")).expect("removed");
     net.edit("n1/node.toml", "name =", &distrust);
     net.run("net restart n1");
-    let verdict = net.will_have(&["CutOff"]);
+    let verdict = net.wait_for_problems(&["CutOff"]);
     net.edit("n1/node.toml", &distrust, "name =");
-    net.follow(&verdict);
+    net.follow_hint_to_health(&verdict);
 }
 
 #[test]
@@ -417,12 +422,12 @@ fn a_node_with_another_genesis_is_named() {
     net.edit("n3/node.toml", "../genesis.toml", "other.toml");
     fs::remove_dir_all(net.file("n3/db")).expect("removed");
     net.run("net restart n3");
-    net.has(&["OtherGenesis"]);
-    net.mend_afar("OtherGenesis", "from the same network file or genesis as n0", || {
+    net.assert_problems(&["OtherGenesis"]);
+    net.assert_remote_hint_fixes("OtherGenesis", "from the same network file or genesis as n0", || {
         net.edit("n3/node.toml", "other.toml", "../genesis.toml");
         net.start_without_database("n3");
     });
-    net.has(&[]);
+    net.assert_problems(&[]);
 }
 
 #[test]
@@ -430,7 +435,7 @@ fn a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remed
     let net = Net::up("--bare --blocks instant --nodes 1");
     let follower = text(&net.run("net add"), "rpc").to_owned();
     net.run("net add");
-    net.pay();
+    net.assert_transfer_executes();
     net.run("net kill all");
     // An archive node takes no snapshot, and the others will prune the blocks that it lacks.
     net.edit("n2/node.toml", "archive = false", "archive = true");
@@ -445,11 +450,11 @@ fn a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remed
     // The only way to the authority leads through n2, whose state lacks the sender's balance.
     let transfer = "wallet transfer -k //Yan -y --to //Zed --amount 1";
     net.run(&format!("{transfer} --no-wait --rpc {follower}"));
-    let verdict = net.will_have(&["Behind", "TransactionStuck"]);
+    let verdict = net.wait_for_problems(&["Behind", "TransactionStuck"]);
     net.run_remedy(&verdict["problems"][1]);
-    let verdict = net.has(&["Behind"]);
+    let verdict = net.assert_problems(&["Behind"]);
     net.run(&format!("{transfer} --rpc {}", net.rpc(0)));
-    net.follow(&verdict);
+    net.follow_hint_to_health(&verdict);
     assert_eq!(net.balance(), 3);
 }
 
@@ -458,13 +463,19 @@ fn the_remedies_for_nodes_of_other_computers_work() {
     let net = Net::up("--bare --blocks manual --nodes 4");
     let step = |line: &str| drop(net.run(line));
     step("net kill n3");
-    net.mend_afar("AuthorityAbsent", "start each node that does not run", || step("net restart n3"));
+    net.assert_remote_hint_fixes("AuthorityAbsent", "start each node that does not run", || {
+        step("net restart n3");
+    });
     step("net pause n3");
-    net.mend_afar("NodeSilent", "restart n3 on its computer", || step("net restart n3"));
+    net.assert_remote_hint_fixes("NodeSilent", "restart n3 on its computer", || step("net restart n3"));
     step("net partition n3");
-    net.mend_afar("LinksCut", "run taonet net heal on the computer of the network", || step("net heal"));
+    net.assert_remote_hint_fixes("LinksCut", "run taonet net heal on the computer of the network", || {
+        step("net heal");
+    });
     net.produce(3, Production::Instant, 0);
-    net.mend_afar("ModesDiffer", "run taonet dev blocks manual on the", || step("dev blocks manual"));
+    net.assert_remote_hint_fixes("ModesDiffer", "run taonet dev blocks manual on the", || {
+        step("dev blocks manual");
+    });
     step("net partition n3");
     step(&format!("dev fund //Yan 1 --no-wait --rpc {}", net.rpc(3)));
     for node in [3, 0] {
@@ -472,7 +483,7 @@ fn the_remedies_for_nodes_of_other_computers_work() {
     }
     net.home.taonet(&["net", "heal"]);
     let remedy = "stop n3 on its computer, move its folder db aside, and start it again";
-    net.mend_afar("Fork", remedy, || net.start_without_database("n3"));
+    net.assert_remote_hint_fixes("Fork", remedy, || net.start_without_database("n3"));
     assert_eq!(net.balance(), 5);
 
     step("net kill all");
@@ -480,8 +491,8 @@ fn the_remedies_for_nodes_of_other_computers_work() {
     net.home.taonet(&["net", "restart", "all"]);
     let remedy =
         "begin a new chain: run taonet net recover --yes on the computer of the network, or with --rpc";
-    net.mend_afar("ChainIsGone", remedy, || {
-        assert!(net.afar(0, "net recover --yes").status.success());
+    net.assert_remote_hint_fixes("ChainIsGone", remedy, || {
+        assert!(net.run_remotely(0, "net recover --yes").status.success());
     });
 }
 
@@ -489,10 +500,10 @@ fn the_remedies_for_nodes_of_other_computers_work() {
 fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
     let net = Net::up("--bare --nodes 2");
     let is_well = || {
-        net.has(&[]);
-        let afar = net.afar(1, "status --json");
-        let verdict: Value = serde_json::from_slice(&afar.stdout).expect("JSON");
-        assert!(afar.status.success() && verdict["well"] == true, "{verdict}");
+        net.assert_problems(&[]);
+        let remote = net.run_remotely(1, "status --json");
+        let verdict: Value = serde_json::from_slice(&remote.stdout).expect("JSON");
+        assert!(remote.status.success() && verdict["well"] == true, "{verdict}");
         assert_eq!(column(&verdict, "nodes", "name"), json!(["n0", "n1"]));
     };
     is_well();
@@ -507,7 +518,7 @@ fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
     kill(command);
 
     for line in ["page", "top", "save file"] {
-        let talk = String::from_utf8_lossy(&net.afar(0, line).stderr)
+        let talk = String::from_utf8_lossy(&net.run_remotely(0, line).stderr)
             .split_whitespace()
             .collect::<Vec<_>>()
             .join(" ");
@@ -520,6 +531,6 @@ fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
 #[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
 fn alone_blocks_of_twelve_seconds_are_well() {
     let net = Net::up("--preset mainnet --nodes 2");
-    net.has(&[]);
+    net.assert_problems(&[]);
     net.node_sees(1, &[]);
 }
