@@ -34,6 +34,10 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 /// A belief stores its probabilities as integer *shares*, which sum to this number.
 pub const WHOLE: u64 = 65_535;
 
+/// What a verdict calls the baseline's loss. A validator reports only free text, in which screens look for this label.
+#[doc(hidden)]
+pub const BASELINE_LABEL: &str = "baseline";
+
 /// The maximum number of questions in a challenge. Five challenges of this size are enough to distinguish a miner with
 /// 96 % right answers from a miner with 98 %.
 pub const MAX_QUESTIONS: usize = 64;
@@ -282,7 +286,8 @@ impl Judge {
         let score = baseline.min(count * WHOLE).saturating_sub(loss) * WHOLE / (2 * count * self.mean_loss);
 
         let mean = |sum: u64| format!("{}.{:03}", sum / count / WHOLE, sum / count % WHOLE * 1_000 / WHOLE);
-        let why = format!("{right} of {count} right, loss {}, baseline {}", mean(loss), mean(baseline));
+        let why =
+            format!("{right} of {count} right, loss {}, {BASELINE_LABEL} {}", mean(loss), mean(baseline));
         Verdict::new(Score(u16::try_from(score).unwrap_or(u16::MAX)), why)
     }
 }

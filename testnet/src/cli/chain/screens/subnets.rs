@@ -18,6 +18,7 @@ use crate::cli::{
 use taonet_chain::params::Param;
 use taonet_node::{proto, roles::MinerScore};
 use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
+use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
 
 pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
     let note = MarketNote::of(&answer.subnets);
@@ -260,9 +261,7 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 
 /// Why a miner's last answers scored 0.
 fn zero_score_reason(score: &MinerScore) -> String {
-    // `why` is the validator's free text about the last answer, so this depends on the wording of the scoring
-    // function.
-    if score.why.contains("baseline") {
+    if score.why.contains(BASELINE_LABEL) {
         "its answers were no better than those of the subnet's simplest method".into()
     } else {
         printable(&score.why)
@@ -296,7 +295,7 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
         .text("LAST ANSWER", |(_, miner)| printable(&miner.why))
         .drop_first(&["ROUNDS", "METHOD"]);
 
-    let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
+    let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains(BASELINE_LABEL));
     let baseline = if has_baseline {
         "Loss is 0 for a confident right answer, 1 for an empty answer, and 2 for a confident wrong answer.\n\
          Baseline is the loss of the subnet's simplest method. A miner must beat the baseline to score."
