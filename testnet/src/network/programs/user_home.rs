@@ -204,7 +204,8 @@ fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
     };
 
     // The folder of the networks may be a temporary one, and the user's home may be read-only.
-    let in_home = env::home_dir()
-        .and_then(|users_home| create(HomeDir::at(users_home.join(".taonet")).saved_files()).ok());
+    let in_home = env::home_dir().and_then(|users_home| {
+        create(HomeDir::at(users_home.join(HomeDir::DEFAULT_NAME)).saved_files()).ok()
+    });
     in_home.map_or_else(|| create(NetworkDir::at(network).home().saved_files()), Ok)
 }

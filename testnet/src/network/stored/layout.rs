@@ -63,6 +63,9 @@ impl Marker {
 pub(crate) struct HomeDir(PathBuf);
 
 impl HomeDir {
+    /// Its name in the user's home, unless `TAONET_HOME` is set.
+    pub(crate) const DEFAULT_NAME: &str = ".taonet";
+
     pub(crate) fn at(path: impl Into<PathBuf>) -> HomeDir {
         HomeDir(path.into())
     }

@@ -431,7 +431,7 @@ impl Home {
     /// Uses `TAONET_HOME` unless it is empty, and otherwise `~/.taonet`. Without a home directory, uses `./.taonet`.
     pub fn find() -> Home {
         let chosen = env::var_os("TAONET_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
-        let default = || env::home_dir().map(|home| home.join(".taonet"));
+        let default = || env::home_dir().map(|home| home.join(HomeDir::DEFAULT_NAME));
         Home(chosen.or_else(default).unwrap_or_else(|| PathBuf::from(".taonet")))
     }
 

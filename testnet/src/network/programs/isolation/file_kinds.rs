@@ -1,5 +1,6 @@
 //! Which of the user's files are caches, tools or credentials. None of these is copied.
 
+use crate::network::stored::layout::HomeDir;
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -39,7 +40,7 @@ pub(super) const TOOLS: &[&str] = &[
 ];
 
 /// The user's wallets and networks.
-pub(super) const WALLETS_AND_NETWORKS: &[&str] = &[".bittensor", ".taonet"];
+pub(super) const WALLETS_AND_NETWORKS: &[&str] = &[".bittensor", HomeDir::DEFAULT_NAME];
 
 /// Keys whose tools must write beside them, such as a lock or a list of known hosts.
 pub(super) const KEYRINGS: &[&str] = &[".gnupg", ".ssh"];
