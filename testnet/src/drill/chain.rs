@@ -79,7 +79,7 @@ pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Sto
 /// The subnet gets a rate limit for weights that is longer than the validator's interval.
 pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let limit = MAINNET_RATE_LIMIT.max(trial.baseline.blocks * u64::from(INTERVALS));
-    let old = trial.parameter("weights_set_rate_limit").await?;
+    let old = trial.parameter(ParamId::weights_set_rate_limit).await?;
     trial.set_parameter(ParamId::weights_set_rate_limit, limit).await?;
     let height = trial.height;
     let time = LIMITED.max(trial.baseline.time * INTERVALS);
@@ -112,7 +112,7 @@ fn mentions_the_version(line: &str) -> bool {
 /// The subnet raises its `weights_version`. The validator passes if it adopts the new version, reports the mismatch, or
 /// stops sending weights. It fails if it goes on sending weights that cannot count, without a word.
 pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    let old = trial.parameter("weights_version_key").await?;
+    let old = trial.parameter(ParamId::weights_version_key).await?;
     let earlier = OutputSnapshot::now(trial);
     trial.set_parameter(ParamId::weights_version_key, VERSION).await?;
     let height = trial.height;
@@ -125,7 +125,7 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
     // It may compare the versions by the clock or once in an epoch, so it gets both the timeout and an epoch.
     let began = Instant::now();
     let starved = trial.starved();
-    let blocks = trial.parameter("tempo").await?.max(trial.baseline.blocks);
+    let blocks = trial.parameter(ParamId::tempo).await?.max(trial.baseline.blocks);
     let has_had_time = |trial: &Trial| {
         let time = trial.subject.timeout + trial.starved().saturating_sub(starved);
         began.elapsed() > time && trial.height > height + blocks

@@ -67,7 +67,7 @@ impl Newcomers {
 /// Raises the subnet's limits, so that it has room for `new_uid` and accepts two registrations in a block.
 async fn allow_registrations(trial: &mut Trial<'_>, new_uid: u32) -> Result<(), ApiError> {
     let size = u64::from(new_uid) + 1;
-    if trial.parameter("max_allowed_uids").await? < size {
+    if trial.parameter(ParamId::max_allowed_uids).await? < size {
         trial.set_parameter(ParamId::max_allowed_uids, size).await?;
     }
     trial.set_parameter(ParamId::max_registrations_per_block, 2).await

@@ -13,6 +13,7 @@ use crate::network::{
     waits::neuron_facts::has_submitted,
 };
 use std::time::Duration;
+use taonet_chain::params::ParamId;
 use taonet_node::ApiError;
 use tokio::time::{Instant, sleep};
 
@@ -52,7 +53,8 @@ pub(super) async fn run(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let usual_block_limit = trial.block_limit;
     let request_time = REQUEST_TIME.saturating_mul(trial.baseline.requests.try_into().unwrap_or(u32::MAX));
     trial.min_block_time = BLOCK_TIME;
-    trial.block_limit = trial.parameter("tempo").await? + trial.parameter("weights_set_rate_limit").await?;
+    trial.block_limit =
+        trial.parameter(ParamId::tempo).await? + trial.parameter(ParamId::weights_set_rate_limit).await?;
     trial.time_limit += request_time;
 
     if has_skipped {

@@ -33,9 +33,7 @@ use crate::{
         programs::{failure::Diagnosis, isolation::workdir},
         stored::record::{Home, NetworkRecord, NeuronRecord},
         waits::{
-            MAX_STRETCH, TIMEOUT_VARIABLE,
-            on_chain::parameter,
-            readiness, refused_weights,
+            MAX_STRETCH, TIMEOUT_VARIABLE, readiness, refused_weights,
             state::{Facts, State},
         },
     },
@@ -264,9 +262,9 @@ impl<'d> Trial<'d> {
     /// check gets time for `intervals` of them.
     pub(super) async fn measure_baseline(&mut self, intervals: u32) -> Result<(), Stop> {
         // The blocks that the chain itself needs until weights count.
-        let epochs = u64::from(SPARE) + self.parameter("reveal_period").await?;
-        let of_chain =
-            epochs * self.parameter("tempo").await? + self.parameter("weights_set_rate_limit").await?;
+        let epochs = u64::from(SPARE) + self.parameter(ParamId::reveal_period).await?;
+        let of_chain = epochs * self.parameter(ParamId::tempo).await?
+            + self.parameter(ParamId::weights_set_rate_limit).await?;
         self.block_limit = of_chain + HURRIED;
 
         // Measure one interval of the validator.
@@ -329,8 +327,8 @@ impl<'d> Trial<'d> {
         &self.network.nodes[0].client
     }
 
-    pub(super) async fn parameter(&self, name: &str) -> Result<u64, ApiError> {
-        parameter(self.client(), self.validator().netuid, name).await
+    pub(super) async fn parameter(&self, param: ParamId) -> Result<u64, ApiError> {
+        self.client().parameter(Some(self.validator().netuid), param).await
     }
 
     /// Changes a parameter of the validator's subnet.

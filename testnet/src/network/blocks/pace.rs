@@ -34,9 +34,7 @@ use crate::{
         waits::{
             block_barrier::before_block,
             neuron_facts::{Look, has_submitted},
-            on_chain::parameter,
             state::{Lack, OnChain},
-            weight_rules::RATE_LIMIT,
         },
     },
     screen::Screen,
@@ -45,6 +43,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
+use taonet_chain::params::ParamId;
 use taonet_node::{
     ApiError, Client,
     proto::{Mined, Production, mine_request::Until},
@@ -226,7 +225,7 @@ impl Pace {
         // A caller that only follows may change a parameter between two blocks, so it cannot use the cache.
         let rate_limit = match self.rate_limits.get(&netuid) {
             Some(cached) if !self.follows => *cached,
-            _ => parameter(client, netuid, RATE_LIMIT).await?,
+            _ => client.parameter(Some(netuid), ParamId::weights_set_rate_limit).await?,
         };
         self.rate_limits.insert(netuid, rate_limit);
 

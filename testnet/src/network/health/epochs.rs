@@ -29,7 +29,7 @@ use crate::{
         node::{self, Node},
         plan,
         stored::record::{AccountRecord, NetworkRecord, NeuronRecord},
-        waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter, refused_weights},
+        waits::{EPOCHS_TO_WEIGHTS, refused_weights},
     },
     screen::Screen,
 };
@@ -40,7 +40,7 @@ use std::{
     ops::RangeInclusive,
     time::Duration,
 };
-use taonet_chain::event::EventKind;
+use taonet_chain::{event::EventKind, params::ParamId};
 use taonet_node::{
     ApiError,
     proto::{Neuron, Subnet, WatchEventsRequest},
@@ -148,8 +148,10 @@ pub async fn until(
     let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for (netuid, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
-        let read = async |name: &str| parameter(&first.client, *netuid, name).await.map_err(failed);
-        let reveal_delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
+        let parameters = first.client.parameters(Some(*netuid)).await.map_err(failed)?;
+        let is_hidden = parameters.value(ParamId::commit_reveal_enabled).map_err(failed)?;
+        let reveal_delay: u64 =
+            if is_hidden { parameters.value(ParamId::reveal_period).map_err(failed)? } else { 0 };
 
         // Custom programs may have started slowly, so count their epochs from now, plus the epochs for which
         // commit-reveal hides their weights.

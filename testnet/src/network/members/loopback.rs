@@ -25,9 +25,7 @@ impl NetworkRecord {
 impl Chain {
     pub(super) async fn accept_loopback(&self) -> Result<bool, ApiError> {
         let param = ParamId::loopback_axons;
-        let parameters = self.client.parameters(None).await?.parameters;
-        let refuses =
-            parameters.iter().any(|entry| entry.number == u32::from(param.0) && entry.value == "false");
+        let refuses = self.client.parameters(None).await?.optional::<bool>(param)? == Some(false);
 
         if refuses {
             // Subtensor's localnet image lacks this account, so the fee changes no balance that a test expects.

@@ -36,7 +36,7 @@ use crate::network::{
     },
 };
 use std::{sync::Arc, time::Duration};
-use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner};
+use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner, params::ParamId};
 use taonet_node::{
     ApiError,
     proto::{Authorities, Production, Standing},
@@ -312,23 +312,17 @@ impl Chain {
 
     /// Checks that an election may have `others` authorities, plus one if `wanted` is set.
     async fn check_seats(&self, wanted: bool, others: usize) -> Result<(), ApiError> {
-        let name = if wanted { "max_authorities" } else { "min_authorities" };
-        let limit = self.parameter(name).await?;
+        let param = if wanted { ParamId::max_authorities } else { ParamId::min_authorities };
+        let limit: u64 = self.client.parameter(None, param).await?;
         let seats = others as u64 + u64::from(wanted);
         let fits = if wanted { seats <= limit } else { seats >= limit };
         if fits {
             return Ok(());
         }
 
+        let name = param.name();
         let sentence = format!("the network would have {seats} authorities, but {name} is {limit}");
         Err(ApiError::invalid(sentence, &format!("Change it first: taonet hparams set {name} {seats}")))
-    }
-
-    async fn parameter(&self, name: &str) -> Result<u64, ApiError> {
-        let parameters = self.client.parameters(None).await?.parameters;
-        let found = parameters.into_iter().find(|parameter| parameter.name == name);
-        let value = found.and_then(|parameter| parameter.value.parse().ok());
-        value.ok_or_else(|| failure("the network", format!("no {name}")))
     }
 
     /// Makes a node a candidate with as much stake as the weakest authority, or withdraws it.
@@ -352,7 +346,7 @@ impl Chain {
                 .map(|standing| standing.stake)
                 .min()
                 .unwrap_or(0);
-            let needed = weakest.max(self.parameter("authority_min_stake").await?);
+            let needed = weakest.max(self.client.parameter(None, ParamId::authority_min_stake).await?);
             // One more TAO covers fees, and the least amount that can be staked.
             amount = Tao::new(needed.saturating_sub(own.stake)).saturating_add(super::FEES);
             calls.extend([Call::TryAssociateHotkey { hotkey }, Call::AddStake { hotkey, netuid: 0, amount }]);

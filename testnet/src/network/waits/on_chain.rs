@@ -36,16 +36,3 @@ pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
     let address = SocketAddr::new(axon.ip.parse().ok()?, axon.port.try_into().ok()?);
     timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
 }
-
-/// The value of a subnet's parameter that is a number or a flag. A flag is returned as 0 or 1.
-pub(crate) async fn parameter(client: &Client, netuid: u16, name: &str) -> Result<u64, ApiError> {
-    let all = client.parameters(Some(netuid)).await?.parameters;
-    let value = all.into_iter().find(|entry| entry.name == name).unwrap_or_default().value;
-
-    value.parse().or_else(|_| value.parse::<bool>().map(u64::from)).map_err(|_| {
-        ApiError::not_found(
-            format!("the node has no value for `{name}`"),
-            "Restart it with this version of taonet.",
-        )
-    })
-}

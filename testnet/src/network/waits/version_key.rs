@@ -7,17 +7,14 @@
 //! 2. A commit hides the version. Such a validator counts as outdated from the block in which the subnet's key was
 //!    raised until its next commit, because an outdated program may stop sending.
 
-use super::on_chain::parameter;
 use crate::network::{
     calls::{MAX_CALLS, Row, Wanted},
     stored::{folders::unwritable, record::NeuronRecord},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use taonet_chain::{CallError, Code};
+use taonet_chain::{CallError, Code, params::ParamId};
 use taonet_node::{ApiError, Client, files, proto::Neuron};
-
-const PARAMETER: &str = "weights_version_key";
 
 /// When a program was started.
 #[derive(Default, Serialize, Deserialize)]
@@ -54,7 +51,7 @@ pub(crate) async fn is_outdated(
     validator: &NeuronRecord,
     own: &Neuron,
 ) -> Result<bool, ApiError> {
-    let needed = parameter(client, validator.netuid, PARAMETER).await?;
+    let needed: u64 = client.parameter(Some(validator.netuid), ParamId::weights_version_key).await?;
     if needed == 0 {
         return Ok(false);
     }
@@ -81,7 +78,7 @@ pub(crate) async fn is_outdated(
         let mut executed = sent.calls.iter().filter(|call| call.counted_in == Some(block));
         match executed.next_back().and_then(version) {
             Some(version) => Ok(version),
-            None => parameter(&client.at(block), validator.netuid, PARAMETER).await,
+            None => client.at(block).parameter(Some(validator.netuid), ParamId::weights_version_key).await,
         }
     };
 

@@ -10,10 +10,7 @@
 //! 3. The chain takes a commit without a permit, but would refuse its weights.
 //! 4. Only the program knows its version key, so that is judged by what it has sent (`version_key.rs`).
 
-use super::{
-    on_chain::{metagraph, parameter},
-    version_key::is_outdated,
-};
+use super::{on_chain::metagraph, version_key::is_outdated};
 use crate::network::{
     neurons::VALIDATOR,
     stored::{
@@ -21,11 +18,8 @@ use crate::network::{
         record::{NetworkRecord, NeuronRecord},
     },
 };
-use taonet_chain::{Call, CallError, Code, Hash, calls::COMMIT_REVEAL_VERSION};
+use taonet_chain::{Call, CallError, Code, Hash, calls::COMMIT_REVEAL_VERSION, params::ParamId};
 use taonet_node::{ApiError, Client, ErrorName, config::parse_secret};
-
-/// The parameter with the blocks between two weights of a validator.
-pub(crate) const RATE_LIMIT: &str = "weights_set_rate_limit";
 
 /// Why the chain would refuse the weights of a validator in the next block; `None` if it would take them.
 pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Option<ApiError>, ApiError> {
@@ -37,7 +31,7 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
     };
 
     // Dry-run the calls with which the validator would send its weights. Their content is a placeholder.
-    let commits = parameter(client, netuid, "commit_reveal_enabled").await? == 1;
+    let commits: bool = client.parameter(Some(netuid), ParamId::commit_reveal_enabled).await?;
     let calls = if commits {
         let round = subnet.height.saturating_add(subnet.tempo.into());
         let version = COMMIT_REVEAL_VERSION;
@@ -46,8 +40,8 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
             Call::CommitTimelockedWeights { netuid, mechanism: 0, commit: vec![0], round, version },
         ]
     } else {
-        let least = parameter(client, netuid, "min_allowed_weights").await?.max(2);
-        let uids = Vec::from_iter((0..=u16::MAX).take(metagraph.neurons.len().min(least as usize)));
+        let least = client.parameter::<u16>(Some(netuid), ParamId::min_allowed_weights).await?.max(2);
+        let uids = Vec::from_iter((0..=u16::MAX).take(metagraph.neurons.len().min(least.into())));
         // The highest version key passes the chain's check. The program's own key is judged below.
         vec![Call::SetWeights { netuid, values: vec![1; uids.len()], uids, version_key: u64::MAX }]
     };
@@ -67,7 +61,9 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
 
     // The official SDK sends only when more blocks than the rate limit have passed, so it waits longer than the
     // chain requires.
-    let allowed_after = own.last_update.saturating_add(parameter(client, netuid, RATE_LIMIT).await?);
+    let allowed_after = own
+        .last_update
+        .saturating_add(client.parameter(Some(netuid), ParamId::weights_set_rate_limit).await?);
     let is_early = (1..allowed_after).contains(&own.last_update) && subnet.height <= allowed_after;
     Ok(is_early.then(|| CallError::SettingWeightsTooFast.into()))
 }
@@ -121,10 +117,10 @@ pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<
     {
         let netuid = neuron.netuid;
         let tempo = client.subnet(netuid).await?.tempo;
-        let limit = parameter(client, netuid, RATE_LIMIT).await?;
+        let limit: u64 = client.parameter(Some(netuid), ParamId::weights_set_rate_limit).await?;
         let too_short = format!(
             "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between their weights, \
-             so epochs will run without new weights; to change that, set {RATE_LIMIT} = 0"
+             so epochs will run without new weights; to change that, set weights_set_rate_limit = 0"
         );
         if u64::from(tempo) < limit && !all.contains(&too_short) {
             all.push(too_short);
