@@ -328,6 +328,9 @@ mod tests {
         ] {
             let fault = Fault { is_taken, ends_the_connection };
             let folder = tempfile::tempdir().expect("a folder");
+            let market = crate::network::stored::layout::NetworkDir::at(folder.path()).market();
+            std::fs::create_dir(market.path()).expect("a folder");
+
             let node = FaultyNode { fault, is_down: Cell::new(false), taken: RefCell::default() };
             // As release 0.3.0 wrote it.
             let file =
@@ -337,10 +340,10 @@ mod tests {
                 let call = Call::RemoveStake { hotkey: key.account(), netuid: 1, amount: Alpha::new(70) };
                 (key, call)
             });
-            assert!(saved.send(folder.path(), &node, sales.into()).is_err(), "{fault:?}");
+            assert!(saved.send(&market, &node, sales.into()).is_err(), "{fault:?}");
 
             node.is_down.set(false);
-            let mut saved = Saved::read(folder.path()).expect("the file");
+            let mut saved = Saved::read(&market).expect("the file");
             for _look in 0..2 {
                 saved.settle(&node).expect("an answer");
                 let unsold = [1, 2, 3].map(|number| saved.sellers.unsold[&seller(number).account()]);
