@@ -64,7 +64,7 @@ fn derived(code: &str, lines: &mut Vec<String>) {
     }
 }
 
-/// The lines of the tables, calls, errors and parameters.
+/// The lines of the tables, calls, errors, events and parameters.
 fn listed(code: &str, lines: &mut Vec<String>) {
     let lists = |name: &str| -> Vec<Vec<&str>> {
         let start = format!(" {name}! ");
@@ -76,6 +76,8 @@ fn listed(code: &str, lines: &mut Vec<String>) {
     lines.extend(lists("calls").concat().iter().map(|row| format!("call {}", before(row, " costs "))));
     let number_and_name = |row: &&str| row.split(' ').take(2).collect::<Vec<_>>().join(" ");
     lines.extend(lists("call_errors").concat().iter().map(|row| format!("error {}", number_and_name(row))));
+    let events = lists("events").concat().into_iter().flat_map(|all| split(all, ','));
+    lines.extend(events.map(|event| format!("enum Event: {event}")));
     // These structs are part of the hash of a forked genesis.
     let structs = lists("history").concat().into_iter().flat_map(|all| all.split_inclusive('}'));
     lines.extend(structs.map(|one| format!("struct {}", one.trim())));
