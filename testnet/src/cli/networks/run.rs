@@ -114,7 +114,7 @@ fn set_home(
 ) -> Result<(), CliError> {
     let copies = network.folder().isolation();
     isolation::prepare(network)?;
-    command.envs(isolation::home::environment(&copies));
+    command.envs(isolation::common_home::environment(&copies));
     // `~/.taonet` may no longer lead to the network.
     command.envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
 

@@ -15,7 +15,7 @@
 //! 6. If the network has a home of its own ([`common_home`]), the links lead there. Rules 3 and 5 do not apply then:
 //!    what the program has created stays in its home, and is deleted with it.
 
-use super::isolation::{file_kinds::CACHE, home as common_home};
+use super::isolation::{common_home, file_kinds::CACHE};
 use crate::{
     network::stored::{
         layout::{HomeDir, NetworkDir, NeuronDir},

@@ -5,7 +5,7 @@
 //!
 //! | network | home | working folder |
 //! |---|---|---|
-//! | with `isolate = true` | empty, with links to caches and tools ([`home`]) | a copy ([`workdir`]) |
+//! | with `isolate = true` | empty, with links to caches and tools ([`common_home`]) | a copy ([`workdir`]) |
 //! | of the drill | a copy ([`home_copy`]) | a copy |
 //! | of a test | a copy | the user's, and [`changes`] are reported |
 //! | any other | the user's | the user's |
@@ -14,8 +14,8 @@
 //! sandbox: a program can still reach other files by their absolute paths.
 
 mod changes;
+pub(crate) mod common_home;
 pub(crate) mod file_kinds;
-pub(crate) mod home;
 mod home_copy;
 pub(crate) mod read_only;
 pub(crate) mod settings;
@@ -95,7 +95,7 @@ pub(crate) fn prepare(record: &NetworkRecord) -> Result<(), ApiError> {
 fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings) -> Result<(), ApiError> {
     let made = match settings.home {
         HomeKind::Shared => Ok(()),
-        HomeKind::Empty => home::link_tools(dir),
+        HomeKind::Empty => common_home::link_tools(dir),
         HomeKind::Copy => home_copy::make(dir),
     };
     made.map_err(|error| system_failure("the programs' home cannot be written", &error))?;
