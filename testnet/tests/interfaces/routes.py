@@ -10,7 +10,9 @@ from facts import Fact
 
 # The first parts of the paths of files, of libp2p's addresses, and of a model's server.
 OTHERS = {"bin", "chat", "data", "dev", "etc", "ip4", "proc", "quic-v1", "taonet.v1.", "tcp", "tmp", "udp"}
-OTHERS |= {"dist-packages", "lib", "lib64", "node_modules", "site-packages"}
+OTHERS |= {"dist-packages", "lib", "lib64", "node_modules", "run", "site-packages", "sys"}
+# What a miner adds to the address of a model. The paths below it are routes.
+MODEL_BASE = "/v1"
 TESTS = re.compile(r"(?ms)^#\[cfg\(test\)\]\nmod \w+ \{.*?^\}")
 
 
@@ -19,6 +21,6 @@ def facts(source: Path) -> set[Fact]:
     for path in (path for folder in ("node", "testnet") for path in source.glob(f"{folder}/src/**/*.rs")):
         if not {"tests", "tests.rs", "fuzz.rs"} & set(path.relative_to(source).parts):
             code = re.sub(r"(?m)^ *//.*", "", TESTS.sub("", path.read_text("utf-8")))
-            routes = re.findall(r'"(/[a-z][\w/.{}*-]*)"', code)
+            routes = set(re.findall(r'"(/[a-z][\w/.{}*-]*)"', code)) - {MODEL_BASE}
             found.update(("route", route) for route in routes if route.split("/")[1] not in OTHERS)
     return found
