@@ -156,6 +156,7 @@ fn a_folder_without_a_record_is_replaced_unless_it_is_in_use_or_not_ours() {
     let leave = |file: &str| {
         fs::create_dir_all(dir.join("n0")).and_then(|()| fs::write(dir.join(file), "")).expect("written");
     };
+    leave(".created-by-taonet");
     leave("genesis.toml");
     let starting = File::open(&dir).expect("a folder");
     starting.lock().expect("locked, as by `up`");
@@ -165,6 +166,7 @@ fn a_folder_without_a_record_is_replaced_unless_it_is_in_use_or_not_ours() {
     ends(spawn(&home, "ls"), 0, &["taonet down b"]);
     run(&home, "down b");
     assert!(!dir.exists());
+    leave(".created-by-taonet");
     leave("n0/key");
     leave(".taonet-7-0.new");
     run(&home, up);
