@@ -18,7 +18,7 @@
 //!    or set its first weights. If a neuron fails, the scenario stops (`block_barrier.rs`).
 //! 6. While programs of the official SDK sleep, blocks are mined without waiting for the slot (`pace.rs`), unless the
 //!    scenario names a block time or has faults.
-//! 7. A block waits for the built-in validators (`rounds.rs`), unless the scenario has faults that could cut them off.
+//! 7. A block waits for the built-in validators (`block_barrier.rs`), unless the scenario's faults could cut them off.
 
 use super::{
     Options, Running,
