@@ -35,6 +35,7 @@ The directory holds node.toml. Every field has a default:
   [p2p]
   listen = [\"/ip4/127.0.0.1/tcp/30333\"]
   peers = []                     # addresses of other nodes, in the same form, or /dns4/NAME/tcp/30333
+  bootnodes = []                 # nodes to ask for more peers
 
   [rpc]
   address = \"127.0.0.1:9850\"     # gRPC, and the page /metrics

@@ -13,6 +13,7 @@
 //! [p2p]
 //! listen = ["/ip4/127.0.0.1/tcp/30333"]
 //! peers = []
+//! bootnodes = []                 # nodes to ask for more peers
 //!
 //! [rpc]
 //! address = "127.0.0.1:9850"     # gRPC, and the page /metrics
@@ -35,9 +36,11 @@
 //! 2. An unknown field is an error, so that a misspelled field is never ignored.
 //! 3. Every error names the file, the line if there is one, and what to try.
 
+mod bootnodes;
 mod credentials;
 mod secrets;
 
+pub(crate) use bootnodes::read_bootnodes;
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
 pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, save_key};
 pub use secrets::{OF_SDK, hex_bytes, is_secret, load_account, load_signing_key, parse_secret};
@@ -47,7 +50,7 @@ use crate::{
     operations::telemetry::DEFAULT_LOG,
     store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY, History},
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
     fmt, io,
     net::SocketAddr,
@@ -101,7 +104,7 @@ pub struct NodeFile {
 
 /// How a node connects to its peers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(from = "bootnodes::P2pTable")]
 pub struct P2pSettings {
     /// Multiaddresses to listen on.
     pub listen: Vec<String>,
@@ -279,16 +282,7 @@ impl Config {
 impl NodeFile {
     /// Reads a settings file.
     pub fn load(file: &Path) -> Result<NodeFile, Error> {
-        let text = read(file, "create the file; `taonet node --help` shows an example")?;
-        taonet_chain::genesis::runtime::read_toml(&text, &[]).map_err(|(message, span)| {
-            let pasted = span.as_ref().and_then(|span| taonet_chain::text::pasted(&text, span.start));
-            let message = pasted.unwrap_or(&message);
-
-            // Lines count from 1.
-            let line =
-                span.map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
-            Error::config_at(file, line, message, "correct the line; `taonet node --help` lists all fields")
-        })
+        read_settings(file)
     }
 
     /// The text of the file.
@@ -309,6 +303,19 @@ impl NodeFile {
 
         toml::to_string(self).map_err(io::Error::other)
     }
+}
+
+/// Reads all or a part of a settings file.
+fn read_settings<T: DeserializeOwned>(file: &Path) -> Result<T, Error> {
+    let text = read(file, "create the file; `taonet node --help` shows an example")?;
+    taonet_chain::genesis::runtime::read_toml(&text, &[]).map_err(|(message, span)| {
+        let pasted = span.as_ref().and_then(|span| taonet_chain::text::pasted(&text, span.start));
+        let message = pasted.unwrap_or(&message);
+
+        // Lines count from 1.
+        let line = span.map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
+        Error::config_at(file, line, message, "correct the line; `taonet node --help` lists all fields")
+    })
 }
 
 /// The size limit for a genesis or a fork in a regular file. It may hold the state of another network.

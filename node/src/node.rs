@@ -10,11 +10,14 @@
 //! servers.
 
 mod branches;
+mod known_peers;
 
 use crate::{
     api_error::ApiError,
     client::{Access, Client},
-    config::{ApiCredentials, Config, FILE_NAME, NEVER_SIGNED, TrustedBlock, take_never_signed},
+    config::{
+        ApiCredentials, Config, FILE_NAME, NEVER_SIGNED, TrustedBlock, read_bootnodes, take_never_signed,
+    },
     driver::{self, MAX_WAITING_REQUESTS},
     endpoints::{
         ethereum,
@@ -196,6 +199,7 @@ pub(crate) async fn start(
 
     let reader = Arc::new(StateReader::new(store.reader()));
     let monitor = Monitor::new(&context.name, &peers, context.metrics.clone());
+    let remembering = known_peers::keep(config.dir.clone(), peers.learned.clone());
     let inputs = DriverInputs {
         store,
         network: peers,
@@ -218,6 +222,7 @@ pub(crate) async fn start(
         tokio::select! {
             () = serving => {}
             () = branching => {}
+            () = remembering => {}
             () = keep_describing(monitor.keep_log()) => {}
         }
     };
@@ -402,6 +407,10 @@ async fn join_peers(
         texts.iter().enumerate().map(parse_one).collect::<Result<Vec<_>, _>>()
     };
 
+    let discovery = taonet_p2p::Discovery {
+        bootnodes: parse("bootnodes", &read_bootnodes(&config.dir.join(FILE_NAME))?)?,
+        remembered: known_peers::read(&config.dir),
+    };
     let settings = taonet_p2p::Config {
         key: config.key.clone(),
         network,
@@ -410,7 +419,8 @@ async fn join_peers(
         limits: taonet_p2p::Limits::default(),
         link_faults: links::load(&config.dir, &config.genesis)?,
     };
-    let extras = taonet_p2p::Extras { network_id: NetworkId::among_peers(&config.dir).map(|id| id.0) };
+    let extras =
+        taonet_p2p::Extras { discovery, network_id: NetworkId::among_peers(&config.dir).map(|id| id.0) };
     Ok(taonet_p2p::spawn_with(settings, extras, registry).await?)
 }
 

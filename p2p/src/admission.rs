@@ -10,7 +10,7 @@
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted. At one and a
 //!    half times that limit, the connections of all strangers are closed. Closing them frees their buffers; libp2p
 //!    itself does not limit the total size of these buffers.
-//! 4. Outgoing connections are not limited here: they lead to configured peers.
+//! 4. Outgoing connections are not limited here: the dialer limits its targets.
 //!
 //! `Admission` is a libp2p behaviour without a protocol. The swarm asks it about each incoming connection after the
 //! handshake, which leads to `admit`. The connection is counted only later, in `on_swarm_event`, because another

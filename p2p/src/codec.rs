@@ -48,6 +48,8 @@ pub(crate) struct Names {
     pub(crate) gossip: String,
     /// The protocol of direct messages.
     pub(crate) direct: StreamProtocol,
+    /// The protocol by which nodes find each other.
+    pub(crate) kademlia: StreamProtocol,
     /// The topic of votes and proposals.
     pub(crate) agreement: IdentTopic,
     /// The topic of transactions. They have their own topic so that they never delay a vote.
@@ -58,12 +60,15 @@ impl Names {
     /// The names of `network`. The number after `/taonet/` is the version of the wire format.
     pub(crate) fn of(network: &taonet_chain::Network) -> Result<Names, Error> {
         let base = format!("/taonet/3/{}/{}", network.genesis, network.branch);
-        let direct = StreamProtocol::try_from_owned(format!("{base}/direct"))
-            .map_err(|error| Error::Setup(error.to_string()))?;
+        let protocol = |name: &str| {
+            StreamProtocol::try_from_owned(format!("{base}/{name}"))
+                .map_err(|error| Error::Setup(error.to_string()))
+        };
 
         Ok(Names {
             gossip: format!("{base}/gossip"),
-            direct,
+            direct: protocol("direct")?,
+            kademlia: protocol("kad")?,
             agreement: IdentTopic::new(format!("{base}/agreement")),
             transactions: IdentTopic::new(format!("{base}/transactions")),
             network: base,

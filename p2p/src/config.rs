@@ -11,6 +11,7 @@
 //! allow is eventually banned by them.
 
 use std::time::Duration;
+use taonet_chain::authority::MAX_AUTHORITIES;
 use taonet_consensus::MAX_MESSAGE_BYTES;
 
 /// The resources that peers may use.
@@ -156,8 +157,26 @@ pub(crate) const BAN_TIME: Duration = Duration::from_secs(60);
 /// generate new keys for free.
 pub(crate) const BANS: usize = 256;
 
-/// The maximum number of addresses that the node stays connected to, whether configured or added by a command.
+/// The maximum number of addresses that the node stays connected to, whether configured, added or learned.
 pub(crate) const DIAL_TARGETS: usize = 256;
+
+/// The maximum number of learned addresses of nodes without a vote. Gossip needs far fewer peers.
+pub(crate) const LEARNED_STRANGERS: usize = 16;
+
+/// The maximum number of learned addresses. All authorities fit, because recovery needs direct links to them.
+pub(crate) const LEARNED_ADDRESSES: usize = MAX_AUTHORITIES + LEARNED_STRANGERS;
+
+/// After this many failed dials in a row, a learned address is stale.
+pub(crate) const LEARNED_ATTEMPTS: u32 = 5;
+
+/// The pause before a stale address that has once worked is dialed again.
+pub(crate) const STALE_RETRY: Duration = Duration::from_secs(15);
+
+/// How often a node with bootnodes looks for new peers. While it has few, it also does so after each new one.
+pub(crate) const LOOKUP_INTERVAL: Duration = Duration::from_secs(60);
+
+/// A Kademlia request counts as this many useless messages, which limits a peer to 256 requests per second.
+pub(crate) const LOOKUP_COST: u32 = 16;
 
 /// The maximum number of dials in progress. If many nodes on a slow computer all dialed each other at once, every
 /// handshake would time out.

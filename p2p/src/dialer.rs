@@ -1,4 +1,4 @@
-//! Keeps the connections to the configured peers.
+//! Keeps the connections to the configured peers, and to those that discovery has found (`learned.rs`).
 //!
 //! Rules:
 //! 1. A *target* is an address to which this node should always be connected. Each target is in one of three states:
@@ -8,7 +8,8 @@
 //!    bans the peer, the pause is [`REFUSED_RETRY`].
 //! 3. A target is not dialed if its peer is already connected, even through another address. This requires that the
 //!    peer's id is known.
-//! 4. At most [`DIALS`] dials are in progress. The target that has been due longest goes first.
+//! 4. At most [`DIALS`] dials are in progress. The target that has been due longest goes first. Learned
+//!    addresses leave one place free for the others.
 //! 5. The node learns who is at each configured address, because it trusts those peers.
 //!
 //! The dialer does no I/O. The swarm loop sleeps until `next_wake`, takes dials from `due`, and reports the end of each
@@ -16,11 +17,14 @@
 //! forever. `disconnected` makes the target wait again. The loop also calls `set_pause` when it admits, refuses or bans
 //! a peer; that pause applies from the next failure or disconnection on.
 
+mod learned;
+
 use crate::{
     Address,
     address::{node_id, peer_id},
     config::*,
 };
+use learned::Learned;
 use libp2p::{
     PeerId,
     swarm::{
@@ -46,12 +50,18 @@ struct Target {
     peer: Option<PeerId>,
     state: State,
     pause: Duration,
+    /// `None` if the operator has given the address.
+    learned: Option<Learned>,
 }
 
 impl Target {
     fn wait(&mut self, now: Instant) {
         self.state = State::Waiting(now + self.pause);
         self.pause = (self.pause * 2).min(LAST_RETRY);
+
+        if self.is_stale() {
+            self.state = State::Waiting(now + STALE_RETRY);
+        }
     }
 
     fn dial(&self) -> DialOpts {
@@ -77,6 +87,9 @@ pub(crate) struct Dialer {
     configured: Vec<Address>,
     /// Publishes which node was found at each configured address.
     configured_nodes: watch::Sender<Vec<Option<NodeId>>>,
+    bootnodes: Vec<Address>,
+    /// Publishes the learned addresses that have worked.
+    confirmed: watch::Sender<Vec<Address>>,
 }
 
 impl Dialer {
@@ -105,15 +118,23 @@ impl Dialer {
         }
 
         let peer = address.node().as_ref().and_then(peer_id);
-        self.targets.push(Target { address, peer, state: State::Waiting(now), pause: FIRST_RETRY });
+        self.targets.push(Target {
+            address,
+            peer,
+            state: State::Waiting(now),
+            pause: FIRST_RETRY,
+            learned: None,
+        });
         true
     }
 
     /// Returns the next dial that is due. The caller must report the dial's result.
     pub(crate) fn due(&mut self, now: Instant, is_connected: impl Fn(&PeerId) -> bool) -> Option<DialOpts> {
+        self.drop_false_addresses();
+
         loop {
-            let first = State::Waiting(self.next_wake().filter(|at| *at <= now)?);
-            let target = self.targets.iter_mut().find(|target| target.state == first)?;
+            let (_, index) = self.next_target().filter(|(at, _)| *at <= now)?;
+            let target = &mut self.targets[index];
 
             // The peer may be connected already, because it dialed this node or has another address.
             if let Some(peer) = target.peer.filter(&is_connected) {
@@ -121,6 +142,9 @@ impl Dialer {
                 continue;
             }
 
+            if let Some(learned) = &mut target.learned {
+                learned.attempts = learned.attempts.saturating_add(1);
+            }
             let dial = target.dial();
             target.state = State::Dialing(dial.connection_id());
             return Some(dial);
@@ -180,13 +204,16 @@ impl Dialer {
 
     /// The time of the next dial; `None` if no target waits, or if a dial must end first.
     pub(crate) fn next_wake(&self) -> Option<Instant> {
-        let dialing = self.targets.iter().filter(|target| matches!(target.state, State::Dialing(_)));
-        if dialing.count() >= DIALS {
-            return None;
-        }
+        self.next_target().map(|(at, _)| at)
+    }
 
-        let waiting = self.targets.iter().filter_map(|target| match target.state {
-            State::Waiting(at) => Some(at),
+    /// The time of the next dial, and the index of its target.
+    fn next_target(&self) -> Option<(Instant, usize)> {
+        let dialing = self.targets.iter().filter(|target| matches!(target.state, State::Dialing(_))).count();
+        let has_place = |target: &Target| dialing + usize::from(target.learned.is_some()) < DIALS;
+
+        let waiting = self.targets.iter().enumerate().filter_map(|(index, target)| match target.state {
+            State::Waiting(at) if has_place(target) => Some((at, index)),
             _ => None,
         });
         waiting.min()

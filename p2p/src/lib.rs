@@ -29,6 +29,7 @@
 //!    even when other peers have used up the connection limits.
 //! 7. **Link faults** are simulated in the transport, below these protocols. A link can be cut, muted in one direction,
 //!    delayed or made lossy while the node runs ([`FaultControl`]).
+//! 8. **Discovery** is off unless a node has bootnodes (`discovery.rs`).
 //!
 //! Reading order: `network.rs` (the start), `swarm_loop.rs` (the loop, commands and connections), `messages.rs`, and
 //! then the modules that these files use.
@@ -41,6 +42,7 @@ mod capability;
 mod codec;
 mod config;
 mod dialer;
+mod discovery;
 mod faults;
 mod gossip;
 mod identity;
@@ -57,6 +59,8 @@ mod transport;
 
 pub use address::Address;
 pub use config::Limits;
+#[doc(hidden)]
+pub use discovery::Discovery;
 pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
 pub use network::{Config, Network, spawn};
 #[doc(hidden)]

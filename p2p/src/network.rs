@@ -4,7 +4,7 @@
 //! each other without waking another thread.
 
 use crate::{
-    Address, Error, Events, FaultControl, Limits, NodeFaults,
+    Address, Discovery, Error, Events, FaultControl, Limits, NodeFaults,
     address::keypair,
     codec::Names,
     config::{COMMAND_QUEUE, IDLE_TIME},
@@ -55,6 +55,8 @@ pub struct Config {
 pub struct Extras {
     /// Tells apart networks with the same genesis. Two nodes that have different ids do not connect.
     pub network_id: Option<Hash>,
+    /// Where to look for more peers.
+    pub discovery: Discovery,
 }
 
 /// A running network. It ends when `events` or all senders of `commands` are dropped.
@@ -75,6 +77,9 @@ pub struct Network {
     /// The nodes at the addresses of [`Config::peers`]; `None` for one that has no id and has not been reached.
     #[doc(hidden)]
     pub configured: watch::Receiver<Vec<Option<NodeId>>>,
+    /// The learned addresses that have worked, for [`Discovery::remembered`] of the next run.
+    #[doc(hidden)]
+    pub learned: watch::Receiver<Vec<Address>>,
     /// The sender is dropped when the network has stopped and its ports are free.
     pub(crate) ended: oneshot::Receiver<()>,
 }
@@ -139,7 +144,7 @@ async fn start(
     let key = keypair(&config.key)?;
     let names = Names::of(&config.network)?;
     let links = FaultControl::new(config.link_faults)?;
-    let behaviour = Behaviour::new(&key, &names, &config.limits)?;
+    let behaviour = Behaviour::new(&key, &names, &config.limits, !extras.discovery.bootnodes.is_empty())?;
 
     // Each direct message opens a stream. `V1Lazy` sends the message without waiting until the protocol is confirmed.
     let swarm_config = swarm::Config::with_tokio_executor()
@@ -166,6 +171,7 @@ async fn start(
         links: links.watch(),
         peers: Peers::new(&config.limits),
         dialer: Dialer::default(),
+        remote_addresses: HashMap::new(),
         reach: Reach::default(),
         reporting,
         bodies: BodyCache::default(),
@@ -180,6 +186,11 @@ async fn start(
         swarm_loop.add_target(address.clone());
     }
     let configured = swarm_loop.dialer.watch(config.peers);
+    swarm_loop.start_discovery(extras.discovery);
+    let learned = swarm_loop.dialer.watch_confirmed();
 
-    Ok((Network { commands, events, peers, listening, links, reports, configured, ended }, swarm_loop))
+    Ok((
+        Network { commands, events, peers, listening, links, reports, configured, learned, ended },
+        swarm_loop,
+    ))
 }

@@ -275,6 +275,11 @@ impl Peers {
         self.connected.get(id).map(|peer| peer.node)
     }
 
+    /// Whether a peer is connected, and was not refused.
+    pub(crate) fn is_welcome(&self, id: &PeerId) -> bool {
+        self.connected.get(id).is_some_and(|peer| !peer.refused)
+    }
+
     pub(crate) fn is_admitted(&self, id: &PeerId) -> bool {
         self.connected.get(id).is_some_and(|peer| peer.admitted)
     }

@@ -15,10 +15,10 @@
 //! to `handle_deadlines`. A received message makes a round trip: `messages.rs` queues it for the node, the node
 //! validates it and returns a *verdict* in `Command::Batch`, and `on_verdict` tells gossip whether to forward it.
 //!
-//! Four other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
+//! Five other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
 //! `batch.rs` packs transactions into gossip messages, and owns `batches`. `reach.rs` tells peers whom this node
 //! reaches directly, so that they need not forward its votes. `branch.rs` marks messages with the branch, which changes
-//! at a revert. `peers` and `dialer` only keep records, on which this loop acts.
+//! at a revert. `discovery.rs` finds peers. `peers` and `dialer` only keep records, on which this loop acts.
 
 use crate::{
     Address, Error, Limits, NodeFaults,
@@ -32,6 +32,7 @@ use crate::{
         STATUS_BACKLOG,
     },
     dialer::Dialer,
+    discovery::Kademlia,
     gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
@@ -103,14 +104,21 @@ pub(crate) struct Behaviour {
     pub(crate) gossip: Gossip,
     /// Messages to one peer.
     pub(crate) direct: request_response::Behaviour<Frames>,
+    /// Finds other nodes.
+    pub(crate) kademlia: Kademlia,
 }
 
 impl Behaviour {
     /// Sets up the protocols for the node with `key`. `names` has the protocol names of the node's network.
-    pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
+    pub(crate) fn new(
+        key: &Keypair,
+        names: &Names,
+        limits: &Limits,
+        discovers: bool,
+    ) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
             .with_agent_version(capability::agent_version())
-            .with_hide_listen_addrs(true)
+            .with_hide_listen_addrs(!discovers)
             .with_cache_size(0);
         Ok(Behaviour {
             banned: allow_block_list::Behaviour::default(),
@@ -119,6 +127,7 @@ impl Behaviour {
             ping: ping::Behaviour::default(),
             gossip: Gossip::new(names, &gossip::config(names))?,
             direct: direct(names, Frames::default()),
+            kademlia: Kademlia::new(key.public().to_peer_id(), names, discovers),
         })
     }
 }
@@ -153,6 +162,8 @@ pub(crate) struct SwarmLoop {
     pub(crate) links: watch::Receiver<NodeFaults>,
     pub(crate) peers: Peers,
     pub(crate) dialer: Dialer,
+    /// The other end of the newest connection to each peer.
+    pub(crate) remote_addresses: HashMap<PeerId, Address>,
     pub(crate) reach: Reach,
     pub(crate) reporting: Reporting,
     pub(crate) bodies: BodyCache,
@@ -410,7 +421,10 @@ impl SwarmLoop {
         self.metrics.libp2p.record(&event);
         match event {
             SwarmEvent::Behaviour(event) => self.on_behaviour_event(event),
-            SwarmEvent::ConnectionEstablished { peer_id, connection_id, .. } => {
+            SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
+                if let Ok(address) = Address::from_multiaddr(endpoint.get_remote_address()) {
+                    self.remote_addresses.insert(peer_id, address);
+                }
                 self.dialer.connected(connection_id, peer_id);
                 self.on_connected(peer_id);
             }
@@ -446,6 +460,7 @@ impl SwarmLoop {
             }
             BehaviourEvent::Direct(event) => self.on_direct_event(event),
             BehaviourEvent::Identify(event) => self.on_identify_event(&event),
+            BehaviourEvent::Kademlia(event) => self.on_kademlia_event(event),
             BehaviourEvent::Ping(event) => {
                 self.metrics.libp2p.record(&event);
                 if let Err(ping::Failure::Timeout) = event.result {
@@ -470,6 +485,8 @@ impl SwarmLoop {
         self.dialer.disconnected(peer, Instant::now());
         self.bodies.forget_peer(&peer);
         self.reach.forget(&peer);
+        self.remote_addresses.remove(&peer);
+        self.swarm.behaviour_mut().kademlia.inner.remove_peer(&peer);
         if let Some(node) = self.peers.closed(&peer) {
             tracing::info!(%node, ?cause, "disconnected");
             self.publish_peers(Event::Disconnected(node));
@@ -505,6 +522,9 @@ impl SwarmLoop {
                     self.reach.add_listener(peer_id);
                 }
                 self.on_identified(peer_id, &info.protocol_version);
+                if self.peers.is_welcome(&peer_id) {
+                    self.add_to_routing_table(peer_id, info);
+                }
             }
             (Ok(()), _) => {}
         }

@@ -10,8 +10,8 @@
 //!    most handshakes, and aborts that address's oldest handshake. So an attacker's many idle connections mostly evict
 //!    each other. An honest handshake finishes long before it becomes the oldest.
 //!
-//! A *stranger* is a peer that dialed this node and is not an authority. The [`Throttle`] limits how fast the node
-//! reads from strangers, by these rules:
+//! A *stranger* is a peer that dialed this node or was discovered, and is not an authority. The [`Throttle`] limits how
+//! fast the node reads from strangers, by these rules:
 //! 1. All strangers share [`Limits::bytes_per_second`]. An unfinished frame is dropped after
 //!    [`DIRECT_TIMEOUT`](crate::config::DIRECT_TIMEOUT), so the rate also bounds the memory that unfinished frames can
 //!    occupy.
@@ -303,6 +303,8 @@ pub(crate) struct Throttle {
     /// time when a turn ends, the connection pauses until the lead has shrunk to `BURST_TIME`.
     busy_until: Mutex<Instant>,
     authorities: Mutex<HashSet<PeerId>>,
+    /// The peers that this node dials only because it has discovered them.
+    learned: Mutex<HashSet<PeerId>>,
 }
 
 impl Throttle {
@@ -313,11 +315,16 @@ impl Throttle {
             longest_pause: turn_time * limits.connections,
             busy_until: Mutex::new(Instant::now()),
             authorities: Mutex::default(),
+            learned: Mutex::default(),
         })
     }
 
     pub(crate) fn set_authorities(&self, authorities: &HashSet<PeerId>) {
         lock(&self.authorities).clone_from(authorities);
+    }
+
+    pub(crate) fn set_learned(&self, learned: HashSet<PeerId>) {
+        *lock(&self.learned) = learned;
     }
 
     /// Counts a turn of `peer`, and returns the pause before its next turn.
@@ -332,7 +339,7 @@ impl Throttle {
     }
 }
 
-/// Starts yamux on a connection to `peer`. Only incoming connections are throttled.
+/// Starts yamux on a connection to `peer`. An outgoing connection is throttled only if the peer was discovered.
 #[derive(Clone)]
 struct ThrottledYamux {
     yamux: yamux::Config,
@@ -371,8 +378,11 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> OutboundConnectionUpgra
     type Future = futures::future::Ready<io::Result<Self::Output>>;
 
     fn upgrade_outbound(self, socket: C, info: Self::Info) -> Self::Future {
+        let is_learned = lock(&self.throttle.learned).contains(&self.peer);
+        let limit = is_learned.then_some((self.throttle, self.peer));
+
         match self.identity.check(&info) {
-            Ok(()) => self.yamux.upgrade_outbound(Throttled::new(socket, None), YAMUX),
+            Ok(()) => self.yamux.upgrade_outbound(Throttled::new(socket, limit), YAMUX),
             Err(error) => futures::future::err(error),
         }
     }

@@ -203,7 +203,7 @@ fn packages_are_built_in_one_version() {
 }
 
 /// Packages that are built in several versions because our dependencies require different versions.
-const DUPLICATES: [&str; 14] = [
+const DUPLICATES: [&str; 15] = [
     "base64",
     "block-buffer",
     "chacha20",
@@ -217,5 +217,6 @@ const DUPLICATES: [&str; 14] = [
     "syn",
     "thiserror",
     "thiserror-impl",
+    "uint",
     "yasna",
 ];

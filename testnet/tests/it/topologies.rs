@@ -1,5 +1,7 @@
 //! Starts nodes by hand, with keys of their own, in networks that are not a full mesh.
 
+mod bootnodes;
+
 use crate::home::{Home, TAONET, number, run, text, until};
 use serde_json::Value;
 use std::{

@@ -1,0 +1,186 @@
+//! Finds peers through bootnodes.
+//!
+//! Rules:
+//! 1. Only a node with bootnodes *discovers*: it tells its peers where it listens, and dials the nodes that they name.
+//!    Any other node answers lookups, but dials only its configured peers.
+//! 2. The routing table has only connected peers of this network: those that discover, and the bootnodes.
+//! 3. A *learned* address is an IP address with a node's key. A peer cannot name an address that is more local than its
+//!    own, so a host on the internet cannot make this node dial into its private network.
+//! 4. Learned peers and bootnodes get none of the trust of configured peers. `dialer.rs` limits the learned addresses,
+//!    and the transport reads from them no faster than from other strangers.
+
+mod kademlia;
+
+pub(crate) use kademlia::{Kademlia, KademliaEvent};
+
+use crate::{
+    Address,
+    address::{node_id, peer_id},
+    config::LOOKUP_COST,
+    metrics::Violation,
+    swarm_loop::SwarmLoop,
+};
+use libp2p::{Multiaddr, PeerId, identify};
+use std::net::{IpAddr, SocketAddr};
+use tokio::time::Instant;
+
+/// Where a node begins to look for peers.
+#[derive(Clone, Debug, Default)]
+pub struct Discovery {
+    /// The nodes to ask first. Without any, the node does not look for peers.
+    pub bootnodes: Vec<Address>,
+    /// The learned addresses of the node's previous run.
+    pub remembered: Vec<Address>,
+}
+
+impl SwarmLoop {
+    pub(crate) fn start_discovery(&mut self, Discovery { bootnodes, remembered }: Discovery) {
+        if !bootnodes.is_empty() {
+            self.dialer.discover(bootnodes, remembered, Instant::now());
+            self.throttle.set_learned(self.dialer.learned_peers());
+        }
+    }
+
+    /// Enters a peer of this network into the routing table, if it takes part in discovery.
+    pub(crate) fn add_to_routing_table(&mut self, peer: PeerId, info: &identify::Info) {
+        let bootnode = self.dialer.bootnode_address(&peer).cloned();
+        if !info.protocols.contains(&self.names.kademlia) {
+            if let Some(address) = bootnode {
+                tracing::warn!(%address, "this bootnode is too old to name other nodes; upgrade it");
+            }
+            return;
+        }
+
+        let is_bootnode = bootnode.is_some();
+        let listening = || listening_address(&info.listen_addrs, self.remote_addresses.get(&peer)?);
+        let Some(address) = bootnode.or_else(listening) else { return };
+
+        // A peer can identify itself again, and must not collect addresses that way.
+        let me = *self.swarm.local_peer_id();
+        let kademlia = &mut self.swarm.behaviour_mut().kademlia.inner;
+        let is_new = kademlia.remove_peer(&peer).is_none();
+        kademlia.add_address(&peer, address.multiaddr());
+        if is_new && is_bootnode {
+            // The library's own lookup would follow only half a second later.
+            kademlia.get_closest_peers(me);
+        }
+
+        self.learn(peer, address.clone());
+        self.dialer.confirm(peer, address);
+    }
+
+    pub(crate) fn on_kademlia_event(&mut self, event: KademliaEvent) {
+        match event {
+            KademliaEvent::Asked(peer) => {
+                if self.peers.add_useless(&peer, LOOKUP_COST, Instant::now()) {
+                    self.add_violation(peer, Violation::Useless);
+                }
+            }
+            KademliaEvent::Found { source, nodes } => {
+                let Some(source) = self.remote_addresses.get(&source).cloned() else { return };
+                for node in nodes {
+                    if let Some(address) = parsed(&node.multiaddrs).find(|address| may_name(&source, address))
+                    {
+                        self.learn(node.node_id, address);
+                    }
+                }
+            }
+        }
+    }
+
+    fn learn(&mut self, peer: PeerId, address: Address) {
+        if !self.dialer.wants_address_of(&peer)
+            || peer == *self.swarm.local_peer_id()
+            || self.peers.is_banned(&peer)
+        {
+            return;
+        }
+        // Another encoding of the same key would pass for another peer.
+        let Some(node) = node_id(&peer).filter(|node| peer_id(node) == Some(peer)) else { return };
+
+        let authorities = &self.swarm.behaviour().admission.authorities;
+        self.dialer.learn(address.of_node(node), authorities, Instant::now());
+        self.throttle.set_learned(self.dialer.learned_peers());
+    }
+}
+
+fn parsed(addresses: &[Multiaddr]) -> impl Iterator<Item = Address> {
+    addresses.iter().filter_map(|address| Address::from_multiaddr(address).ok())
+}
+
+/// Where others can reach a peer that listens on `listeners`, and whose end of the connection is `remote`.
+fn listening_address(listeners: &[Multiaddr], remote: &Address) -> Option<Address> {
+    let seen_at = remote.socket().ip().to_canonical();
+
+    // A peer that listens on all its interfaces does not know which of them others can reach.
+    let resolved = parsed(listeners).map(|listener| match listener.socket() {
+        socket if socket.ip().is_unspecified() => Address::tcp(SocketAddr::new(seen_at, socket.port())),
+        socket => Address::tcp(socket),
+    });
+    resolved.filter(|address| may_name(remote, address)).max_by_key(scope)
+}
+
+/// From how far an address can be reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Scope {
+    Computer,
+    Private,
+    Internet,
+}
+
+/// `None` for a host name, and for an address that no node has.
+fn scope(address: &Address) -> Option<Scope> {
+    match address.socket().ip().to_canonical() {
+        ip if ip.is_unspecified() || ip.is_multicast() => None,
+        ip if ip.is_loopback() => Some(Scope::Computer),
+        IpAddr::V4(ip) if ip.is_link_local() || ip.is_broadcast() => None,
+        IpAddr::V6(ip) if ip.is_unicast_link_local() => None,
+        IpAddr::V4(ip) if ip.is_private() => Some(Scope::Private),
+        IpAddr::V6(ip) if ip.is_unique_local() => Some(Scope::Private),
+        _ => Some(Scope::Internet),
+    }
+}
+
+/// Whether this node dials `address` on the word of the peer at `source` (rule 3).
+fn may_name(source: &Address, address: &Address) -> bool {
+    // Only the operator writes host names, and the nodes of a private network often have them.
+    let named = if source.host.as_deref() == Some("localhost") { Scope::Computer } else { Scope::Private };
+
+    scope(address) >= Some(scope(source).unwrap_or(named))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(host: &str) -> Address {
+        Address::of_host(host, 4000)
+    }
+
+    #[test]
+    fn a_peer_names_no_address_that_is_more_local_than_its_own() {
+        for (source, named, is_allowed) in [
+            ("127.0.0.1", "127.0.0.1", true),
+            ("localhost", "127.0.0.1", true),
+            ("boot.example", "10.0.0.2", true),
+            ("10.0.0.1", "192.0.2.1", true),
+            ("10.0.0.1", "::ffff:127.0.0.1", false),
+            ("192.0.2.1", "10.0.0.2", false),
+            ("192.0.2.1", "fd00::1", false),
+            ("127.0.0.1", "fe80::1", false),
+            ("127.0.0.1", "0.0.0.0", false),
+            ("127.0.0.1", "other.example", false),
+        ] {
+            assert_eq!(may_name(&at(source), &at(named)), is_allowed, "{source} names {named}");
+        }
+    }
+
+    #[test]
+    fn a_peer_that_listens_everywhere_is_found_where_it_was_seen() {
+        let remote = Address::of_host("10.0.0.7", 55_555);
+        let listeners = ["127.0.0.1", "0.0.0.0"].map(|host| at(host).multiaddr());
+
+        assert_eq!(listening_address(&listeners, &remote), Some(at("10.0.0.7")));
+        assert_eq!(listening_address(&listeners[..1], &remote), None);
+    }
+}
