@@ -206,3 +206,23 @@ fn status_names_the_links_that_a_recovery_needs() {
     nodes.push(net.start(3, &Vec::from_iter(&nodes)));
     net.check(&nodes, 3);
 }
+
+#[test]
+fn no_node_bridges_a_partition_silently() {
+    let net = Net { home: Home::new(), authorities: 0 };
+    let record = net.home.up(&["--bare", "--nodes", "2"]);
+    run(&net.home, "net partition n1");
+
+    run(&net.home, "net add");
+    let verdict = crate::kept::status(&net.home);
+    assert_eq!(verdict["problems"][0]["name"], "NoQuorum", "{verdict}");
+
+    let genesis = PathBuf::from(text(&record, "dir")).join("genesis.toml");
+    fs::copy(genesis, net.home.0.path().join("genesis.toml")).expect("copied");
+    let [first, second] = [0, 1].map(|index| &record["nodes"][index]["p2p"][0]);
+    let _outsider = net.start_with(9, &format!("peers = [{first}, {second}]"));
+    until("status names the bridge", || crate::kept::status(&net.home).to_string().contains("n9 bridges"));
+
+    run(&net.home, "net heal");
+    until("the network is healthy", || crate::kept::status(&net.home)["well"] == true);
+}

@@ -46,6 +46,7 @@ impl HealthSnapshot {
         }
         for guest in self.nodes.iter().filter(|node| !self.is_trusted(&node.account)) {
             verdict.notes.extend(self.note_about_guest(guest, best));
+            verdict.notes.extend(self.note_about_bridge(guest));
         }
 
         // Who is reachable? After a missed revert, a missing quorum is only a consequence.
@@ -97,6 +98,16 @@ impl HealthSnapshot {
                 .notes
                 .push(format!("{names} could not be asked; only links, votes and blocks were checked"));
         }
+    }
+
+    /// A note if a guest is connected to both ends of a link that was cut or muted. Injected faults do not cover it.
+    fn note_about_bridge(&self, guest: &Facts) -> Option<String> {
+        let ends = Vec::from_iter(guest.connected.iter().filter(|peer| self.is_trusted(peer)));
+        let mut pairs = ends.iter().flat_map(|from| ends.iter().map(move |to| (*from, *to)));
+        let (from, to) = pairs.find(|(from, to)| self.is_closed(from, to))?;
+
+        let [name, from, to] = [&guest.account, from, to].map(|account| self.name(account));
+        Some(format!("the peer {name} bridges the closed link from {from} to {to}; stop it to keep them apart"))
     }
 
     /// A note if a guest does not follow the chain of `best`. A guest never makes the network unhealthy.

@@ -142,6 +142,20 @@ impl Faults {
         }
     }
 
+    /// Cuts the links from the last of `nodes` to all that are parted from the node `model`, and returns those.
+    pub(crate) fn put_last_beside(&mut self, model: usize, nodes: usize) -> Vec<usize> {
+        let is_closed = |from, to| self.link(from, to).status != LinkStatus::Open;
+        let last = nodes - 1;
+        let parted = Vec::from_iter((0..last).filter(|&other| is_closed(model, other) || is_closed(other, model)));
+
+        let cut = Change { status: Some(LinkStatus::Cut), ..Change::default() };
+        for &other in &parted {
+            self.change(last, other, &cut);
+            self.change(other, last, &cut);
+        }
+        parted
+    }
+
     /// Opens all links; latency, jitter and loss do not change.
     pub fn open(&mut self, nodes: usize) {
         self.change_all(nodes, &Change { status: Some(LinkStatus::Open), ..Change::default() });

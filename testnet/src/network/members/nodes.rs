@@ -134,6 +134,7 @@ impl Members<'_> {
         new.folder().added().set().map_err(unwritable)?;
         self.record.nodes.push(new);
         folders::introduce(&self.record.nodes, &[]).map_err(unwritable)?;
+        let parted = self.keep_partition(&source).await?;
         let started = node::restart(self.record, self.record.nodes.len() - 1).await?;
         let source = node::connect(&source).await?;
 
@@ -142,12 +143,28 @@ impl Members<'_> {
         // The new node hears of transactions and mined blocks only through a connection.
         let running =
             self.record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running);
-        started.connected_to(&Vec::from_iter(running)).await?;
+        let reachable = running.filter(|node| !parted.contains(&node.name));
+        started.connected_to(&Vec::from_iter(reachable)).await?;
 
         if height > copied {
             node::agree(&[source, started.clone()], height, node::TIMEOUT).await?;
         }
         Ok(started.record)
+    }
+
+    /// Puts the newest node on the side of `source`, so that it does not bridge a partition. Returns the names of the
+    /// nodes on the other sides.
+    async fn keep_partition(&self, source: &NodeRecord) -> Result<Vec<String>, ApiError> {
+        let nodes = &self.record.nodes;
+        let mut faults = Faults::read(self.record).map_err(unwritable)?;
+        let source = nodes.iter().position(|node| node.name == source.name);
+        let parted = source.map_or_else(Vec::new, |source| faults.put_last_beside(source, nodes.len()));
+
+        if !parted.is_empty() {
+            faults.write(self.record).map_err(unwritable)?;
+            faults.send(self.record).await?;
+        }
+        Ok(parted.into_iter().map(|index| nodes[index].name.clone()).collect())
     }
 
     pub(super) async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {

@@ -99,7 +99,8 @@ impl NodeRecord {
         if new == old {
             return Ok(());
         }
-        files::replace(&self.folder().settings(), new.try_to_toml()?.as_bytes())
+        let file = self.folder().settings();
+        files::replace(&file, new.to_toml_replacing(&file)?.as_bytes())
     }
 }
 
