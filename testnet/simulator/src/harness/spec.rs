@@ -23,6 +23,7 @@ mod choices;
 pub(crate) mod isolate;
 pub(crate) mod limits;
 mod market;
+mod network_table;
 mod refusal;
 mod roster;
 pub(crate) mod tables;
@@ -100,7 +101,7 @@ pub struct NetworkSpec {
 
 /// The table `[network]` of a network file or a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(from = "network_table::NetworkTable")]
 pub struct NetworkSettings {
     /// The base set of parameters and block timing; by default `dev`.
     pub preset: Preset,
@@ -112,7 +113,6 @@ pub struct NetworkSettings {
     /// Parameters of the network, by name: `{ era_length = 40 }`.
     pub params: ParamTexts,
     /// Initial parameters for all subnets, by name.
-    #[serde(deserialize_with = "tables::params")]
     pub new_subnet: ParamTexts,
     /// The faults of every link between nodes: `latency_ms`, `jitter_ms` and `loss_percent`. Only a scenario or a
     /// simulated cluster can have them.
@@ -493,6 +493,8 @@ impl NetworkSpec {
             }
             genesis.subnets.push(subnet.genesis(netuid)?);
         }
+
+        self.add_election(&mut genesis)?;
 
         // The order of the last steps matters. `balances` reads the preset's accounts before they are replaced.
         // `add_market` comes last, because it adds up the TAO of all accounts, pools and root stakes.

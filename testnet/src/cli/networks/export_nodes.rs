@@ -52,8 +52,9 @@ pub(crate) struct ExportNodes {
     #[arg(long, value_name = "FILE")]
     setup: Option<PathBuf>,
     /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
-    #[arg(long, value_name = "MODE", default_value_t)]
-    consensus: ConsensusMode,
+    /// [default: that of the network file, or authority]
+    #[arg(long, value_name = "MODE")]
+    consensus: Option<ConsensusMode>,
     /// The time between two blocks, such as 250ms [default: `slot_ms` of the network file, or 12s]
     #[arg(long, value_name = "TIME", value_parser = block_time)]
     blocks: Option<u64>,
@@ -106,13 +107,12 @@ impl ExportNodes {
         let options = Options { folder: source.folder.clone(), ..Options::of(setup.clone()) };
         let neurons = options.check_processes().and_then(|()| options.neurons()).map_err(invalid)?;
 
-        let exported = export::write(&self.folder, &setup, self.consensus, &neurons, &hosts).map_err(
-            |error| match error.kind() {
+        let exported =
+            export::write(&self.folder, &setup, &neurons, &hosts).map_err(|error| match error.kind() {
                 io::ErrorKind::InvalidInput => invalid(error.to_string()),
                 _ => system(format!("cannot write the whole network into {}", self.folder.display()), &error)
                     .into(),
-            },
-        )?;
+            })?;
 
         if hosts.iter().any(|host| loopback(host).is_none()) {
             output.warn(
@@ -144,6 +144,9 @@ impl ExportNodes {
             0 => self.nodes.unwrap_or(network.authorities),
             count => u16::try_from(count).unwrap_or(u16::MAX),
         };
+        if let Some(mode) = self.consensus {
+            network.set_consensus(mode);
+        }
         setup
     }
 

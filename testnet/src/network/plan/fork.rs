@@ -21,7 +21,7 @@ use crate::network::{
 };
 use std::{cmp::Reverse, collections::BTreeMap};
 use taonet_chain::{
-    Genesis,
+    ConsensusMode, Genesis,
     genesis::{
         DEV_NETUID, DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts,
         extras::{FORKED_NETUID, REVISION},
@@ -169,6 +169,11 @@ impl Fork {
         let mut accounts = Vec::new();
         if let Some(setup) = setup {
             let described = setup.genesis().map_err(|error| error.to_string())?;
+            if described.consensus == ConsensusMode::Stake {
+                return Err(
+                    "a fork cannot start with elected authorities; remove `consensus` from the file".into()
+                );
+            }
             genesis = self.with_params(genesis, setup, &described)?;
             genesis.timing = described.timing;
             // The development accounts keep the fork's balances, which leave room below the maximum supply.

@@ -30,7 +30,7 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
 };
-use taonet_chain::{AccountId, ConsensusMode, DevOptions, Genesis, Keypair, Timing};
+use taonet_chain::{AccountId, Genesis, Keypair, Timing};
 use taonet_node::{
     config::{FILE_NAME, NodeFile, create_never_signed, save_key},
     files,
@@ -79,7 +79,6 @@ struct PlannedNode<'a> {
 pub(crate) fn write(
     folder: &Path,
     setup: &NetworkSpec,
-    consensus: ConsensusMode,
     neurons: &[NeuronRecord],
     hosts: &[String],
 ) -> io::Result<Exported> {
@@ -93,7 +92,7 @@ pub(crate) fn write(
 
     let authorities = Vec::from_iter(nodes.iter().map(|node| node.key.account()));
     let mut keyring = Keyring::new(setup)?;
-    let mut genesis = genesis(setup, consensus)?;
+    let mut genesis = genesis(setup)?;
     keyring.replace_accounts(&mut genesis, &authorities)?;
     genesis.id = format!("taonet-{}", hex::encode(&genesis.sudo.0[..3]));
     genesis.build().map_err(invalid)?;
@@ -113,16 +112,9 @@ pub(crate) fn write(
 }
 
 /// The genesis of a description, still with its public keys.
-fn genesis(setup: &NetworkSpec, consensus: ConsensusMode) -> io::Result<Genesis> {
+fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
     let mut genesis = setup.genesis().map_err(invalid)?;
     add_new_settings(&mut genesis);
-
-    // Elected authorities get the same root stakes as in the development preset.
-    let options = DevOptions { authorities: setup.network.authorities, consensus, ..DevOptions::default() };
-    let mut stakes = Genesis::dev(options).root.stakes;
-    stakes.retain(|stake| genesis.authorities.iter().any(|authority| authority.account == stake.hotkey));
-    genesis.root.stakes.extend(stakes);
-    genesis.consensus = consensus;
 
     let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
     let timeouts = if slot_ms < SLOW_BLOCKS_MS { Timing::DEV } else { Timing::MAINNET };

@@ -1,4 +1,4 @@
-//! `taonet export nodes`, whose networks run as real processes.
+//! `taonet export nodes`, whose networks run as real processes, and elected authorities in a network file.
 
 use super::{Background, ip, status};
 use crate::home::{Home, TAONET, nodes, number, refused, run, said, text, until};
@@ -16,7 +16,7 @@ use taonet_node::{Config, config::load_key};
 /// Unlike the default network in every respect. Bob's public key is also that of n0.
 const NETWORK: &str = r#"
 runtime = "latest"
-network = { authorities = 2, slot_ms = 100, params = { era_length = 10 } }
+network = { authorities = 2, consensus = "stake", slot_ms = 100, params = { era_length = 10 } }
 account = [{ name = "whale", balance = "50000" }]
 
 [[subnet]]
@@ -133,7 +133,8 @@ fn the_default_is_four_nodes_on_this_computer_with_twelve_second_blocks() {
 
 #[test]
 fn other_hosts_are_open_to_peers_but_not_to_clients() {
-    let export = Export::new(Some(NETWORK), "--hosts a.example,192.0.2.7,A.example --blocks 2s");
+    let export =
+        Export::new(Some(NETWORK), "--hosts a.example,192.0.2.7,A.example --consensus authority --blocks 2s");
     let Config { settings, genesis, .. } = export.config(2);
 
     assert_eq!(settings.p2p.listen, ["/ip4/0.0.0.0/tcp/30334"]);
@@ -143,15 +144,16 @@ fn other_hosts_are_open_to_peers_but_not_to_clients() {
 
     // The flags override the file.
     assert_eq!(genesis.authorities.len(), 3);
+    assert_eq!(genesis.consensus, ConsensusMode::Authority);
     assert_eq!(genesis.timing.slot_ms, 2_000);
 }
 
 #[test]
 fn no_account_can_be_derived_from_the_network_file() {
     let file = format!("{NETWORK}market = true");
-    let export = Export::new(Some(&file), "--consensus stake");
+    let export = Export::new(Some(&file), "");
     let genesis = export.config(0).genesis;
-    let other = Export::new(Some(&file), "--consensus stake").config(0).genesis;
+    let other = Export::new(Some(&file), "").config(0).genesis;
     assert!(accounts(&genesis).len() > 15 && accounts(&genesis).is_disjoint(&accounts(&other)));
 
     // Each saved key is private, and plays a part.
@@ -207,10 +209,11 @@ fn a_mistake_writes_nothing_and_no_key_is_overwritten() {
     }
     for (file, says) in [
         ("network.preset = 'localnet'", "needs its public keys"),
-        ("network = { preset = 'mainnet', authorities = 2 }", "min_authorities"),
+        ("network.consensus = 'steak'", "`stake`"),
+        ("network = { preset = 'mainnet', authorities = 2, consensus = 'stake' }", "min_authorities"),
         ("[[subnet]]\nname = 's'\nminers = [{ name = 'm', command = 'true', sdk = true }]", "official SDK"),
     ] {
-        refused(&home, &format!("{export} --consensus stake --setup {}", write_file(&home, file)), says);
+        refused(&home, &format!("{export} --setup {}", write_file(&home, file)), says);
     }
     assert!(!dir.exists());
 
@@ -266,7 +269,7 @@ fn nodes_are_new_at_their_first_start_and_never_again() {
 
 #[test]
 fn exported_and_new_neurons_earn_and_stake_elects_the_authorities() {
-    let export = Export::new(Some(NETWORK), &format!("--consensus stake {}", own_hosts(202, 2)));
+    let export = Export::new(Some(NETWORK), &own_hosts(202, 2));
     let _nodes = [export.start(0), export.start(1)];
     let _neurons = [export.start_script("ann"), export.start_script("first")];
 
@@ -293,4 +296,19 @@ fn powers(list: &Value, account: &str) -> (u64, u64) {
     let seats = list["accounts"].as_array().unwrap_or_else(|| panic!("no authorities in {list}"));
     let own = seats.iter().position(|seat| seat["account"] == account).expect("a seat");
     (number(&seats[own], "power"), number(&seats[1 - own], "power"))
+}
+
+#[test]
+fn a_network_file_elects_its_authorities() {
+    let home = Home::new();
+    let network = home.up(&["--setup", &write_file(&home, NETWORK), "--bare"]);
+    let powers = || powers(&run(&home, "authorities list"), text(&network["nodes"][0], "authority"));
+
+    let (own, other) = powers();
+    assert_eq!(own * 11, other * 10);
+
+    run(&home, "stake add --netuid 0 --key whale --hotkey //Bob --amount 5000");
+    run(&home, "dev mine 21");
+    let (own, other) = powers();
+    assert!(own > other);
 }

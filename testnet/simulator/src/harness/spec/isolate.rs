@@ -3,7 +3,7 @@
 //! The structs of a description cannot get new fields. So the key is taken out of the text before serde reads it, and
 //! is kept as an entry of [`NetworkSettings::params`] that never reaches the genesis.
 
-use super::{HarnessError, NetworkSettings};
+use super::{HarnessError, NetworkSettings, network_table::CONSENSUS};
 use taonet_chain::genesis::ParamTexts;
 use toml::{
     Table,
@@ -29,6 +29,7 @@ impl NetworkSettings {
     pub fn chain_params(&self) -> ParamTexts {
         let mut params = self.params.clone();
         params.remove(ENTRY);
+        CONSENSUS.remove(&mut params);
         params
     }
 }

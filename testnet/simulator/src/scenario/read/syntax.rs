@@ -110,7 +110,9 @@ fn hint(text: &str, at: usize, message: &str) -> Option<String> {
         (_, Some("nodes" | "authorities")) => {
             "the number of nodes is `authorities`, under [network]".to_owned()
         }
-        (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link"))) if mentions("network") => {
+        (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link" | "consensus")))
+            if mentions("network") =>
+        {
             format!("`{key}` belongs under [network]")
         }
         // Serde does not know this key, so its own list lacks it.
