@@ -135,14 +135,29 @@ pub enum Error {
     Invariant { height: u64, violation: taonet_chain::Error },
     /// The authorities decided a block that this node finds invalid. This node has a different state or runs a
     /// different program.
-    #[error("the authorities decided block {height}, but this node cannot execute it: {reason}")]
+    #[error("the authorities decided block {height}, but {}", why_halted(reason))]
     Halted { height: u64, reason: taonet_chain::Error },
     /// A bug, or a state that this program did not write.
     #[error("internal error: {0}")]
     Internal(String),
 }
 
+fn why_halted(reason: &taonet_chain::Error) -> String {
+    match reason {
+        taonet_chain::Error::NotNext => "it belongs to another history than this node's blocks".to_owned(),
+        _ => format!("this node cannot execute it: {reason}"),
+    }
+}
+
 impl Error {
+    /// The height of the node's last block, if it has stopped because the next one has another parent.
+    pub(crate) fn end_of_own_history(&self) -> Option<u64> {
+        match self {
+            Error::Halted { height, reason: taonet_chain::Error::NotNext } => Some(height.saturating_sub(1)),
+            _ => None,
+        }
+    }
+
     pub(crate) fn config(file: &Path, sentence: impl ToString, remedy: impl Into<String>) -> Error {
         Error::config_at(file, None, sentence, remedy)
     }
@@ -212,6 +227,10 @@ impl Error {
             Error::Halted { reason: taonet_chain::Error::NotTrusted, .. } => {
                 "check --trust; if that block is correct, a peer sent a false history: move the database away and \
                  sync from other peers"
+            }
+            Error::Halted { reason: taonet_chain::Error::NotNext, .. } => {
+                "the folders of some nodes were probably deleted or restored from a backup. Both histories are kept. \
+                 Choose one, and on each node that has the other, move the folder `db` aside and start the node again"
             }
             Error::Halted { .. } => {
                 "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of the \

@@ -98,9 +98,12 @@ pub(crate) async fn run_with(
     let failed = |error: &Error| health::note_end(&config.dir, Some(error));
     let mut stop = pin!(stop);
 
-    // The loop repeats only for a joined node whose network has been started anew.
+    let mut set_aside = None;
+
+    // The loop repeats only for a joined node whose network has been started anew, or restored from a backup.
     loop {
-        let mut node = start(config.clone(), Some(options), syncs).await.inspect_err(failed)?;
+        let mut node =
+            start_after(set_aside, config.clone(), Some(options), syncs).await.inspect_err(failed)?;
         for address in &node.substrate {
             tracing::info!("the Substrate endpoint is on {address}");
         }
@@ -109,7 +112,14 @@ pub(crate) async fn run_with(
         let following = node.joined.as_ref().map(|follower| follower.follow(port));
         let outdated = tokio::select! {
             () = &mut stop => None,
-            error = end_reason(&mut node.driver_thread.ended) => return Err(error).inspect_err(failed),
+            error = end_reason(&mut node.driver_thread.ended) => {
+                set_aside = error.end_of_own_history().filter(|_| node.joined.is_some());
+                if set_aside.is_none() {
+                    return Err(error).inspect_err(failed);
+                }
+                tracing::warn!("{error}; the node keeps them aside, and fetches the network's chain");
+                Some(Team::load(&config.dir).map(Option::unwrap_or_default))
+            }
             Some(outdated) = OptionFuture::from(following) => Some(outdated),
         };
 
@@ -137,7 +147,13 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
 
 /// Opens the ports and the database, connects to the peers, and starts the driver and the servers. Without `options`,
 /// the node has no Substrate endpoint.
-pub(crate) async fn start(
+pub(crate) async fn start(config: Config, options: Option<&Options>, syncs: Syncs) -> Result<Handle, Error> {
+    start_after(None, config, options, syncs).await
+}
+
+/// Like [`start`]. `set_aside` is the last block of another history that the node has just given up.
+async fn start_after(
+    set_aside: Option<u64>,
     mut config: Config,
     options: Option<&Options>,
     syncs: Syncs,
@@ -198,7 +214,7 @@ pub(crate) async fn start(
     });
 
     let reader = Arc::new(StateReader::new(store.reader()));
-    let monitor = Monitor::new(&context.name, &peers, context.metrics.clone());
+    let monitor = Monitor::new(&context.name, &peers, context.metrics.clone(), set_aside);
     let remembering = known_peers::keep(config.dir.clone(), peers.learned.clone());
     let inputs = DriverInputs {
         store,
@@ -450,7 +466,8 @@ impl Handle {
         drop(self.joined);
         // The driver may have ended already.
         let _ = self.driver_thread.stop.send(());
-        let result = self.driver_thread.ended.await;
+        let ended = self.driver_thread.ended;
+        let result = if ended.is_terminated() { Ok(Ok(())) } else { ended.await };
         let _ = self.server.await;
         result.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
     }

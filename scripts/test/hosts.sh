@@ -103,6 +103,23 @@ at 10.0.0.1 down team
 printf 'address delete 10.0.0.11/24 dev eth0\naddress add 10.0.0.1/24 dev eth0\n' | ip -netns 10.0.0.1 -batch -
 wait
 
+say "four hosts find each other through a bootnode, and outlive it"
+taonet --quiet export nodes own --blocks 250ms --hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4,10.0.0.5 >/dev/null 2>&1
+sed -i 's|^peers = .*|bootnodes = ["/ip4/10.0.0.5/tcp/30333"]|' own/n[0-3]/node.toml
+sed -i '/^peers = /d' own/n4/node.toml
+for number in 1 2 3 4 5; do on 10.0.0.$number taonet node --dir own/n$((number - 1)); done
+for number in 1 2 3 4 5; do awaits 10.0.0.$number '"peers": 4'; done
+for number in 1 2 3 4 5; do
+    ip netns exec 10.0.0.$number curl -fsS --noproxy '*' --retry 60 --retry-delay 1 127.0.0.1:9850/health >/dev/null
+done
+kill "$(cat 10.0.0.5.pid)"
+awaits 10.0.0.1 '"peers": 3'
+sent=$(at 10.0.0.1 --json --yes --rpc 127.0.0.1:9850 wallet transfer -k own/keys/sudo --to //Zed --amount 1)
+at 10.0.0.4 --rpc 127.0.0.1:9850 wait block "$(echo "$sent" | grep -m1 '"height"' | tr -dc 0-9)" >/dev/null
+at 10.0.0.4 --json --rpc 127.0.0.1:9850 wallet balance //Zed | grep -q '"balance": 1000000000'
+for number in 1 2 3 4; do kill "$(cat 10.0.0.$number.pid)"; done
+wait
+
 page=$(code 5 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
 eval "$page"
 

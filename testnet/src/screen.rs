@@ -82,6 +82,8 @@ pub struct Screen {
     pinned: Option<String>,
     /// When [`Screen::long_progress`] may print its next line, in seconds since the start.
     next_line: f64,
+    /// Asks the user a yes-or-no question; `None` if nobody can answer.
+    ask: fn(&str) -> Option<bool>,
 }
 
 impl Screen {
@@ -97,7 +99,22 @@ impl Screen {
             status: false,
             pinned: None,
             next_line: 2.0,
+            ask: |_| None,
         }
+    }
+
+    /// Lets the screen ask questions with `ask`, unless it is quiet or the user has already said yes to all.
+    pub(crate) fn asking(mut self, ask: fn(&str) -> Option<bool>, yes: bool) -> Screen {
+        if !yes && !self.quiet {
+            self.ask = ask;
+        }
+        self
+    }
+
+    /// Whether the user answers a question with no.
+    pub(crate) fn declines(&mut self, question: &str) -> bool {
+        self.end_status();
+        (self.ask)(question) == Some(false)
     }
 
     /// Seconds since the command started.

@@ -14,6 +14,9 @@
 //! 5. *Nothing signed.* A node votes without these rules if the operator says that its key is new, if it begins a chain
 //!    alone, or if it is new to its branch and has caught up with a witness.
 //!
+//! Rules 2 and 3 believe witnesses, and a witness that was wrongly told that it is new knows nothing. So neither rule
+//! lets a node vote below its own last signature, except for the locked block that it had decided just before.
+//!
 //! `rejoin` runs when the replica opens, and again after each status and each answer, so it must be safe to repeat. It
 //! lets the node vote by logging `Joined` or `Rejoined`, from which `wal.rs` sets the `SigningState` (`signing.rs`).
 //! The way back between two heights (rule 2) is `next_log`, which is asked whenever a block is committed or a snapshot
@@ -35,6 +38,8 @@ pub enum Rejoining {
     InProgress,
     /// Authorities with a quorum have lost their logs, so only an operator can resume the chain.
     QuorumLost,
+    /// All have answered, but none has the blocks up to this node's last signature.
+    BelowLastSigned,
 }
 
 impl<S: Store> Replica<S> {
@@ -49,6 +54,11 @@ impl<S: Store> Replica<S> {
             SigningState::Voting | SigningState::NewToBranch => None,
             SigningState::InheritedLock => Some(Rejoining::InProgress),
             SigningState::Lost if self.has_lost_quorum() => Some(Rejoining::QuorumLost),
+            SigningState::Lost
+                if self.all_level_answers().is_some_and(|all| self.contradicts_last_signed(&all)) =>
+            {
+                Some(Rejoining::BelowLastSigned)
+            }
             SigningState::Lost => {
                 let silent: Vec<NodeId> = self.other_authorities().filter(|id| self.is_silent(id)).collect();
                 Some(if silent.is_empty() { Rejoining::InProgress } else { Rejoining::WaitsFor(silent) })
@@ -63,7 +73,7 @@ impl<S: Store> Replica<S> {
         let behind = self.recall.witnesses.iter().filter(|(_, height)| **height < self.height());
         let is_past_the_loss = self.is_quorum(behind.map(|(witness, _)| witness));
 
-        let state = if is_past_the_loss { SigningState::Voting } else { self.signing };
+        let state = if is_past_the_loss && !self.was_further() { SigningState::Voting } else { self.signing };
         state.initial_log(self.me)
     }
 
@@ -88,9 +98,11 @@ impl<S: Store> Replica<S> {
     /// Rejoins within the height in progress (rule 3). It usually takes several calls: the first one that has all
     /// answers abstains, and a later one finds that the witnesses have left those rounds.
     fn rejoin_after_abstaining(&mut self) {
-        let answers = self.other_authorities().map(|authority| self.level_answer(&authority));
-        let Some(answers) = answers.collect::<Option<Vec<Recollection>>>() else { return };
+        let Some(answers) = self.all_level_answers() else { return };
         if self.lacks_witnesses() {
+            return;
+        }
+        if self.contradicts_last_signed(&answers) {
             return;
         }
 
@@ -113,6 +125,18 @@ impl<S: Store> Replica<S> {
         } else if all_have_moved_on {
             self.append_to_wal_and_handle(WalEntry::Rejoined { round: first_round, locked });
         }
+    }
+
+    /// The answers of all other authorities about the height in progress; `None` if one is missing.
+    fn all_level_answers(&self) -> Option<Vec<Recollection>> {
+        self.other_authorities().map(|authority| self.level_answer(&authority)).collect()
+    }
+
+    /// Whether this node has signed further on than these answers can explain. It may have been the only one to decide
+    /// the height in progress, but then a witness is locked on that block.
+    fn contradicts_last_signed(&self, answers: &[Recollection]) -> bool {
+        let is_locked = answers.iter().any(|answer| answer.remembers && answer.locked_round.is_some());
+        self.has_signed_above(self.height().saturating_add(is_locked.into()))
     }
 
     /// Whether the node cannot have signed anything that it has forgotten (rule 5).
@@ -146,7 +170,12 @@ impl<S: Store> Replica<S> {
 
     /// Whether the note outside the database says that this node has signed at a later height.
     fn was_further(&self) -> bool {
-        self.last_signed().is_some_and(|last| last.height > self.height())
+        self.has_signed_above(self.height())
+    }
+
+    fn has_signed_above(&self, height: u64) -> bool {
+        self.last_signed()
+            .is_some_and(|last| last.branch >= self.config.network.branch && last.height > height)
     }
 
     /// Whether a quorum can do without all witnesses, and so may have decided blocks of which they know nothing.

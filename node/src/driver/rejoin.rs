@@ -171,6 +171,12 @@ impl Driver {
                  has, and waits; `taonet status` shows who has how many blocks, and `taonet net recover` resumes the \
                  chain"
             ),
+            Some(Rejoining::BelowLastSigned) => tracing::error!(
+                "this key has signed at height {}, but no authority has a block after {}, so this node does not vote; \
+                 put back a database that has those blocks, or give them up with `taonet net recover`",
+                self.replica.last_signed().map_or(0, |last| last.height),
+                self.replica.head().height
+            ),
             Some(_) if before.is_none() => tracing::warn!(
                 "this authority does not know what its key has signed; it votes again as soon as all other authorities \
                  have answered, or have decided two blocks without it"

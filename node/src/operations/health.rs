@@ -12,6 +12,7 @@ mod lost_quorum;
 mod problem;
 mod progress;
 mod snapshot;
+mod tail;
 mod verdict;
 
 pub(crate) mod monitor;
@@ -41,10 +42,19 @@ pub fn needs_sync(dir: &Path) -> bool {
     dir.join(NEEDS_SYNC).exists()
 }
 
+/// What that file says if the node has met another history than its own.
+const OTHER_HISTORY: &[u8] = b"another history\n";
+
+/// Whether the node in this folder exited because its peers have another history.
+pub fn met_other_history(dir: &Path) -> bool {
+    fs::read(dir.join(NEEDS_SYNC)).is_ok_and(|reason| reason == OTHER_HISTORY)
+}
+
 /// Updates the marker file of [`needs_sync`]. `end` is the error with which the node exits, or `None` when it starts.
 pub(crate) fn note_end(dir: &Path, end: Option<&Error>) {
     let file = dir.join(NEEDS_SYNC);
     let noted = match end {
+        Some(error) if error.end_of_own_history().is_some() => files::replace(&file, OTHER_HISTORY),
         Some(Error::Corrupt { .. } | Error::Halted { .. }) => files::replace(&file, b""),
         Some(Error::Config { file: cause, .. }) if *cause == dir.join(DATABASE_NAME) => {
             files::replace(&file, b"")

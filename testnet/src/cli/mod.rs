@@ -21,8 +21,10 @@ mod offline;
 mod output;
 mod pipe;
 
-use crate::network::{process::open_files, wrap};
-use crate::screen::wrapping::{fit_log, stderr_width, stdout_width};
+use crate::{
+    network::{process::open_files, wrap},
+    screen::wrapping::{fit_log, stderr_width, stdout_width},
+};
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
@@ -183,7 +185,7 @@ pub fn run() -> ExitCode {
             let Some(tip) = help::tip(&line, &commands, &error) else {
                 stdout::exit_with(&help::without_far_suggestion(error))
             };
-            Output { json: words.iter().any(|word| word == "--json"), quiet: false }.error(&tip);
+            Output { json: words.iter().any(|word| word == "--json"), quiet: false, yes: false }.error(&tip);
             std::process::exit(tip.exit_code.into())
         })
     };

@@ -417,6 +417,8 @@ pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, A
         return Err(stuck(&node.name, &node.log));
     }
 
+    record.rebuild_deleted_nodes().map_err(system)?;
+
     // The node has stopped, so whatever answers now is another process, which clients would mistake for the node.
     if node.endpoint().connect().await.is_ok() {
         let address = node.api_access().0;

@@ -292,3 +292,35 @@ fn a_shared_network_that_was_renamed_says_that_it_is_not_shared() {
     assert!(talk(&home, "up -d --name b --no-sync").contains(&hint));
     assert!(run(&home, "status")["notes"].to_string().contains(&hint));
 }
+
+#[test]
+fn the_deleted_folder_of_a_node_is_written_again() {
+    let home = network("--blocks instant");
+    run(&home, FUND);
+    run(&home, "dev checkpoint early");
+
+    for (stop, start) in [("down --keep", "up -d --name a --no-sync"), ("net kill n2", "net restart n2")] {
+        run(&home, stop);
+        fs::remove_dir_all(home.0.path().join("a/n2")).expect("deleted");
+        run(&home, start);
+        is_one_chain(&home);
+    }
+    run(&home, "dev revert early");
+    is_one_chain(&home);
+}
+
+#[test]
+fn status_offers_a_checkpoint_when_all_databases_are_lost() {
+    let home = network("--blocks instant --nodes 2");
+    run(&home, "dev fund //Yan 7");
+    run(&home, "dev checkpoint early");
+    run(&home, "net kill n0 n1");
+    for node in ["a/n0/db", "a/n1/db"] {
+        fs::remove_dir_all(home.0.path().join(node)).expect("deleted");
+    }
+
+    refused(&home, "net restart all", "taonet dev revert early");
+    assert!(status(&home).to_string().contains("taonet dev revert early"));
+    run(&home, "dev revert early");
+    assert_eq!(run(&home, "wallet balance //Yan")["balance"], 7_000_000_000u64);
+}

@@ -68,6 +68,25 @@ fn a_node_votes_after_the_first_height_that_a_quorum_of_witnesses_had_not_reache
 }
 
 #[test]
+fn witnesses_that_believe_the_chain_new_let_nobody_vote_below_its_last_signature() {
+    let (_, blocks) = decided_chain(6);
+    let last_signed = Some(LogPosition { branch: 0, height: 4, checksum: 1 });
+    let mut node = wiped(Surroundings { last_signed, ..Surroundings::default() });
+    for peer in 1..FOLLOWER {
+        let witness = Recollection { height: 1, unreached_round: 1, ..Recollection::of_old_node(NOW) };
+        node.receive(peer, Message::Recollection(witness));
+    }
+    assert_eq!(node.replica.rejoining(), Some(Rejoining::BelowLastSigned));
+
+    for CommittedBlock { block, certificate } in blocks {
+        assert_eq!(node.replica.signing_key().is_some(), node.replica.height() > 4);
+        assert_eq!(node.replica.execute(block.id(), block.clone()), Ok(()));
+        node.replica.current.certificate = Some(certificate);
+        node.replica.commit(block.id());
+    }
+}
+
+#[test]
 fn an_answer_covers_every_message_of_the_asker_that_the_node_keeps() {
     let mut node = TestReplica::started(4, 0);
     node.receive(1, Message::Vote(node.vote(1, VoteKind::Prevote, 3, None)));

@@ -156,6 +156,10 @@ impl HealthSnapshot {
                 problem(ErrorName::NodePaused, "is paused", self.command(&format!("net resume {name}")))
             }
             Process::NeedsSync if is_only_node => self.only_copy_is_lost(member),
+            Process::NeedsSync if self.recorded.on_other_history.contains(account) => {
+                let what = "has stopped, because its peers have another history; both are kept";
+                problem(ErrorName::NodeDown, what, self.sync_again(account)).with_restart(true)
+            }
             Process::NeedsSync if has_other_copy => {
                 problem(ErrorName::NodeDown, "cannot go on with its database", self.sync_again(account))
                     .with_restart(true)

@@ -114,7 +114,17 @@ impl HealthSnapshot {
         if !missing.is_empty() {
             parts.push(format!("no answer from {}", missing.join(" ")));
         }
+        if let Some((peer, height)) = self.longer_claim() {
+            parts.push(format!("{} claims block {height}", self.name(peer)));
+        }
         parts.join(", ")
+    }
+
+    /// The highest block that a peer has claimed, if no node that has answered has it.
+    fn longer_claim(&self) -> Option<(&AccountId, &u64)> {
+        let longest = self.copies().longest.map_or(0, |node| node.height);
+        let claims = self.hearsay.0.claimed_heights.iter().filter(|(_, height)| **height > longest);
+        claims.max_by_key(|(_, height)| **height)
     }
 
     /// The problem of a network that [has lost its quorum](HealthSnapshot::has_lost_quorum).
@@ -138,7 +148,18 @@ impl HealthSnapshot {
             ),
         };
 
-        if !is_complete {
+        if let (None, Some(name)) = (longest, &self.recorded.last_checkpoint) {
+            let flag = &self.recorded.flag;
+            remedy =
+                format!("go back to the checkpoint {name} with taonet dev revert {name}{flag}, or {remedy}");
+        }
+
+        if let Some((peer, _)) = self.longer_claim() {
+            let peer = self.name(peer);
+            remedy = format!(
+                "wait while the nodes fetch the blocks of {peer}; if none arrive, check its link, or stop it"
+            );
+        } else if !is_complete {
             // Without backticks, no script takes the last resort for a command that it should run.
             remedy = format!(
                 "bring back the nodes that do not answer, because they may have more blocks: start each node that \

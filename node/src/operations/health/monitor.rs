@@ -13,7 +13,9 @@
 //! path is `verdict`, `survey`, `ask_peers`. This module only collects the facts; `HealthSnapshot::verdict` in
 //! `verdict.rs` judges them. A *follower* is a peer that is not an authority.
 
-use super::{FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, snapshot::HealthSnapshot};
+use super::{
+    FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, snapshot::HealthSnapshot, tail::Tail,
+};
 use crate::operations::telemetry::Metrics;
 use axum::{
     Json, Router,
@@ -23,6 +25,7 @@ use axum::{
     },
     routing::get,
 };
+use borsh::{BorshDeserialize, BorshSerialize};
 use futures::future::{BoxFuture, FutureExt, join_all};
 use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
 use taonet_chain::{AccountId, encoding::to_borsh};
@@ -79,6 +82,14 @@ impl FactSources {
     }
 }
 
+/// What a node answers when a peer asks for its facts.
+#[derive(BorshSerialize, BorshDeserialize)]
+struct Report {
+    facts: Facts,
+    /// The last block of another history, if the node has set one aside since its process started.
+    set_aside: Tail<Option<u64>>,
+}
+
 /// A request for a peer's facts that has not been answered yet.
 struct Question {
     asked_at: Instant,
@@ -131,7 +142,12 @@ pub(crate) struct Monitor {
 
 impl Monitor {
     /// Creates the monitor, and starts answering the peers' requests for this node's facts.
-    pub(crate) fn new(name: &str, network: &Network, metrics: Metrics) -> Arc<Monitor> {
+    pub(crate) fn new(
+        name: &str,
+        network: &Network,
+        metrics: Metrics,
+        set_aside: Option<u64>,
+    ) -> Arc<Monitor> {
         let own = FactSources {
             name: name.to_owned(),
             observer: Observer::default(),
@@ -141,7 +157,9 @@ impl Monitor {
         };
 
         let sources = own.clone();
-        network.reports.offer(move || sources.facts().map(|facts| to_borsh(&facts)));
+        network.reports.offer(move || {
+            sources.facts().map(|facts| to_borsh(&Report { facts, set_aside: Tail(set_aside) }))
+        });
 
         let last = Mutex::new(Survey {
             began: Instant::now(),
@@ -168,6 +186,10 @@ impl Monitor {
             let mut snapshot = self.ask_peers(&mut last).await;
             snapshot.names = authority_names(&snapshot, &last.snapshot);
             snapshot.note_unheard(self.own.observer.unheard_authorities());
+
+            let mut claimed_heights = self.own.observer.claimed_heights();
+            claimed_heights.retain(|peer, _| snapshot.facts(peer).is_none());
+            snapshot.hearsay.0.claimed_heights = claimed_heights;
 
             last.began = began;
             last.snapshot = snapshot;
@@ -200,8 +222,13 @@ impl Monitor {
             match reply {
                 // The facts of another version cannot be decoded. That peer is known only by its connection.
                 Reply::Report(report) => {
-                    let facts = report.and_then(|bytes| borsh::from_slice::<Facts>(&bytes).ok());
-                    snapshot.nodes.extend(facts.filter(|facts| facts.account == peer));
+                    let report = report.and_then(|bytes| borsh::from_slice::<Report>(&bytes).ok());
+                    if let Some(Report { facts, set_aside }) =
+                        report.filter(|report| report.facts.account == peer)
+                    {
+                        snapshot.nodes.push(facts);
+                        snapshot.hearsay.0.set_aside.extend(set_aside.0.map(|height| (peer, height)));
+                    }
                 }
                 Reply::Pending(question) => {
                     if question.asked_at.elapsed() > SILENT_TIME || last.snapshot.silent.contains(&peer) {

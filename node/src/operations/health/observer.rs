@@ -46,6 +46,8 @@ struct Observed {
     /// The peers that have sent a message since [`Observer::take_heard`] was last called.
     heard: BTreeSet<AccountId>,
     unheard_authorities: BTreeSet<AccountId>,
+    /// The last block of each peer according to its status, while this node is recovering.
+    claimed_heights: BTreeMap<AccountId, u64>,
 }
 
 /// The transaction of [`Facts::waiting`], and when it was first seen.
@@ -100,6 +102,10 @@ impl Observer {
         locked(&self.0).as_ref().map(|observed| observed.unheard_authorities.clone()).unwrap_or_default()
     }
 
+    pub(crate) fn claimed_heights(&self) -> BTreeMap<AccountId, u64> {
+        locked(&self.0).as_ref().map(|observed| observed.claimed_heights.clone()).unwrap_or_default()
+    }
+
     /// The facts, without the name and the links; `None` until the replica is open.
     pub(crate) fn facts(&self) -> Option<Facts> {
         let last = locked(&self.0);
@@ -147,6 +153,7 @@ impl Observed {
             refused: BTreeMap::new(),
             heard: BTreeSet::new(),
             unheard_authorities: BTreeSet::new(),
+            claimed_heights: BTreeMap::new(),
         }
     }
 
@@ -189,6 +196,12 @@ impl Observed {
         self.refused.retain(|_, at| now < *at + REFUSAL_MEMORY);
         self.unheard_authorities = replica.unheard_authorities();
         self.renewed_at = now;
+
+        self.claimed_heights.clear();
+        if !replica.guard().is_open() {
+            self.claimed_heights
+                .extend(replica.peer_heights().map(|(peer, next)| (peer, next.saturating_sub(1))));
+        }
 
         let facts = &mut self.facts;
         facts.branch = config.network.branch;

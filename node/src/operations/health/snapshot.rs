@@ -10,15 +10,17 @@
 //! This file has the queries and the texts of hints. The checks that use them are further methods of
 //! `HealthSnapshot`, in `verdict.rs` (start there), `absences.rs`, `progress.rs` and `lost_quorum.rs`.
 
-use super::distant::Distant;
-use super::facts::Facts;
-use super::problem::Problem;
+use super::{distant::Distant, facts::Facts, problem::Problem, tail::Tail};
 use crate::{
     ErrorName,
     config::{DATABASE_NAME, NEVER_SIGNED},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::{cmp::Reverse, collections::BTreeSet, path::PathBuf};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 use taonet_chain::{AccountId, text::quoted};
 
 /// A node whose name is longer, or has other characters than letters, digits and these, is shown by its account.
@@ -40,14 +42,25 @@ pub struct HealthSnapshot {
     pub silent: Vec<AccountId>,
     /// The names that authorities had when they last answered.
     pub names: Vec<(AccountId, String)>,
-    /// What votes show about the authorities that could not be asked. It must be the last field that is encoded.
-    pub distant: Distant,
+    /// This must be the last field that is encoded.
+    pub hearsay: Tail<Hearsay>,
     /// The nodes that were asked directly, if there were several.
     #[borsh(skip)]
     pub asked: Vec<AccountId>,
     /// Empty unless the network was started on this computer.
     #[borsh(skip)]
     pub recorded: Recorded,
+}
+
+/// What is known about other nodes besides their facts.
+#[derive(Clone, Debug, Default, PartialEq, BorshSerialize, BorshDeserialize)]
+pub struct Hearsay {
+    /// What votes show about the authorities that could not be asked.
+    distant: Distant,
+    /// The last blocks that peers have claimed to a recovering node, although they have not answered its survey.
+    pub(super) claimed_heights: BTreeMap<AccountId, u64>,
+    /// The guests that have set another history aside, each with the last block of that history.
+    pub(super) set_aside: BTreeMap<AccountId, u64>,
 }
 
 /// What the command line knows about a local network from its folder and its processes.
@@ -61,6 +74,10 @@ pub struct Recorded {
     pub closed: BTreeSet<(AccountId, AccountId)>,
     /// The checkpoint at which the nodes of the newest branch still are.
     pub checkpoint: Option<String>,
+    /// The newest checkpoint that all members have.
+    pub last_checkpoint: Option<String>,
+    /// The members that have ended because their peers have another history.
+    pub on_other_history: Vec<AccountId>,
     /// The guest nodes that have connected, each with its address for `peers`.
     pub guests: Vec<(AccountId, String)>,
     /// The last checkpoint from before guests got enough power as authorities to stop the chain.
@@ -132,7 +149,11 @@ impl HealthSnapshot {
         }
 
         self.names.extend(other.names);
-        self.distant.add(other.distant);
+
+        let Tail(Hearsay { distant, claimed_heights, set_aside }) = other.hearsay;
+        self.hearsay.0.distant.add(distant);
+        self.hearsay.0.claimed_heights.extend(claimed_heights);
+        self.hearsay.0.set_aside.extend(set_aside);
     }
 
     /// Whether a node has answered, has failed to, or is a member.
@@ -283,13 +304,13 @@ impl HealthSnapshot {
             let seats = own.authorities.iter().map(|seat| seat.id);
             authorities = seats.filter(|id| !own.prevotes.contains(id)).collect();
         }
-        self.distant = Distant::seen_at(own.account, authorities);
+        self.hearsay.0.distant = Distant::seen_at(own.account, authorities);
     }
 
     /// Whether a node that has not answered counts as connected to `group`, by way of others that have not either.
     fn is_heard_from_afar(&self, account: &AccountId, group: &[AccountId]) -> bool {
         self.facts(account).is_none()
-            && self.distant.is_heard(account, group)
+            && self.hearsay.0.distant.is_heard(account, group)
             && !self.have_all_answered(group)
     }
 

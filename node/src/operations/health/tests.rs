@@ -255,3 +255,16 @@ fn a_database_is_moved_aside_only_if_no_restart_can_help() {
         );
     }
 }
+
+#[test]
+fn nobody_is_advised_to_give_up_blocks_that_a_slow_peer_has_claimed() {
+    let mut snapshot = sound();
+    snapshot.nodes.pop();
+    all(&mut snapshot, |node| node.may_vote = false);
+    snapshot.hearsay.0.claimed_heights.insert(id(4), 3_000);
+
+    let sent: HealthSnapshot =
+        borsh::from_slice(&borsh::to_vec(&snapshot).expect("bytes")).expect("a snapshot");
+    let Problem { sentence, remedy, .. } = sent.lost_quorum_problem();
+    assert!(sentence.ends_with("claims block 3000") && !remedy.contains("recover"), "{sentence}; {remedy}");
+}

@@ -107,7 +107,9 @@ impl HealthSnapshot {
         let (from, to) = pairs.find(|(from, to)| self.is_closed(from, to))?;
 
         let [name, from, to] = [&guest.account, from, to].map(|account| self.name(account));
-        Some(format!("the peer {name} bridges the closed link from {from} to {to}; stop it to keep them apart"))
+        Some(format!(
+            "the peer {name} bridges the closed link from {from} to {to}; stop it to keep them apart"
+        ))
     }
 
     /// A note if a guest does not follow the chain of `best`. A guest never makes the network unhealthy.
@@ -130,6 +132,11 @@ impl HealthSnapshot {
             Some(format!("the peer {name} is on a fork, at block {height}"))
         } else if top.saturating_sub(height) > NOTE_AFTER_BLOCKS {
             Some(format!("the peer {name} has block {height} of {top}"))
+        } else if let Some(last) = self.hearsay.0.set_aside.get(&guest.account) {
+            Some(format!(
+                "the peer {name} had another history up to block {last}, and follows this network now. It keeps those \
+                 blocks in its folder, as db.outdated. That happens when an older copy of a network is restored"
+            ))
         } else {
             self.block_ahead(guest).map(|problem| problem.sentence)
         }

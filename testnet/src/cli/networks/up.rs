@@ -527,7 +527,7 @@ mod tests {
 
     #[test]
     fn the_mainnet_preset_has_its_own_pace() {
-        let output = Output { json: false, quiet: true };
+        let output = Output { json: false, quiet: true, yes: false };
         let refused = up(&["--preset", "mainnet", "--blocks", "manual"]).run(output).expect_err("a conflict");
         assert_eq!(refused.exit_code, EXIT_USAGE);
     }

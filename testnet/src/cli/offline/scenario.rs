@@ -587,7 +587,8 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let run = run(folder.path(), false, folder.path().join("a scenario.toml"));
         let verdict = folder.path().join("verdict.xml");
-        run.run(Output { json: false, quiet: true }).expect_err("the report's path is a file, not a folder");
+        run.run(Output { json: false, quiet: true, yes: false })
+            .expect_err("the report's path is a file, not a folder");
         let verdict = fs::read_to_string(verdict).expect("the JUnit report exists");
         assert!(verdict.contains("tests=\"1\" failures=\"0\" errors=\"0\""), "{verdict}");
     }

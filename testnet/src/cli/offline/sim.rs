@@ -384,7 +384,8 @@ impl Shard {
     /// index.
     pub(crate) fn print(self, work: String, result: Partial) {
         let work = format!("{work} in {} shards, taonet {}", self.count, env!("CARGO_PKG_VERSION"));
-        Output { json: true, quiet: true }.line(&ShardResult { shard: self, work, result }, String::new);
+        Output { json: true, quiet: true, yes: false }
+            .line(&ShardResult { shard: self, work, result }, String::new);
     }
 }
 

@@ -108,11 +108,13 @@ fn on_one_line(text: &str) -> String {
 pub(crate) struct Output {
     pub(crate) json: bool,
     pub(crate) quiet: bool,
+    /// Whether the user has answered all questions with yes.
+    pub(crate) yes: bool,
 }
 
 impl From<&Global> for Output {
     fn from(global: &Global) -> Output {
-        Output { json: global.json, quiet: global.quiet }
+        Output { json: global.json, quiet: global.quiet, yes: global.yes }
     }
 }
 
@@ -173,7 +175,7 @@ impl Output {
 
     /// Creates the screen that shows the progress of a command.
     pub(crate) fn screen(self) -> Screen {
-        Screen::new(self.quiet || self.json)
+        Screen::new(self.quiet || self.json).asking(ask, self.yes)
     }
 }
 

@@ -146,7 +146,8 @@ impl Faults {
     pub(crate) fn put_last_beside(&mut self, model: usize, nodes: usize) -> Vec<usize> {
         let is_closed = |from, to| self.link(from, to).status != LinkStatus::Open;
         let last = nodes - 1;
-        let parted = Vec::from_iter((0..last).filter(|&other| is_closed(model, other) || is_closed(other, model)));
+        let parted =
+            Vec::from_iter((0..last).filter(|&other| is_closed(model, other) || is_closed(other, model)));
 
         let cut = Change { status: Some(LinkStatus::Cut), ..Change::default() };
         for &other in &parted {

@@ -159,6 +159,14 @@ impl Survey {
         in_progress.unwrap_or(0).saturating_sub(copy.height + 1)
     }
 
+    /// What to ask the user if the chain was longer than any copy that is left. They may have a backup.
+    fn question_about_loss(&self) -> Option<String> {
+        let copy = self.furthest()?;
+        let lost = self.blocks_beyond(copy);
+
+        (lost > 0).then(|| format!("The chain had reached block {}, but no node has more than block {}. Give up the other {lost}?", copy.height + lost, copy.height))
+    }
+
     /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
     pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Resumed, ApiError> {
         let no_node = || ApiError::not_found("no node answers", "Start the nodes: `taonet net restart all`.");
@@ -226,7 +234,9 @@ pub(crate) async fn resume_if_safe(
         return Ok(None);
     }
 
-    if !survey.keeps_all_blocks() || !survey.have_caught_up() {
+    let is_declined =
+        |screen: &mut Screen| survey.question_about_loss().is_some_and(|text| screen.declines(&text));
+    if !survey.keeps_all_blocks() || !survey.have_caught_up() || is_declined(screen) {
         let is_chain_gone = survey.all_members_run() && survey.snapshot.copies().longest.is_none();
         return Ok(Some(NotResumed { problem: survey.snapshot.lost_quorum_problem(), is_chain_gone }));
     }

@@ -50,6 +50,8 @@ pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: 
         record.dir.parent().and_then(|home| fs::read_dir(home).ok()).into_iter().flatten().flatten();
     let has_neighbours = folders.filter(|folder| NetworkDir::at(folder.path()).record().exists()).count() > 1;
 
+    let on_other_history = record.nodes.iter().filter(|node| health::met_other_history(&node.dir));
+
     Recorded {
         members: record.nodes.iter().filter_map(|node| member(node, record.nodes.len() == 1)).collect(),
         vacant: vacancies(record, snapshot)
@@ -58,6 +60,8 @@ pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: 
             .collect(),
         closed: closed_links(record, &faults),
         checkpoint,
+        last_checkpoint: last_checkpoint(record),
+        on_other_history: on_other_history.filter_map(|node| node.authority.parse().ok()).collect(),
         guests: guests(record),
         before_seats: before_seats(record),
         flag: if has_neighbours { format!(" --network {}", quoted(&record.id)) } else { String::new() },
@@ -80,6 +84,21 @@ fn guests(record: &NetworkRecord) -> Vec<(AccountId, String)> {
 
     // Several nodes may list the same guest.
     BTreeSet::from_iter(text.lines().filter_map(parse_line)).into_iter().collect()
+}
+
+/// The name of the newest checkpoint that every node has.
+fn last_checkpoint(record: &NetworkRecord) -> Option<String> {
+    let folders = fs::read_dir(record.nodes.first()?.folder().checkpoints()).ok()?.flatten();
+    let time_and_name = |folder: fs::DirEntry| {
+        Some((folder.metadata().ok()?.modified().ok()?, folder.file_name().into_string().ok()?))
+    };
+    let is_everywhere =
+        |name: &str| record.nodes.iter().all(|node| node.folder().checkpoints().join(name).is_dir());
+
+    // A name with a dot belongs to a checkpoint that was not finished.
+    let complete =
+        folders.filter_map(time_and_name).filter(|(_, name)| !name.contains('.') && is_everywhere(name));
+    complete.max().map(|(_, name)| name)
 }
 
 /// The name of the newest checkpoint that was made automatically before guests got the power to stop the chain.

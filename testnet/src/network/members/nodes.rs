@@ -57,6 +57,7 @@ impl Members<'_> {
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
         }
 
+        self.record.rebuild_deleted_nodes().map_err(unwritable)?;
         let vacancies = Health::of(self.record).await.vacancies();
         let number = match vacancies.iter().find(|seat| Some(seat.name.as_str()) == name) {
             Some(seat) => seat.number,
@@ -183,6 +184,8 @@ impl Members<'_> {
         if leaving.is_empty() {
             return Ok(());
         }
+        self.record.rebuild_deleted_nodes().map_err(unwritable)?;
+
         // Another node restarts to take over the SDK's endpoint.
         if leaving.iter().any(|node| node.substrate.is_some()) {
             self.record.sharing().check_address()?;

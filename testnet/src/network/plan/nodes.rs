@@ -5,8 +5,14 @@
 //! `NodeRecord`. These functions write the settings, and the caller must write the network's record.
 //! `Ports::reserve(port)` returns that port if it is free, and a new one if it is taken or 0.
 
-use super::{Options, PlannedNode, key};
-use crate::network::{ports::Ports, stored::record::NodeRecord};
+use super::{Options, PlannedNode, invalid, key};
+use crate::network::{
+    ports::Ports,
+    stored::{
+        folders::copy_folder,
+        record::{NetworkRecord, NodeRecord},
+    },
+};
 use std::{
     fs, io,
     net::{Ipv4Addr, SocketAddr},
@@ -16,6 +22,7 @@ use taonet_node::{
     config::{NodeFile, RpcSettings},
     files,
 };
+use taonet_p2p::Address;
 
 /// Writes the folder of a node that has no peers yet, and whose database the caller restores. With `sdk_port`, the node
 /// gets an endpoint for the SDK.
@@ -101,6 +108,51 @@ impl NodeRecord {
         }
         let file = self.folder().settings();
         files::replace(&file, new.to_toml_replacing(&file)?.as_bytes())
+    }
+}
+
+impl NetworkRecord {
+    /// Writes the folders of stopped nodes again if they were deleted. Such a node then recovers like one that has lost
+    /// its database. It gets its settings and checkpoints from a node that still has its folder.
+    pub(crate) fn rebuild_deleted_nodes(&self) -> io::Result<()> {
+        let kept = Vec::from_iter(self.nodes.iter().filter(|node| node.dir.exists()).cloned());
+
+        for node in self.nodes.iter().filter(|node| !node.dir.exists() && !node.is_running()) {
+            let model = kept.first().ok_or_else(|| {
+                invalid(format!(
+                    "the folders of all nodes are gone; put them back, or run `taonet down {}`",
+                    self.id
+                ))
+            })?;
+            let archive = model.settings()?.storage.archive;
+            let all = self.nodes.iter().map(PlannedNode::of).collect::<io::Result<Vec<_>>>()?;
+            PlannedNode::of(node)?.write(&self.dir, &Options { archive, ..Options::default() }, &all)?;
+            node.folder().never_signed().clear()?;
+            node.inherit_credentials(&kept)?;
+
+            let checkpoints = model.folder().checkpoints();
+            if checkpoints.is_dir() {
+                copy_folder(&checkpoints, &node.folder().checkpoints())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl PlannedNode {
+    /// A node with the key and the ports of its record.
+    fn of(node: &NodeRecord) -> io::Result<PlannedNode> {
+        let socket = |url: &str| url.rsplit('/').next().unwrap_or(url).parse::<SocketAddr>().map_err(invalid);
+        let p2p: Address = node.p2p.first().map_or("", String::as_str).parse().map_err(invalid)?;
+
+        Ok(PlannedNode {
+            name: node.name.clone(),
+            uri: node.uri.clone(),
+            key: key(&node.uri)?,
+            p2p: p2p.socket(),
+            rpc: socket(&node.rpc)?,
+            substrate: node.substrate.as_deref().map(socket).transpose()?,
+        })
     }
 }
 

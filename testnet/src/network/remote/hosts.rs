@@ -11,8 +11,8 @@
 //! 3. The data folder is named after the hash of the genesis. A changed network file therefore starts a new chain in a
 //!    new folder, and the old chain stays on the disk.
 //! 4. A node without a data folder may have lost the record of its earlier votes, and could then sign conflicting
-//!    votes. Such a node first asks the other nodes for their heights. If any other node has a block, the starting node
-//!    becomes a non-voting observer. If more than two thirds of the nodes have no block, the network is new and the
+//!    votes. Such a node first asks the other nodes. If one of them has a block or is recovering, the starting node
+//!    becomes a non-voting observer. If more than two thirds of the nodes are new, so is the network, and the
 //!    starting node votes immediately. While waiting for the answers, the node sends `NO_BLOCKS` and the hash of its
 //!    genesis to every peer that connects. A host with another genesis has not answered yet, so a changed file can be
 //!    rolled out host by host.
@@ -48,7 +48,9 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{Code, DevOptions, Genesis};
-use taonet_node::{ApiError, ErrorName, client::Access, config::create_never_signed, files, proto::Status};
+use taonet_node::{
+    ApiError, ErrorName, client::Access, config::create_never_signed, files, health::Facts, last_signed_in,
+};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
 use tokio::{
@@ -187,13 +189,12 @@ async fn existing<'a>(
     }
 
     let ask = |host: String, access: Access| async move {
-        timeout(ATTEMPT_TIME, status_of(&host, &access)).await.ok()?.ok()
+        timeout(ATTEMPT_TIME, facts_of(&host, &access)).await.ok()?.ok()
     };
     let running =
         JoinSet::from_iter(hosts.iter().map(|host| ask(host.clone(), access.clone()))).join_all().await;
 
-    all.iter()
-        .find(|genesis| running.iter().flatten().any(|status| status.genesis == genesis.hash().to_string()))
+    all.iter().find(|genesis| running.iter().flatten().any(|facts| facts.genesis == genesis.hash()))
 }
 
 /// Writes the genesis, and returns the record of the network.
@@ -286,7 +287,7 @@ async fn node_command(
 
     // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
     // The key is written once that is known, so its absence marks a first start.
-    if !node.folder().key().exists() {
+    if !node.folder().key().exists() && last_signed_in(&node.dir).is_none() {
         let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
         screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
         // Meanwhile, tell other new nodes that this one has no blocks either.
@@ -320,22 +321,21 @@ async fn node_command(
     Ok(command)
 }
 
-/// Asks the other nodes until it is clear whether the chain of `genesis` is new. It is not if any node has a block, and
-/// it is if more than two thirds of the nodes have none.
+/// Asks the other nodes until it is clear whether the chain of `genesis` is new. See rule 4.
 async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, screen: &mut Screen) -> bool {
     let mut shown = BTreeSet::new();
     loop {
         // This node counts too.
-        let mut without_blocks = 1;
+        let mut new_hosts = 1;
         for host in hosts.iter().filter(|host| **host != hosts[own]) {
             let obstacle = match timeout(ATTEMPT_TIME, chain_of(host, access)).await {
-                Ok(Ok((theirs, _))) if theirs != genesis => {
+                Ok(Ok(theirs)) if theirs.genesis != genesis => {
                     format!(
                         "{host} has another genesis; it counts once it is started with the same network file"
                     )
                 }
-                Ok(Ok((_, 0))) => {
-                    without_blocks += 1;
+                Ok(Ok(HostChain { is_new: true, .. })) => {
+                    new_hosts += 1;
                     continue;
                 }
                 Ok(Ok(_)) => return false,
@@ -350,16 +350,20 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
             }
         }
 
-        if Quorum::count((0..hosts.len()).map(|host| (1, host < without_blocks))).suffices() {
+        if Quorum::count((0..hosts.len()).map(|host| (1, host < new_hosts))).suffices() {
             return true;
         }
         sleep(ATTEMPT_TIME).await;
     }
 }
 
-/// Asks a host for its status, with TLS if it insists and a certificate is known.
-async fn status_of(host: &str, access: &Access) -> Result<Status, ApiError> {
-    let ask = async |scheme| access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?.status().await;
+/// Asks a host about itself, with TLS if it insists and a certificate is known.
+async fn facts_of(host: &str, access: &Access) -> Result<Facts, ApiError> {
+    let ask = async |scheme| {
+        let client = access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?;
+        Ok::<_, ApiError>(client.facts(false).await?.nodes.pop().unwrap_or_default())
+    };
+
     match ask("http").await {
         Err(error) if error.is(ErrorName::TlsNeeded) && access.ca.is_some() => {
             ask("https").await.map_err(|failed| ApiError { sentence: failed.sentence, ..error })
@@ -368,10 +372,20 @@ async fn status_of(host: &str, access: &Access) -> Result<Status, ApiError> {
     }
 }
 
-/// The hash of a host's genesis, and its height.
-async fn chain_of(host: &str, access: &Access) -> Result<(String, u64), ApiError> {
-    let error = match status_of(host, access).await {
-        Ok(status) => return Ok((status.genesis, status.height)),
+/// What a host says about its chain.
+struct HostChain {
+    /// The hash of its genesis.
+    genesis: String,
+    is_new: bool,
+}
+
+async fn chain_of(host: &str, access: &Access) -> Result<HostChain, ApiError> {
+    let error = match facts_of(host, access).await {
+        Ok(facts) => {
+            // A node that has lost its database has no blocks either, but it does not vote.
+            let is_new = !facts.has_blocks() && facts.may_vote;
+            return Ok(HostChain { genesis: facts.genesis.to_string(), is_new });
+        }
         Err(error) if error.code == Code::NotAuthorized => return Err(error),
         Err(error) => error,
     };
@@ -381,7 +395,8 @@ async fn chain_of(host: &str, access: &Access) -> Result<(String, u64), ApiError
         // The hash has 64 hex digits.
         let mut sent = [0; NO_BLOCKS.len() + 64];
         TcpStream::connect((host, P2P_PORT)).await.ok()?.read_exact(&mut sent).await.ok()?;
-        Some((String::from_utf8_lossy(sent.strip_prefix(&NO_BLOCKS)?).into_owned(), 0))
+        let genesis = String::from_utf8_lossy(sent.strip_prefix(&NO_BLOCKS)?).into_owned();
+        Some(HostChain { genesis, is_new: true })
     };
     waiting.await.ok_or(error)
 }

@@ -77,7 +77,10 @@ pub(super) fn write(
     file.p2p.peers.extend(missing);
 
     if stored.as_ref() != Some(&file) {
-        files::write(&node.folder().settings(), file.to_toml_replacing(&source.join(FILE_NAME))?.as_bytes())?;
+        files::write(
+            &node.folder().settings(),
+            file.to_toml_replacing(&NodeDir::at(source).settings())?.as_bytes(),
+        )?;
     }
 
     let members = record.nodes.iter().zip(hosts).map(|(node, host)| Member {

@@ -161,6 +161,7 @@ impl NetworkRecord {
             ));
         }
 
+        self.rebuild_deleted_nodes().map_err(unwritable)?;
         plan::nodes::move_to_free_ports(&mut self.nodes, sdk_port, ports).map_err(unwritable)?;
         for (index, neuron) in self.neurons.iter_mut().enumerate() {
             if let Some(new) = changed.remove(&index) {

@@ -4,7 +4,7 @@
 use super::{Run, votes};
 use crate::sim::{checks::Violation, world::World};
 use taonet_chain::AuthoritySet;
-use taonet_consensus::{Store, Time, WalEntry};
+use taonet_consensus::{Rejoining, Store, Time, WalEntry};
 
 /// One step may uncover the need for the next.
 const MAX_STEPS: usize = 4;
@@ -26,7 +26,11 @@ pub(super) fn repair(run: &mut Run) -> Result<(), Violation> {
         if is_healthy(world) {
             return Ok(());
         }
-        if is_ready_to_resume(world) || has_lock_without_block(world) || is_latest_branch_empty(world) {
+        if is_ready_to_resume(world)
+            || has_lock_without_block(world)
+            || is_below_last_signed(world)
+            || is_latest_branch_empty(world)
+        {
             resume(world, patience)?;
         } else if !move_stale_databases_aside(world)? {
             break;
@@ -94,6 +98,12 @@ fn has_lock_without_block(world: &World) -> bool {
     let mut replicas = (0..world.len()).filter_map(|node| world.replica(node));
 
     replicas.any(|replica| replica.store().read_wal().iter().any(is_inherited))
+}
+
+/// Whether a node waits for blocks that it had signed, and that were lost with its disk.
+fn is_below_last_signed(world: &World) -> bool {
+    let mut replicas = (0..world.len()).filter_map(|node| world.replica(node));
+    replicas.any(|replica| replica.rejoining() == Some(Rejoining::BelowLastSigned))
 }
 
 /// Whether a revert was lost together with all disks that had it. A real network just goes on without it, but the

@@ -221,8 +221,13 @@ impl Explorer<'_> {
         events.retain(|event| !screens::is_empty_claim(event));
         // Some events name a neuron only by its UID.
         if self.has_state(height).await? {
-            screens::add_hotkeys(self.client, Output { json: false, quiet: true }, Some(height), &mut events)
-                .await;
+            screens::add_hotkeys(
+                self.client,
+                Output { json: false, quiet: true, yes: false },
+                Some(height),
+                &mut events,
+            )
+            .await;
         }
 
         Ok(self.table(path, "Events", &["Event", "Subnet", "What happened"], &events, |event| {
