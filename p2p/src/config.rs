@@ -195,7 +195,7 @@ pub(crate) const FIRST_RETRY: Duration = Duration::from_millis(50);
 /// The longest pause between attempts to reach a peer.
 pub(crate) const LAST_RETRY: Duration = Duration::from_secs(2);
 
-/// The pause before this node dials a peer that it has refused or banned.
+/// The pause before this node dials a peer that is banned, or belongs to another network.
 pub(crate) const REFUSED_RETRY: Duration = Duration::from_secs(30);
 
 /// The maximum number of incoming connections from one peer. It is above 1 because a peer may dial several addresses of

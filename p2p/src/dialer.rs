@@ -4,8 +4,8 @@
 //! 1. A *target* is an address to which this node should always be connected. Each target is in one of three states:
 //!    waiting, dialing or connected.
 //! 2. After a failed dial, the node pauses before it dials again. The pause doubles with each failure, from
-//!    [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when this node admits the peer. After this node refuses or
-//!    bans the peer, the pause is [`REFUSED_RETRY`].
+//!    [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when this node admits the peer. If the peer is banned or
+//!    belongs to another network, the pause is [`REFUSED_RETRY`].
 //! 3. A target is not dialed if its peer is already connected, even through another address. This requires that the
 //!    peer's id is known.
 //! 4. At most [`DIALS`] dials are in progress. The target that has been due longest goes first. Learned
@@ -153,11 +153,12 @@ impl Dialer {
 
     /// Records a new connection, incoming or outgoing.
     pub(crate) fn connected(&mut self, connection: ConnectionId, peer: PeerId) {
-        for target in &mut self.targets {
-            if target.state == State::Dialing(connection) {
-                target.peer = Some(peer);
-                target.state = State::Connected(peer);
-            }
+        let dialed = self.targets.iter_mut().find(|target| target.state == State::Dialing(connection));
+        let Some(target) = dialed else { return };
+
+        target.state = State::Connected(peer);
+        if target.peer.replace(peer) == Some(peer) {
+            return;
         }
 
         self.publish();

@@ -9,14 +9,11 @@
 //! 4. Learned peers and bootnodes get none of the trust of configured peers. `dialer.rs` limits the learned addresses,
 //!    and the transport reads from them no faster than from other strangers.
 
-mod kademlia;
-
-pub(crate) use kademlia::{Kademlia, KademliaEvent};
-
 use crate::{
     Address,
     address::{node_id, peer_id},
     config::LOOKUP_COST,
+    kademlia::KademliaEvent,
     metrics::Violation,
     swarm_loop::SwarmLoop,
 };

@@ -46,6 +46,7 @@ mod discovery;
 mod faults;
 mod gossip;
 mod identity;
+mod kademlia;
 mod messages;
 mod metrics;
 mod network;

@@ -5,7 +5,7 @@
 //!
 //! Rules:
 //! 1. A node's *reach* is the set of peers that get its messages directly. The node announces its reach to its peers,
-//!    [`REACH_PAUSE`] after a change.
+//!    [`REACH_PAUSE`] after a change, or that long for every [`ANNOUNCEMENTS_PER_PAUSE`] peers.
 //! 2. A vote is forwarded unless its author has announced that it reaches all nodes in this node's gossip mesh. So
 //!    votes still find their way around a missing or mute link, and to a node with a single peer.
 //! 3. An announcement can be outdated or false. The votes that a node misses because of this are sent in response to
@@ -23,6 +23,9 @@ use libp2p::{PeerId, request_response::OutboundRequestId};
 use std::collections::{HashMap, HashSet};
 use taonet_consensus::{LinkStatus, Message, NodeId};
 use tokio::time::Instant;
+
+/// While a large network connects, the reach changes all the time, and each change costs a request to every peer.
+const ANNOUNCEMENTS_PER_PAUSE: usize = 8;
 
 /// The reach of this node and of its peers.
 #[derive(Debug, Default)]
@@ -44,7 +47,8 @@ struct Sent {
 impl Reach {
     /// Schedules an announcement.
     pub(crate) fn changed(&mut self) {
-        self.due.get_or_insert_with(|| Instant::now() + REACH_PAUSE);
+        let pauses = self.listeners.len().div_ceil(ANNOUNCEMENTS_PER_PAUSE).max(1);
+        self.due.get_or_insert_with(|| Instant::now() + REACH_PAUSE * pauses as u32);
     }
 
     /// Adds a peer that understands announcements.

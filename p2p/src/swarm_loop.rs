@@ -32,8 +32,8 @@ use crate::{
         STATUS_BACKLOG,
     },
     dialer::Dialer,
-    discovery::Kademlia,
     gossip::{self, Gossip, GossipEvent},
+    kademlia::Kademlia,
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
     peers::{Overdue, Peers},
@@ -49,7 +49,6 @@ use libp2p::{
     gossipsub::{MessageAcceptance, MessageId, PublishError, TopicHash},
     identify,
     identity::Keypair,
-    metrics::Recorder,
     ping,
     request_response::{self, OutboundRequestId},
     swarm::{ConnectionError, DialError, NetworkBehaviour, SwarmEvent},
@@ -578,10 +577,10 @@ impl SwarmLoop {
         self.swarm.behaviour_mut().admission.check_memory(now);
 
         while let Some(Overdue { peer, node, is_refused }) = self.peers.overdue(now) {
+            // A silent peer may only be busy, as at the start of a large network, so it gets no longer pause.
             if !is_refused {
                 tracing::warn!(%node, "peer refused: it did not answer in time");
                 self.metrics.refused(RefusalReason::Silent);
-                self.dialer.set_pause(peer, REFUSED_RETRY);
             }
             self.disconnect(&peer);
         }
