@@ -1,4 +1,4 @@
-# Runs .ci/run on every pull request. Two more jobs test the ways to install, and the wheel on macOS.
+# Runs both parts of .ci/run on every pull request. Two more jobs test the ways to install, and the wheel on macOS.
 name: ci
 on: pull_request
 permissions:
@@ -9,6 +9,10 @@ concurrency:
 
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [main, long]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     env:
@@ -39,11 +43,11 @@ jobs:
           path: |
             ~/.cargo/registry
             ~/.cache/taonet
-          key: ci-${{ hashFiles('Cargo.lock', 'scripts/**/*.sh') }}
-          restore-keys: ci-
+          key: ci-${{ matrix.part }}-${{ hashFiles('Cargo.lock', 'scripts/**/*.sh') }}
+          restore-keys: ci-${{ matrix.part }}-
       - name: Allow the network namespaces of the tests on several hosts
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
 
   install:
     runs-on: ubuntu-24.04
