@@ -134,10 +134,10 @@ pub fn build_from(
     draft: Draft,
     waiting: &mut dyn Waiting,
 ) -> (Block, Outcome) {
-    build_observed(network, head, state, tree, draft, waiting, &mut ())
+    build_observed(network, head, state, tree, draft, waiting, (&epochs::run, &mut ()))
 }
 
-/// Like [`build_from`], but reports the block step to `observer`.
+/// Like [`build_from`], but computes epochs with `epoch`, and reports the block step to `observer`.
 #[doc(hidden)]
 pub fn build_observed(
     network: &Network,
@@ -146,15 +146,14 @@ pub fn build_observed(
     tree: &Tree,
     draft: Draft,
     waiting: &mut dyn Waiting,
-    observer: &mut dyn StepObserver,
+    (epoch, observer): (&EpochFunction<'_>, &mut dyn StepObserver),
 ) -> (Block, Outcome) {
     let timestamp_ms = draft.timestamp_ms.max(head.timestamp_ms.saturating_add(settings(state).slot_ms));
 
     // Run the block. Evidence and transactions that turn out to be invalid are dropped on the way.
     let mut run = Run::start(network, state, context(head, draft.proposer), timestamp_ms);
     let evidence = run.keep_evidence(draft.evidence);
-    // `epochs::run` is the normal computation of an epoch. Only replays pass another function.
-    run.step_observed(&epochs::run, observer);
+    run.step_observed(epoch, observer);
     let transactions = run.keep_transactions(draft.transactions, waiting);
     let outcome = run.finish(tree);
 

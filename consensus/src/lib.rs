@@ -62,6 +62,8 @@ pub mod timing;
 
 pub use double_sign_guard::DoubleSignGuard;
 pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
+#[doc(hidden)]
+pub use link::NodeFaults;
 pub use link::{Link, LinkStatus};
 pub use mempool::Mempool;
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};

@@ -13,8 +13,9 @@
 //! | loss                    | the message is lost                      | the packet is sent again later |
 //! | duplication, reordering | messages arrive twice, or are held back  | not supported                  |
 
-use crate::timing::Time;
+use crate::{message::NodeId, timing::Time};
 use serde::{Deserialize, Deserializer, de};
+use std::collections::BTreeMap;
 use taonet_chain::genesis::ParamText;
 use taonet_subnets::values;
 
@@ -78,4 +79,20 @@ fn percent_as_ppm<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
     let percent = values::factor(text.trim().trim_end_matches('%')).map_err(de::Error::custom)?;
     let ppm = percent.times_rounded(Link::PERCENT.into()).and_then(|ppm| u32::try_from(ppm).ok());
     Ok(ppm.unwrap_or(u32::MAX))
+}
+
+/// The link faults of a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NodeFaults {
+    /// The seed of the random numbers.
+    pub seed: u64,
+    /// The faults of the link to each peer. Links to unlisted peers have no faults.
+    pub links: BTreeMap<NodeId, Link>,
+}
+
+impl NodeFaults {
+    /// The link to a peer.
+    pub fn link(&self, peer: &NodeId) -> Link {
+        self.links.get(peer).copied().unwrap_or_default()
+    }
 }

@@ -8,6 +8,7 @@ use crate::{
     node,
     operations::telemetry,
     store::Syncs,
+    system::signals::stop_signal,
 };
 use clap::Args;
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
@@ -143,6 +144,6 @@ impl NodeCommand {
         }
 
         let syncs = if self.no_sync { Syncs::Off } else { Syncs::On };
-        runtime.block_on(async { node::run_with(config, &options, syncs, node::stop_signal()?).await })
+        runtime.block_on(async { node::run_with(config, &options, syncs, stop_signal()?).await })
     }
 }

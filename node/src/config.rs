@@ -38,12 +38,14 @@
 
 mod bootnodes;
 mod credentials;
-mod secrets;
 
 pub(crate) use bootnodes::read_bootnodes;
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
-pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, save_key};
-pub use secrets::{OF_SDK, hex_bytes, is_secret, load_account, load_signing_key, parse_secret};
+pub use credentials::{NEVER_SIGNED, create_never_signed, load_account, load_key, load_signing_key};
+pub use taonet_neuron::{
+    secrets::{OF_SDK, hex_bytes, is_secret, parse_secret, save_key},
+    trusted_block::TrustedBlock,
+};
 
 use crate::{
     Error,
@@ -52,12 +54,11 @@ use crate::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
-    fmt, io,
+    io,
     net::SocketAddr,
     path::{Path, PathBuf},
-    str::FromStr,
 };
-use taonet_chain::{Genesis, Hash, Keypair};
+use taonet_chain::{Genesis, Keypair};
 use taonet_consensus::snapshot::MAX_CHUNK_BYTES;
 
 /// The name of the settings file in a node's directory.
@@ -199,50 +200,6 @@ impl Default for StorageSettings {
     }
 }
 
-/// A block that an operator knows to be decided, written as `HEIGHT:HASH`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
-pub struct TrustedBlock {
-    /// Its height.
-    pub height: u64,
-    /// Its hash.
-    pub id: Hash,
-}
-
-impl fmt::Display for TrustedBlock {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.height, self.id)
-    }
-}
-
-impl FromStr for TrustedBlock {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<TrustedBlock, String> {
-        let parsed = text.split_once(':').and_then(|(height, id)| {
-            let height = taonet_subnets::values::count(height).ok()?;
-            let id = Hash::from_hex(id.trim())?;
-            Some(TrustedBlock { height, id })
-        });
-        parsed
-            .ok_or_else(|| format!("invalid block `{text}`: write HEIGHT:HASH, where HASH has 64 hex digits"))
-    }
-}
-
-impl TryFrom<String> for TrustedBlock {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<TrustedBlock, String> {
-        text.parse()
-    }
-}
-
-impl From<TrustedBlock> for String {
-    fn from(block: TrustedBlock) -> String {
-        block.to_string()
-    }
-}
-
 /// A node's settings with the contents of the files that they name: everything that [`crate::spawn`] needs.
 #[derive(Clone, Debug)]
 pub struct Config {
@@ -356,13 +313,7 @@ fn read(file: &Path, if_missing: &str) -> Result<String, Error> {
 }
 
 fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
-    match error.kind() {
-        io::ErrorKind::NotFound => Error::config(file, "there is no such file", if_missing),
-        io::ErrorKind::InvalidData => {
-            Error::config(file, error, "name a plain text file in UTF-8 that is not encrypted")
-        }
-        _ => Error::config(file, error, "make it readable for this user"),
-    }
+    taonet_neuron::error::Error::unreadable(file, error, if_missing).into()
 }
 
 #[cfg(test)]

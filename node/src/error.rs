@@ -1,9 +1,6 @@
 //! Errors that end a process. Each error has a message, a suggestion of what to try, and an exit code.
 
-use crate::{
-    api_error::{ApiError, ErrorName},
-    log_marks,
-};
+use crate::api_error::{ApiError, ErrorName};
 use std::{
     io,
     net::SocketAddr,
@@ -12,50 +9,14 @@ use std::{
 };
 use taonet_chain::{
     Code, Hash,
-    text::{places, printable, shortened},
+    text::{places, shortened},
 };
+use taonet_neuron::error::{CHECK_THE_LIMITS, FREE_THE_PORT, NO_SPACE};
 
-/// A call, a query or a command failed.
-pub const EXIT_FAILED: u8 = 1;
-/// The database failed or is damaged, or the node found an inconsistency and cannot continue.
-pub const EXIT_STORAGE: u8 = 74;
-/// A port or a directory is in use.
-pub const EXIT_IN_USE: u8 = 75;
-/// The settings, the genesis or the directory are wrong.
-pub const EXIT_CONFIG: u8 = 78;
-
-/// The longest line of an error message, in characters.
-const WIDTH: usize = 100;
-
-/// An error message for people: what is wrong, then what to try, wrapped at `WIDTH` characters.
-pub fn report(what: &str, remedy: &str) -> String {
-    wrap(log_marks::ERROR, 7, what) + &wrap(log_marks::HINT, 7, remedy)
-}
-
-/// What to try if the disk is full.
-#[doc(hidden)]
-pub const FREE_THE_DISK: &str =
-    "The disk is full: free some space first. `taonet up -d --name NAME` starts nodes that have ended.";
-
-/// The words by which [`Error::NoSpace`] is found in a log.
-const NO_SPACE: &str = "MiB are free on the disk";
-
-/// What to try if this message is about a full disk. RocksDB's errors and those in a log are known only as text.
-#[doc(hidden)]
-pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
-    // The quota message lacks its first letter, so that it matches in upper and lower case.
-    let signs = ["No space left on device", "uota exceeded", NO_SPACE];
-    signs.iter().any(|sign| message.contains(sign)).then_some(FREE_THE_DISK)
-}
-
-/// What to try if this message says that a process has too many open files.
-#[doc(hidden)]
-pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
-    message.contains("Too many open files").then_some(
-        "The limit of open files is reached: use fewer clients or processes, or raise the hard limit (`ulimit -Hn`) \
-         and start again.",
-    )
-}
+pub use taonet_neuron::error::{
+    EXIT_CONFIG, EXIT_FAILED, EXIT_IN_USE, EXIT_STORAGE, FREE_THE_DISK, remedy_for_full_disk,
+    remedy_for_open_files, report, wrap,
+};
 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
 pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
@@ -64,26 +25,7 @@ pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
     ExitCode::from(error.exit_code())
 }
 
-/// Wraps a text into lines of at most 100 columns. The first line begins with `start`, and the other lines are
-/// indented. Control characters become escapes.
-pub fn wrap(start: &str, indent: usize, text: &str) -> String {
-    let mut lines = String::new();
-    let mut line = start.to_owned();
-    let mut is_first_word = true;
-
-    for word in text.split_whitespace().map(printable) {
-        if !is_first_word && line.chars().count() + word.chars().count() >= WIDTH {
-            lines = lines + line.trim_end() + "\n";
-            line = " ".repeat(indent);
-        }
-        line = line + &word + " ";
-        is_first_word = false;
-    }
-
-    lines + line.trim_end() + "\n"
-}
-
-/// Why a node, a miner or a validator does not start, or stops.
+/// Why a node does not start, or stops.
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs)]
 pub enum Error {
@@ -212,14 +154,11 @@ impl Error {
             Error::Storage { .. } => {
                 "check that the directory exists, is writable and is on a healthy disk, then start again"
             }
-            Error::Listen { .. } => {
-                "stop the process that uses the address, or choose another address (`address` or `substrate` under \
-                 [rpc] in node.toml, --listen or --scores); port 0 takes a free port"
-            }
+            Error::Listen { .. } => FREE_THE_PORT,
             Error::Peers(_) => {
                 "choose other [p2p] listen addresses in node.toml, or stop the process that uses them"
             }
-            Error::System { .. } => "check the permissions and limits of this user, then start again",
+            Error::System { .. } => CHECK_THE_LIMITS,
             Error::Invariant { .. } => {
                 "stop all nodes of the network and keep their directories for a bug report; without \
                  --check-invariants a node keeps running"
@@ -258,6 +197,20 @@ impl Error {
             | Error::Invariant { .. }
             | Error::Halted { .. }
             | Error::Internal(_) => EXIT_STORAGE,
+        }
+    }
+}
+
+impl From<taonet_neuron::error::Error> for Error {
+    fn from(error: taonet_neuron::error::Error) -> Error {
+        use taonet_neuron::error::Error::{Access, Config, Internal, Listen, System};
+
+        match error {
+            Config { file, line, sentence, remedy } => Error::Config { file, line, sentence, remedy },
+            Access(error) => Error::Access(error),
+            Listen { address, source } => Error::Listen { address, source },
+            System { doing, source } => Error::System { doing, source },
+            Internal(sentence) => Error::Internal(sentence),
         }
     }
 }
@@ -301,7 +254,7 @@ mod tests {
         let long = report(&"word ".repeat(40), &"x".repeat(120));
         let lines: Vec<&str> = long.lines().collect();
         assert_eq!(lines.len(), 4, "{long}");
-        assert!(lines[..3].iter().all(|line| line.chars().count() <= WIDTH), "{long}");
+        assert!(lines[..3].iter().all(|line| line.chars().count() <= 100), "{long}");
         assert!(lines[0].starts_with("error: word") && lines[1].starts_with("       word"), "{long}");
         assert_eq!(lines[0].chars().count(), 96, "the line has as many words as fit");
         assert_eq!(lines[3], format!("try:   {}", "x".repeat(120)), "a long word stays whole");

@@ -1,5 +1,5 @@
-//! A runnable node: its storage, its gRPC API, and the loop that drives the replica (the consensus state machine). This
-//! crate also has the miner and validator processes.
+//! A runnable node: its storage, its gRPC API, and the loop that drives the replica (the consensus state machine). The
+//! client, the miner and the validator come from [`taonet_neuron`], which a subnet can use without this crate.
 //!
 //! ```text
 //!  peers ──▶ p2p ──▶ driver ──▶ Replica::step ──▶ store (RocksDB)      only the driver's thread writes
@@ -12,8 +12,8 @@
 //! client for that API. [`roles`] has the miner and the validator of a subnet. `examples/small_node.rs` is a whole
 //! node in one file.
 //!
-//! A first reader can skip three folders. `endpoints/` serves the official SDK, Ethereum's tools and browsers.
-//! `operations/` has health, logs and the aids for development. `system/` has files, ports and connections.
+//! A first reader can skip two folders. `endpoints/` serves the official SDK, Ethereum's tools and browsers.
+//! `operations/` has health, logs and the aids for development.
 //!
 //! A crate that depends on this one needs the following lines in its workspace's `Cargo.toml`, with the source from
 //! which it takes taonet. `taonet init` writes them. Without them, cargo compiles the public `librocksdb-sys`, which
@@ -24,17 +24,13 @@
 //! librocksdb-sys = { git = "URL" }    # or { path = "CHECKOUT/node/librocksdb-sys" }
 //! ```
 
-pub mod api_error;
-pub mod btauth;
 pub mod cli;
-pub mod client;
 pub mod config;
 mod driver;
 mod endpoints;
 pub mod error;
 pub mod node;
 mod operations;
-pub mod roles;
 mod rpc;
 pub mod store;
 mod system;
@@ -49,16 +45,29 @@ pub use system::files;
 #[doc(hidden)]
 pub use system::{log_marks, network_id::NetworkId, pid_note, ports};
 
+/// The errors of the API.
+pub mod api_error {
+    pub use taonet_neuron::api_error::*;
+}
+
+/// Signed HTTP requests between neurons.
+pub mod btauth {
+    pub use taonet_neuron::btauth::*;
+}
+
+/// The typed client of a node's API.
+pub mod client {
+    pub use taonet_neuron::client::*;
+}
+
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
 pub mod proto {
-    #![allow(missing_docs, unreachable_pub, clippy::all)]
-    include!("../proto/taonet.v1.rs");
+    pub use taonet_neuron::proto::*;
+}
 
-    #[doc(hidden)]
-    pub use {AuthoritySetChanges as Turns, ListAuthoritySetChangesRequest as ListTurnsRequest};
-
-    /// The description of the API, which gRPC reflection serves.
-    pub(crate) const DESCRIPTOR: &[u8] = include_bytes!("../proto/taonet.v1.bin");
+/// The miner, the validator and the customers of a subnet.
+pub mod roles {
+    pub use taonet_neuron::roles::*;
 }
 
 #[cfg(test)]
@@ -71,7 +80,7 @@ fn the_generated_code_is_up_to_date() {
         include_str!("../proto/taonet/v1/calls.proto"),
     ];
     let hash = hex::encode(Sha256::digest(descriptions.concat()));
-    let code = include_str!("../proto/taonet.v1.rs");
+    let code = include_str!("../neuron/proto/taonet.v1.rs");
     let command = "cargo run --manifest-path node/proto/generate/Cargo.toml --example generate";
     let header = code.lines().next().expect("a first line");
     assert!(header.ends_with(&hash), "a description has changed: run `{command}`");

@@ -47,7 +47,6 @@ use taonet_consensus::{Config as ReplicaConfig, Control, Production, Store};
 use taonet_p2p::Address;
 use tokio::{
     net::TcpListener,
-    signal::unix::{SignalKind, signal},
     sync::{mpsc, oneshot, watch},
     task::JoinHandle,
 };
@@ -129,20 +128,6 @@ pub(crate) async fn run_with(
         let Some(team) = outdated.transpose()? else { return Ok(()) };
         follower::start_afresh(&config, &team)?;
     }
-}
-
-/// Returns a future that resolves when the process receives SIGTERM or SIGINT.
-pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
-    let listen = |kind| signal(kind).map_err(|source| Error::System { doing: "watch for signals", source });
-    let mut terminate = listen(SignalKind::terminate())?;
-    let mut interrupt = listen(SignalKind::interrupt())?;
-
-    Ok(async move {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    })
 }
 
 /// Opens the ports and the database, connects to the peers, and starts the driver and the servers. Without `options`,

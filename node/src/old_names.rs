@@ -3,23 +3,11 @@
 
 use crate::config::P2pSettings;
 use std::path::Path;
-use tracing_subscriber::filter::Targets;
 
 pub use crate::ApiError as Fault;
 
 pub mod fault {
     pub use crate::api_error::{ApiError as Fault, Paid};
-}
-
-/// Lets a filter for a module, such as `taonet_node::substrate=debug`, also apply in the folder that has it today.
-pub(crate) fn with_moved_targets(filter: Targets) -> Targets {
-    let modules =
-        filter.iter().filter_map(|(target, level)| Some((target.strip_prefix("taonet_node::")?, level)));
-    let moved = modules.flat_map(|(module, level)| {
-        ["endpoints", "operations", "system"]
-            .map(|folder| (format!("taonet_node::{folder}::{module}"), level))
-    });
-    filter.clone().with_targets(moved)
 }
 
 /// Replaces each QUIC address with the TCP address of the same port. The node listens there, and so do its peers.
@@ -46,20 +34,4 @@ pub(crate) fn note_passage(text: &str, file: &Path) {
 
 fn note(file: &Path, old: &str, new: &str) {
     crate::telemetry::print_note(&format!("note: in {}, `{old}` is now `{new}`", file.display()));
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use tracing::Level;
-
-    #[test]
-    fn a_filter_finds_a_module_that_has_moved() {
-        let filter = "info,taonet_node::substrate=debug,taonet_node::refusals=off".parse().expect("a filter");
-        let filter = with_moved_targets(filter);
-        assert!(filter.would_enable("taonet_node::endpoints::substrate::server", &Level::DEBUG));
-        assert!(!filter.would_enable("taonet_node::endpoints::ethereum", &Level::DEBUG));
-        assert!(!filter.would_enable("taonet_node::operations::refusals", &Level::INFO));
-        assert!(filter.would_enable("taonet_node::operations::health", &Level::INFO));
-    }
 }

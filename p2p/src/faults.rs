@@ -15,9 +15,11 @@
 //!    writers wait.
 
 use crate::{Error, config::DIAL_TARGETS};
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
-use taonet_consensus::{Link, NodeId};
+use std::{sync::Arc, time::Duration};
+use taonet_consensus::Link;
 use tokio::{sync::watch, time::Instant};
+
+pub use taonet_consensus::NodeFaults;
 
 /// The maximum of latency plus jitter. A handshake crosses the link three times, and must finish within five seconds.
 pub const MAX_DELAY: Duration = Duration::from_secs(1);
@@ -39,27 +41,11 @@ pub fn check_link(link: &Link) -> Result<(), Error> {
     Err(Error::LinkFaults(sentence))
 }
 
-/// The link faults of a node.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NodeFaults {
-    /// The seed of the random numbers.
-    pub seed: u64,
-    /// The faults of the link to each peer. Links to unlisted peers have no faults.
-    pub links: BTreeMap<NodeId, Link>,
-}
-
-impl NodeFaults {
-    /// The link to a peer.
-    pub fn link(&self, peer: &NodeId) -> Link {
-        self.links.get(peer).copied().unwrap_or_default()
+fn check(faults: &NodeFaults) -> Result<(), Error> {
+    if faults.links.len() > DIAL_TARGETS {
+        return Err(Error::LinkFaults(format!("at most {DIAL_TARGETS} links can have faults")));
     }
-
-    fn check(&self) -> Result<(), Error> {
-        if self.links.len() > DIAL_TARGETS {
-            return Err(Error::LinkFaults(format!("at most {DIAL_TARGETS} links can have faults")));
-        }
-        self.links.values().try_for_each(check_link)
-    }
+    faults.links.values().try_for_each(check_link)
 }
 
 /// The current link faults, shared by all connections of a node.
@@ -69,13 +55,13 @@ pub struct FaultControl(Arc<watch::Sender<NodeFaults>>);
 impl FaultControl {
     /// Creates a control with these initial faults. Fails if the faults are invalid.
     pub fn new(link_faults: NodeFaults) -> Result<FaultControl, Error> {
-        link_faults.check()?;
+        check(&link_faults)?;
         Ok(FaultControl(Arc::new(watch::channel(link_faults).0)))
     }
 
     /// Replaces all link faults; on an error nothing changes. A cut takes effect before this function returns.
     pub fn set(&self, link_faults: NodeFaults) -> Result<(), Error> {
-        link_faults.check()?;
+        check(&link_faults)?;
         self.0.send_replace(link_faults);
         Ok(())
     }
@@ -163,6 +149,7 @@ impl Delays {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use taonet_consensus::NodeId;
 
     const fn ms(milliseconds: u64) -> Duration {
         Duration::from_millis(milliseconds)

@@ -32,7 +32,7 @@ main)
     echo "test: compiling the tests (some minutes the first time)" >&2
     python3 -B scripts/test/rust_tests.py "$@"
     echo "passed${1:+ those named $*}. Skipped: the page in a browser, the tests that run alone, and the other suites \
-of \`make help\`; .ci/run runs them." ;;
+of \`make help\`; see CONTRIBUTING.md." ;;
 alone) python3 -B scripts/test/rust_tests.py --alone "$@" ;;
 widths)
     for columns in 60 120; do
@@ -57,7 +57,8 @@ neuron)
     taonet=$(cd "$target/release" && pwd)/taonet
     subnet=$("$taonet" --quiet init "$work/coins")
     within 60 env -u CARGO_TARGET_DIR "$cargo" build --locked --manifest-path "$subnet/neuron/Cargo.toml"
-    within 10 env TAONET_HOME="$work" "$taonet" up --setup "$subnet/subnet.toml" --until-epoch 2 ;;
+    within 10 env TAONET_HOME="$work" "$taonet" up --setup "$subnet/subnet.toml" --until-epoch 2
+    within 30 env TAONET_HOME="$work" "$taonet" drill --setup "$subnet/subnet.toml" cashier ;;
 scenarios)
     for way in "" "--on cluster" --broken "--on processes"; do
         # shellcheck disable=SC2086 # a flag and its value

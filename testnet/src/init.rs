@@ -18,7 +18,7 @@ use taonet_node::ApiError;
 use toml::Value;
 
 /// The files of a subnet in Rust. [`skeleton`] fills in `{{…}}` and replaces the name `my-subnet`.
-const FILES: [(&str, &str); 15] = [
+const FILES: [(&str, &str); 14] = [
     ("Cargo.toml", include_str!("../templates/rust/Cargo.txt")),
     ("Cargo.lock", include_str!("../templates/rust/Cargo.lock.txt")),
     ("README.md", include_str!("../templates/rust/README.txt")),
@@ -32,7 +32,6 @@ const FILES: [(&str, &str); 15] = [
     ("scenarios/falls-asleep.toml", include_str!("../templates/rust/scenarios/falls-asleep.toml")),
     ("subnet.toml", include_str!("../templates/rust/subnet.toml")),
     ("neuron/Cargo.toml", include_str!("../templates/rust/neuron/Cargo.txt")),
-    ("neuron/Cargo.lock", include_str!("../templates/rust/Cargo.lock.txt")),
     ("neuron/main.rs", include_str!("../templates/rust/neuron/main.rs")),
 ];
 
@@ -171,8 +170,8 @@ impl Dependency {
             Dependency::Checkout(folder) => format!(
                 "From the checkout in `{}`.\n\
                  Other computers do not have that folder, so the workflow in `.github` fails until taonet\n\
-                 comes from a repository. Create the crate with `taonet init --git URL`, or in both\n\
-                 `Cargo.toml` files replace each taonet path with `{{ git = \"…\", rev = \"…\" }}`.\n\
+                 comes from a repository. Create the crate with `taonet init --git URL`, or in\n\
+                 `Cargo.toml` replace each taonet path with `{{ git = \"…\", rev = \"…\" }}`.\n\
                  Then run `cargo test`, and commit the new `Cargo.lock`.",
                 folder.display()
             ),
@@ -192,10 +191,9 @@ pub type File = (&'static str, String);
 /// Returns all files of a new Rust subnet called `name`.
 pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
     let fill = |text: &str| {
-        text.replace("{{subnets}}", &origin.dependency("subnets"))
+        text.replace("{{neuron}}", &origin.dependency("node/neuron"))
             .replace("{{simulator}}", &origin.dependency("testnet/simulator"))
-            .replace("{{node}}", &origin.dependency("node"))
-            .replace("{{rocksdb}}", &origin.dependency("node/librocksdb-sys"))
+            .replace("{{testkit}}", &origin.dependency("testnet/testkit"))
             .replace("{{origin}}", &origin.about())
             .replace("my-subnet", &name.0)
             .replace("my_subnet", &name.0.replace('-', "_"))
@@ -213,14 +211,12 @@ pub(crate) fn sdk_skeleton(name: &Name) -> Vec<File> {
     SDK_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
 }
 
-/// Runs Cargo to remove unused packages from the copied lock files, so that `--locked` works. Returns `false` if Cargo
+/// Runs Cargo to remove unused packages from the copied lock file, so that `--locked` works. Returns `false` if Cargo
 /// is missing or would have to download something.
 pub fn prune_locks(folder: &Path) -> bool {
-    [folder, &folder.join("neuron")].into_iter().all(|folder| {
-        let done =
-            Command::new("cargo").args(["update", "--workspace", "--offline"]).current_dir(folder).output();
-        done.is_ok_and(|done| done.status.success())
-    })
+    let done =
+        Command::new("cargo").args(["update", "--workspace", "--offline"]).current_dir(folder).output();
+    done.is_ok_and(|done| done.status.success())
 }
 
 /// Writes files into a new or empty folder, and returns their paths.
@@ -247,6 +243,14 @@ pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiEr
         // Half a project is of no use, and would be in the way of the next attempt.
         written.map_err(failed(&path)).inspect_err(|_| remove(folder, &files))?;
     }
+    // Scripts for earlier releases expect the program in `neuron/target`.
+    if files.iter().any(|(path, _)| *path == "neuron/Cargo.toml") {
+        let link = folder.join("neuron/target");
+        std::os::unix::fs::symlink("../target", &link)
+            .map_err(failed(&link))
+            .inspect_err(|_| remove(folder, &files))?;
+    }
+
     Ok(files.into_iter().map(|(path, _)| path).collect())
 }
 

@@ -26,13 +26,18 @@ use super::{
 };
 use crate::{
     crypto::AccountId,
+    params::rules::EpochConsensus,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeMap;
 use taonet_subnets::{
     amount::Alpha,
-    yuma::{self, Ballot, Row, mechanisms, submission},
+    yuma::{
+        self, Ballot, Row, mechanisms,
+        oracle::{self, ConsensusStep},
+        submission,
+    },
 };
 
 // An index identifies a mechanism of a subnet (`Mechanism::index`). Vectors have one entry for each UID.
@@ -303,6 +308,18 @@ pub(crate) fn with_budgets<T>(
 /// Runs the epochs of all mechanisms of a subnet in `block`, distributes `emission`, and stores the results. Returns
 /// the earnings of all mechanisms together.
 pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) -> Vec<Earnings> {
+    run_with(state, netuid, block, emission, None)
+}
+
+/// Like [`run`]. In an experiment, `other_rule` replaces the median of Yuma consensus.
+#[doc(hidden)]
+pub fn run_with(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    block: u64,
+    emission: Alpha,
+    other_rule: Option<&ConsensusStep<'_>>,
+) -> Vec<Earnings> {
     let (subnet, mut ballots) = epoch_input(state, netuid);
     let split = split(state, netuid);
 
@@ -312,26 +329,35 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
 
     // Compute the epoch. Under Null consensus, a single validator decides; otherwise Yuma consensus runs for each
     // mechanism.
-    let combined = if null::is_null(state, netuid) {
-        null::run(state, netuid, (&subnet, &ballots, split.as_deref()), block, emission)
-    } else {
-        let count = ballots.len();
-        let pending = budgets(state, netuid);
-        let rounding = super::emission::rounding(state, netuid, &pending.unwrap_or_default());
-        // The miners' budget, or `None` if they simply get half of the emission.
-        let miners = (pending.map(|pending| pending.server.units()), rounding);
-        let indices = Vec::from_iter(indices(state, netuid));
-        // Forget the last Yuma epoch that was saved during Null consensus. `epoch_input` has already read it.
-        null::yuma_ran(state, netuid);
+    let combined = match null::consensus(state, netuid) {
+        EpochConsensus::Null => {
+            null::run(state, netuid, (&subnet, &ballots, split.as_deref()), block, emission)
+        }
+        EpochConsensus::Yuma => {
+            let count = ballots.len();
+            let pending = budgets(state, netuid);
+            let rounding = super::emission::rounding(state, netuid, &pending.unwrap_or_default());
+            // The miners' budget, or `None` if they simply get half of the emission.
+            let miners = (pending.map(|pending| pending.server.units()), rounding);
+            let indices = Vec::from_iter(indices(state, netuid));
+            // Forget the last Yuma epoch that was saved during Null consensus. `epoch_input` has already read it.
+            null::yuma_ran(state, netuid);
 
-        // Liquid alpha can use the consensus of the previous epoch, so each mechanism stores its own.
-        let epoch = |number: usize, part| {
-            let previous = liquid::previous(state, indices[number]);
-            let output = yuma::epoch_after(&previous, &subnet, &mut ballots[number], block, part, &mut ());
-            liquid::store(state, indices[number], &output.consensus);
-            output
-        };
-        mechanisms::rounded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
+            // Liquid alpha can use the consensus of the previous epoch, so each mechanism stores its own.
+            let epoch = |number: usize, part| {
+                let previous = liquid::previous(state, indices[number]);
+                let ballots = &mut ballots[number];
+                let output = match other_rule {
+                    None => yuma::epoch_after(&previous, &subnet, ballots, block, part, &mut ()),
+                    Some(_) => {
+                        oracle::epoch_in_steps(&previous, &subnet, ballots, block, part, other_rule, &mut ())
+                    }
+                };
+                liquid::store(state, indices[number], &output.consensus);
+                output
+            };
+            mechanisms::rounded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
+        }
     };
 
     // Store the results of each mechanism.

@@ -413,8 +413,8 @@ params! {
     63 split_validator u64 = 7_563_207_292_111_677_685, 1..=9_223_372_036_854_775_807 Part64 UserSubnet Fixed,
         Open Free, ValueNotInBounds if owner_split
         "The part of the subnet's alpha for validators and root. Miners get what the four parts of the split leave.";
-    65 epoch_consensus u8 = 0, 0..=(EpochConsensus::LAST) EpochConsensus UserSubnet Owner(0, 1), Frozen Setting,
-        ValueNotInBounds as "SubnetEpochConsensus" if null_consensus
+    65 epoch_consensus u8 = 0, 0..=(EpochConsensus::LAST) EpochConsensus UserSubnet Owner(0, EpochConsensus::LAST),
+        Frozen Setting, ValueNotInBounds as "SubnetEpochConsensus" if null_consensus
         "Who decides what miners earn: yuma (all validators) or null (the one with the most stake).";
     66 collateral_lock_share u16 = 0, 0..=62_258 Part16 UserSubnet Owner(0, 62_258), Frozen Setting,
         CollateralLockShareTooHigh as "CollateralLockShare" if collateral

@@ -9,17 +9,17 @@
 //! 3. If the power fails after the file is removed and before the log is written, the node observes before
 //!    it votes. This is slower, but safe.
 
-use super::{Config, FILE_NAME, NodeFile, TlsSettings, load_signing_key, read};
-use crate::{Error, store::Syncs};
+use super::{Config, FILE_NAME, NodeFile, TlsSettings, read};
+use crate::{Error, client::Access, store::Syncs};
 use std::{
     fs::{self, File},
     io,
     net::SocketAddr,
-    os::unix::fs::PermissionsExt,
     path::Path,
     sync::Arc,
 };
-use taonet_chain::{Keypair, SigningKey};
+use taonet_chain::{AccountId, Keypair, SigningKey};
+use taonet_neuron::secrets::{self, read_secret};
 use tokio_rustls::{
     TlsAcceptor,
     rustls::{
@@ -38,33 +38,17 @@ pub const NEVER_SIGNED: &str = "never-signed";
 
 /// Reads a secret seed of 64 hex digits from a file that only its owner can read.
 pub fn load_key(file: &Path) -> Result<Keypair, Error> {
-    match load_signing_key(file)? {
-        SigningKey::Ed25519(key) => Ok(*key),
-        SigningKey::Sr25519(_) => {
-            let sentence = "this sr25519 key of the official SDK can be used only to sign transactions";
-            Err(Error::config(file, sentence, "use another key; `taonet wallet create` makes one"))
-        }
-    }
+    Ok(secrets::load_key(file)?)
 }
 
-/// Writes the seed of `key` into a new file that only its owner can read. Fails if the file already exists.
-pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
-    crate::system::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
+/// Like [`load_key`], but also reads a mnemonic, or an unencrypted wallet file of the official SDK.
+pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
+    Ok(secrets::load_signing_key(file)?)
 }
 
-/// Reads a file with a secret. Refuses a regular file that the group or other users may access.
-pub(super) fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
-    let mode = fs::metadata(file)
-        .ok()
-        .filter(fs::Metadata::is_file)
-        .map_or(0, |metadata| metadata.permissions().mode() & 0o777);
-    if mode & 0o077 != 0 {
-        let sentence = format!("others can read this secret: its mode is {mode:04o}");
-        let word = taonet_chain::text::quoted(&file.to_string_lossy());
-        return Err(Error::config(file, sentence, format!("run `chmod 600 {word}`")));
-    }
-
-    read(file, if_missing)
+/// The account of a key file, or of a wallet's public file.
+pub fn load_account(file: &Path) -> Result<AccountId, Error> {
+    Ok(secrets::load_account(file)?)
 }
 
 /// Creates the file `never-signed` in `dir`. Call this only for a key that was just generated.
@@ -136,6 +120,15 @@ impl Config {
 }
 
 impl NodeFile {
+    /// The address of the API and the credentials for it, for programs that can read the node's directory. The
+    /// certificate must be valid for that address.
+    pub fn api_access(&self, dir: &Path) -> Result<(String, Access), Error> {
+        let scheme = if self.rpc.tls.is_some() { "https" } else { "http" };
+        let ca = self.rpc.tls.as_ref().map(|tls| dir.join(&tls.certificate));
+        let access = Access { token: self.token(dir)?, ca, insecure: self.rpc.insecure };
+        Ok((format!("{scheme}://{}", self.rpc.address), access))
+    }
+
     /// Reads the API's token from its file, if the settings name one.
     pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, Error> {
         let Some(file) = &self.rpc.token else { return Ok(None) };

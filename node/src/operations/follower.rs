@@ -20,7 +20,10 @@ use crate::{
     client::{Access, Client},
     config::{Config, HAS_BLOCKS, LAST_SIGNED},
     error::Error,
-    operations::team::{Joined, Member, TEAM_FILE, Team},
+    operations::{
+        health::AskFacts,
+        team::{Joined, Member, TEAM_FILE, Team},
+    },
     proto,
     rpc::Context,
     store::OldChains,

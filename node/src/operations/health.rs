@@ -11,6 +11,7 @@ mod facts;
 mod lost_quorum;
 mod problem;
 mod progress;
+mod request;
 mod snapshot;
 mod tail;
 mod verdict;
@@ -25,6 +26,7 @@ pub use absences::describe_quorum;
 pub use facts::Facts;
 pub use lost_quorum::Copies;
 pub use problem::{Kind, Problem, Verdict};
+pub use request::AskFacts;
 pub use snapshot::{HealthSnapshot, Member, Process, Recorded};
 
 use crate::{Error, config::DATABASE_NAME, system::files};

@@ -8,7 +8,10 @@
 //! alone, so a rule applies to the fields of that name in all calls. To treat one call differently, add a rule to
 //! `object!`; it gets the fields in the order of their declaration.
 
-use crate::api_error::{ApiError, ErrorName, quoted};
+use crate::{
+    api_error::{ApiError, ErrorName, quoted},
+    client::HEIGHT_HEADER,
+};
 use serde_json::{Map, Value, json};
 use std::net::Ipv6Addr;
 use taonet_chain::{
@@ -21,9 +24,6 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 use tonic::metadata::MetadataMap;
-
-/// The gRPC metadata key with the height at which a request reads the state.
-pub(crate) const HEIGHT_HEADER: &str = "taonet-height";
 
 /// Parses an SS58 address.
 pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {

@@ -9,7 +9,8 @@
 use crate::{
     ApiError, Client, Config, Handle, NodeFile,
     fuzzing::{Random, damaged, damaged_text, fuzz},
-    proto::{DESCRIPTOR, Production},
+    proto::Production,
+    rpc::DESCRIPTOR,
     spawn,
 };
 use prost::{

@@ -23,7 +23,7 @@ mod chain;
 mod context;
 pub(crate) mod convert;
 mod development;
-mod guard;
+
 mod history;
 mod network_check;
 pub(crate) mod recovery;
@@ -31,14 +31,14 @@ mod server;
 mod state;
 mod visitors;
 
+pub(crate) use crate::client::MAX_ANSWER_BYTES;
 pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Branch, BranchRequest, Context, Resume, Shared, StateReader};
-pub(crate) use convert::HEIGHT_HEADER;
 pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
-pub(crate) use guard::{Guard, SCHEME, is_json};
 pub(crate) use history::History;
 pub(crate) use server::{neurons, serve as serve_router};
+pub(crate) use taonet_neuron::guard::{self, Guard, is_json};
 
 #[cfg(test)]
 mod fuzz;
@@ -48,6 +48,7 @@ pub(crate) use context::without_driver;
 
 use crate::{
     api_error::{ApiError, ErrorName},
+    client::recovery::RESUME_PATH,
     config::ApiCredentials,
     driver,
     operations::neuron_links::Port,
@@ -69,8 +70,9 @@ use taonet_chain::Code as Kind;
 use tokio::{net::TcpListener, sync::Semaphore};
 use tonic::{Code, Status};
 
-/// The size limit for an answer. It is enough for a full block with its events as JSON.
-pub(crate) const MAX_ANSWER_BYTES: usize = 16 << 20;
+/// The description of the API, which gRPC reflection serves.
+const DESCRIPTOR: &[u8] = include_bytes!("../../proto/taonet.v1.bin");
+
 /// The size limit for a request. It is enough for the longest transaction in a gRPC message.
 const MAX_REQUEST_BYTES: usize = 64 * 1024;
 
@@ -158,7 +160,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         .add_service(health);
 
     let reflection = tonic_reflection::server::Builder::configure()
-        .register_encoded_file_descriptor_set(proto::DESCRIPTOR)
+        .register_encoded_file_descriptor_set(DESCRIPTOR)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         .build_v1();
     match reflection {
@@ -166,7 +168,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         Err(error) => tracing::warn!("gRPC reflection is not available: {error}"),
     }
 
-    let grpc = grpc.into_axum_router().route(recovery::RESUME_PATH, resume);
+    let grpc = grpc.into_axum_router().route(RESUME_PATH, resume);
     grpc.layer(map_response(with_detail)).merge(monitoring).route("/", root)
 }
 

@@ -7,7 +7,10 @@ use super::{
     context::{BranchRequest, Context, Resume},
     convert,
 };
-use crate::api_error::ApiError;
+use crate::{
+    api_error::ApiError,
+    client::recovery::{ResumeReply, ResumeRequest},
+};
 use axum::{
     body::Body,
     extract::Request,
@@ -21,26 +24,6 @@ use tonic::{
     server::{Grpc, UnaryService},
 };
 use tonic_prost::ProstCodec;
-
-pub(crate) const RESUME_PATH: &str = "/taonet.v1.Recovery/Resume";
-
-/// The encoded form of [`Resume`].
-#[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct ResumeRequest {
-    #[prost(string, tag = "1")]
-    pub(crate) hash: String,
-    #[prost(uint64, tag = "2")]
-    pub(crate) height: u64,
-    #[prost(uint32, optional, tag = "3")]
-    pub(crate) branch: Option<u32>,
-}
-
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(crate) struct ResumeReply {
-    /// The latest branch that the node was on, or has signed on.
-    #[prost(uint32, tag = "1")]
-    pub(crate) latest_branch: u32,
-}
 
 /// The route that serves this one gRPC method.
 pub(super) fn route(context: Arc<Context>, max_request_bytes: usize) -> MethodRouter {

@@ -18,6 +18,10 @@ use super::{
 use crate::Error;
 use std::{collections::BTreeMap, marker::PhantomData};
 
+/// The longest question or answer of an author's subnet, as JSON, unless the author sets another limit.
+#[doc(hidden)]
+pub const DEFAULT_MAX_BYTES: usize = 1 << 20;
+
 /// A type-erased task, with challenges and answers as JSON strings.
 #[derive(Clone, Copy, Debug)]
 pub struct Json;
@@ -155,6 +159,7 @@ pub struct AnyTask {
     judges: BTreeMap<String, Box<dyn AnyJudge>>,
     methods: BTreeMap<String, Box<dyn AnyMiner>>,
     default_method: String,
+    max_bytes: Option<usize>,
 }
 
 impl<T: Task + 'static> TaskRegistry<T> {
@@ -166,6 +171,7 @@ impl<T: Task + 'static> TaskRegistry<T> {
             judges: BTreeMap::new(),
             methods: BTreeMap::new(),
             default_method: String::new(),
+            max_bytes: None,
         };
         TaskRegistry(task, PhantomData)
     }
@@ -179,7 +185,20 @@ impl<T: Task + 'static> TaskRegistry<T> {
         self
     }
 
-    /// Gives the validator with this name its own judge.
+    /// Limits the JSON of each challenge and answer, in a simulation and in processes. A longer answer counts as
+    /// missing. Without this, processes allow 1 MiB, and a simulation only warns of more.
+    ///
+    /// ```
+    /// use taonet_subnets::neurons::{registry::TaskRegistry, tour::{Judge, Tour}};
+    ///
+    /// let tour = TaskRegistry::<Tour>::new(Judge).max_bytes(4 << 20);
+    /// ```
+    pub fn max_bytes(mut self, bytes: usize) -> TaskRegistry<T> {
+        self.0.max_bytes = Some(bytes);
+        self
+    }
+
+    /// Gives the validator with this name its own judge. A process is that validator if it has the name's hotkey.
     pub fn judge_of<V: Validator<T> + Clone + Send + 'static>(
         mut self,
         name: &str,
@@ -210,6 +229,18 @@ impl AnyTask {
     /// Returns a copy of the named validator's judge. A validator without its own judge gets the task's judge.
     pub fn judge(&self, validator: &str) -> Box<dyn AnyJudge> {
         self.judges.get(validator).unwrap_or(&self.judge).clone()
+    }
+
+    /// The names of the validators that have a judge of their own.
+    #[doc(hidden)]
+    pub fn judges(&self) -> impl Iterator<Item = &str> {
+        self.judges.keys().map(String::as_str)
+    }
+
+    /// See [`TaskRegistry::max_bytes`].
+    #[doc(hidden)]
+    pub fn max_bytes(&self) -> Option<usize> {
+        self.max_bytes
     }
 
     /// A new miner that uses the method with this name. An empty name selects the default method.

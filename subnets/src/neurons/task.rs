@@ -9,6 +9,9 @@
 //! The same traits are used in a single-process simulation and in real processes that communicate over HTTP.
 //! A simulation needs deterministic implementations, but real processes do not.
 //!
+//! These traits suit a task whose answers are scored at once. For I/O, errors, delayed scores, commitments or saved
+//! state, write async functions with the crate `taonet-neuron` instead.
+//!
 //! This example is a whole subnet whose task is to find square roots:
 //!
 //! ```
@@ -175,7 +178,8 @@ fn check_serialized(json: &str) -> Result<(), Error> {
 
 /// A miner's method of answering challenges.
 pub trait Miner<T: Task> {
-    /// The miner's answer to `challenge`.
+    /// The miner's answer to `challenge`. In a process, a question that has waited for an earlier one for a tenth of
+    /// its timeout goes to a copy of the miner, whose changes are then dropped.
     fn forward(&mut self, challenge: &T::Challenge) -> T::Answer;
 
     /// The answers that the miner wants to buy from other miners before it answers `challenge`.
@@ -216,6 +220,8 @@ pub trait Validator<T: Task> {
 
     /// Scores the answers of a round: one verdict per answer, in the same order. `None` stands for a miner that sent no
     /// valid answer in time. An answer without a verdict counts as missing.
+    ///
+    /// A position does not identify a miner: it changes when miners come and go. So remember nothing by position.
     fn score(&mut self, challenge: &T::Challenge, answers: &[Option<T::Answer>]) -> Vec<Verdict>;
 }
 

@@ -270,6 +270,28 @@ where
         self.set_weights(out);
     }
 
+    /// Ends the open round of a validator that computes its weights itself, in place of [`ValidatorEvent::Answered`].
+    /// New weights replace the ratings, so nothing is averaged.
+    #[doc(hidden)]
+    pub fn end_own_round(
+        &mut self,
+        weights: Option<BTreeMap<Hotkey, u16>>,
+        out: &mut Vec<ValidatorAction<T::Challenge>>,
+    ) {
+        self.open = None;
+
+        if let Some(weights) = weights {
+            self.ratings = Ratings::default();
+            for neuron in &self.view.neurons {
+                let Some(&weight) = weights.get(&neuron.hotkey) else { continue };
+                let verdict = Verdict::new(Score(weight), "the weight of the last round");
+                self.ratings.record(neuron.uid, neuron.registered_at, verdict, false);
+            }
+            self.unreported = true;
+        }
+        self.set_weights(out);
+    }
+
     /// Asks all miners with an address, if a round is due.
     fn begin_round(&mut self, out: &mut Vec<ValidatorAction<T::Challenge>>) {
         let view = &self.view;

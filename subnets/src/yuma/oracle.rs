@@ -43,10 +43,15 @@ pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -
 
 /// The same for [`super::epoch_after`]. `last` is the previous consensus.
 pub fn epoch_after(last: &[u16], subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
-    epoch_in_steps(last, subnet, given, block, emission, &mut ())
+    epoch_in_steps(last, subnet, given, block, emission, None, &mut ())
 }
 
-/// The whole epoch. The matrices that `trace` gets are sorted by UID, and have no zeros.
+/// Computes each miner's consensus from the weights and the active stake.
+#[doc(hidden)]
+pub type ConsensusStep<'f> = dyn Fn(&Matrix, &Vector) -> Vector + 'f;
+
+/// The whole epoch. The matrices that `trace` gets are sorted by UID, and have no zeros. `other_rule` replaces the
+/// median, for an experiment.
 #[doc(hidden)]
 pub fn epoch_in_steps(
     previous_consensus: &[u16],
@@ -54,6 +59,7 @@ pub fn epoch_in_steps(
     given: &mut [Ballot],
     block: u64,
     emission: u64,
+    other_rule: Option<&ConsensusStep<'_>>,
     trace: &mut dyn Trace,
 ) -> Output {
     let params = &subnet.params;
@@ -68,7 +74,10 @@ pub fn epoch_in_steps(
 
     // What is each miner worth?
     let weights = weights_in_force(subnet, &ballots, &permit, trace);
-    let consensus = consensus(params, &weights.values, &active_stake, trace);
+    let consensus = match other_rule {
+        None => consensus(params, &weights.values, &active_stake, trace),
+        Some(rule) => rule(&weights.values, &active_stake),
+    };
     let (clipped, validator_trust) = clipped_weights(&weights.values, &consensus, trace);
     let incentive = incentive(&clipped, &active_stake, trace);
 

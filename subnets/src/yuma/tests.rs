@@ -84,7 +84,10 @@ proptest! {
             epoch(&[], &case.subnet, &mut case.ballots.clone(), case.block, case.emission, &mut results);
             results.0
         };
-        prop_assert_eq!(traced(epoch_after), traced(oracle::epoch_in_steps));
+        let reference = traced(|previous, subnet, ballots, block, emission, trace| {
+            oracle::epoch_in_steps(previous, subnet, ballots, block, emission, None, trace)
+        });
+        prop_assert_eq!(traced(epoch_after), reference);
     }
 
     #[test]

@@ -179,10 +179,3 @@ fn listed(mut names: impl Iterator<Item = String>) -> String {
         more => format!("{first} and {more} more"),
     }
 }
-
-/// Runs the examples in this tutorial as doc tests.
-#[cfg(doctest)]
-mod book {
-    #[doc = include_str!("../../../docs/book/tutorial-test-your-subnet.md")]
-    struct TestYourSubnet;
-}

@@ -43,7 +43,7 @@ use std::{path::Path, time::Duration};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{
     ApiError, Client, ErrorName,
-    health::{Facts, HealthSnapshot, Problem, Verdict},
+    health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
     proto::{Control, Production, Status},
 };
 use tokio::time::sleep;

@@ -100,7 +100,7 @@ def takes_arguments(program: Path, words: list[str], count: int) -> bool:
 
 def hidden(program: Path, source: Path, shown: set[Fact]) -> Iterator[Fact]:
     """The aliases, flags and arguments that the help hides. The source says which are worth trying."""
-    files = (path for folder in ("node", "testnet") for path in source.glob(f"{folder}/src/**/*.rs"))
+    files = (path for folder in ("node", "node/neuron", "testnet") for path in source.glob(f"{folder}/src/**/*.rs"))
     code = "".join(path.read_text("utf-8") for path in files)
     names, flags = set(), []
     for kind, options, field in re.findall(r"#\[(arg|command)\((.*?)\)\]\s*(?:pub\S* )?(\w+)", code, re.DOTALL):

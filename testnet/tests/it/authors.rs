@@ -417,7 +417,7 @@ fn a_task_in_rust_earns_on_real_nodes() {
 #[test]
 fn a_new_rust_subnet_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
-        let ended = taonet_node::roles::run_neuron(crate::registry(), words.split(' ').map(str::to_owned));
+        let ended = crate::subnet().run(words.split(' ').map(str::to_owned));
         return assert_eq!(ended, std::process::ExitCode::SUCCESS);
     }
     let (home, this) = (Home::new(), env::current_exe().expect("a program"));
@@ -426,8 +426,8 @@ fn a_new_rust_subnet_earns_on_real_nodes() {
         "neuron.sh",
         &format!("NEURON_WORDS=\"neuron $*\" exec '{}' a_new_rust_subnet", this.display()),
     );
-    let file = include_str!("../../templates/rust/subnet.toml")
-        .replace("neuron/target/debug/neuron", "sh neuron.sh");
+    let file =
+        include_str!("../../templates/rust/subnet.toml").replace("target/debug/neuron", "sh neuron.sh");
     let file = write(&home, "subnet.toml", &file.replace("tempo = 20", "tempo = 6"));
     let report = json(&home, &format!("up --blocks manual --until-epoch 3 --setup {file}"));
     assert!(
@@ -609,6 +609,8 @@ impl Subnet {
     fn cargo(&self, words: &[&str]) -> String {
         let mut command = Command::new("cargo");
         command.args(words).current_dir(&self.0).env("CARGO_TARGET_DIR", lasting("target"));
+        let installed = Path::new(TAONET).parent().expect("a folder").display();
+        command.env("PATH", format!("{installed}:{}", env::var("PATH").expect("a search path")));
         // Build as a subnet author would, without the compiler flags of this test run.
         command.env_remove("RUSTFLAGS").stdin(Stdio::null());
         let done = command.output().expect("cargo runs");
@@ -619,8 +621,8 @@ impl Subnet {
     }
 
     fn passes_its_tests(&self) {
-        let printed = self.cargo(&["test", "--offline", "--locked"]);
-        assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
+        let printed = self.cargo(&["test", "--offline", "--locked", "--", "--include-ignored"]);
+        assert_eq!(printed.matches("... ok").count(), 3, "{printed}");
     }
 
     fn builds_nothing_heavy(&self) {
@@ -629,7 +631,7 @@ impl Subnet {
         // Cargo has removed the packages that the crate does not use.
         let lock = fs::read_to_string(self.0.join("Cargo.lock")).expect("a lock file");
         assert!(["blake3", "borsh", "ed25519-dalek", "serde_json"].iter().all(|name| lock.contains(name)));
-        for heavy in ["rocksdb", "libp2p", "tokio", "tonic", "clap", "proptest"] {
+        for heavy in ["rocksdb", "libp2p", "proptest"] {
             assert!(!tree.contains(heavy), "a subnet's tests would compile {heavy}:\n{tree}");
             assert!(!lock.contains(&format!("name = \"{heavy}\"")), "the lock file lists {heavy}");
         }

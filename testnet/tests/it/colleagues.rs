@@ -16,7 +16,7 @@ use std::{
     net::TcpStream,
     path::{Path, PathBuf},
 };
-use taonet_node::{NodeFile, config::TlsSettings, files, proto::GetTeamRequest};
+use taonet_node::{NodeFile, config::TlsSettings, files, health::AskFacts, proto::GetTeamRequest};
 
 const UP: &str = "up -d --name a --bare --blocks instant --no-sync --sdk-port 0";
 

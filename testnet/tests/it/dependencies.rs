@@ -42,9 +42,9 @@ const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf
 const USERS: [(&str, &[&str]); 17] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
-    ("tonic", &["taonet-node"]),
+    ("tonic", &["taonet-neuron", "taonet-node"]),
     ("multiversion", &["taonet-subnets"]),
-    ("ndarray", &["taonet-subnets"]),
+    ("ndarray", &["taonet-simulator", "taonet-subnets"]),
     ("ed25519-dalek", &["taonet-chain"]),
     ("evm", &["taonet-chain"]),
     ("secp256k1", &["taonet-chain"]),
@@ -54,9 +54,9 @@ const USERS: [(&str, &[&str]); 17] = [
     ("frame-metadata", &["taonet-runtime"]),
     ("twox-hash", &["taonet-chain"]),
     ("tokio-tungstenite", &["taonet-node"]),
-    ("webpki-roots", &["taonet-node"]),
+    ("webpki-roots", &["taonet-neuron"]),
     ("fips203", &["taonet-node"]),
-    ("clap", &["taonet-node", "taonet-testnet"]),
+    ("clap", &["taonet-neuron", "taonet-node", "taonet-testnet"]),
 ];
 
 const PURE: [&str; 3] = ["taonet-subnets", "taonet-chain", "taonet-consensus"];
@@ -188,6 +188,14 @@ fn the_simulator_reaches_only_pure_crates() {
     for shell in SHELL_ONLY.iter().chain(&["taonet-node", "taonet-p2p", "librocksdb-sys"]) {
         assert!(!names.contains(shell), "the simulator would compile {shell}");
     }
+}
+
+#[test]
+fn neither_a_neuron_nor_its_tests_compile_a_node() {
+    let tree = tree(&["--package", "taonet-testkit", "--edges", "normal,build"]);
+
+    assert!(tree.iter().any(|line| line.starts_with("taonet-neuron ")));
+    assert!(!tree.iter().any(|line| line.contains("rocksdb") || line.contains("libp2p")), "{tree:#?}");
 }
 
 #[test]

@@ -44,6 +44,7 @@ mod releases;
 mod rings;
 mod rules;
 mod runtimes;
+mod rust_subnets;
 mod scenarios;
 #[cfg(target_os = "linux")]
 mod shared;
@@ -60,10 +61,10 @@ mod verdicts;
 mod whole_network;
 mod widths;
 
-// Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so this crate
+// Compile the template files of `taonet init`. They refer to `my_subnet::subnet` and `crate::task`, so this crate
 // must provide these names.
 extern crate self as my_subnet;
-use skeleton::{registry, task};
+use skeleton::{subnet, task};
 #[rustfmt::skip]
 #[path = "../../templates/rust/src/lib.rs"]
 pub mod skeleton;

@@ -103,7 +103,7 @@ fn alone_init_offline_writes_a_crate_that_needs_no_checkout() {
         succeeded(&home.taonet(&["--json", "init", &folder.to_string_lossy(), "--offline"]));
     assert!(matches!(&notes[..], [note] if note.contains("--path")), "{notes:?}");
     assert_eq!(serde_json::from_str::<Value>(&result).expect("JSON")["taonet"]["vendored"], true);
-    for (part, needed) in [("", "taonet-simulator"), ("neuron", "taonet-node")] {
+    for (part, needed) in [("", "taonet-simulator"), ("neuron", "taonet-neuron")] {
         let tree = cargo(&folder.join(part), &["tree", "--offline", "--prefix", "none"]);
         let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("taonet-")).collect();
         assert!(ours.iter().any(|line| line.starts_with(needed)), "{tree}");

@@ -65,7 +65,7 @@ pub(super) fn sources() -> Vec<(String, String)> {
     let root = root();
     // Two paths are exempt: the RocksDB bindings, which are one long list of declarations, and the generated code of
     // the API.
-    let exempt = [root.join("node/librocksdb-sys"), root.join("node/proto/taonet.v1.rs")];
+    let exempt = [root.join("node/librocksdb-sys"), root.join("node/neuron/proto/taonet.v1.rs")];
     let paths = CRATES.iter().flat_map(|name| files(&root.join(name), "rs"));
     paths
         .filter(|path| !exempt.iter().any(|one| path.starts_with(one)))
@@ -129,8 +129,9 @@ fn names(code: &str, word: &str) -> bool {
 fn nothing_is_left_for_later() {
     let words = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("#[ign", "ore")];
 
-    // The suite `alone` runs the tests that are ignored for this reason.
-    let runs_alone = |line: &str| line.contains("ignore = \"must run alone");
+    // The suite `alone` runs the tests that are ignored for these reasons.
+    let reasons = ["ignore = \"must run alone", "ignore = \"needs `taonet` on the PATH"];
+    let runs_alone = |line: &str| reasons.iter().any(|reason| line.contains(reason));
     nothing(
         "these lines mark unfinished work",
         &lines_where(|_, line| words.iter().any(|word| line.contains(word)) && !runs_alone(line)),
@@ -180,11 +181,12 @@ const PAGE: &str = "docs/constants.md";
 const MARKS: (&str, &str) = ("<!-- limits -->\n", "<!-- end of limits -->\n");
 
 /// The title of each table in the page, and the source folder whose limits the table lists.
-const TABLES: [(&str, &str); 5] = [
+const TABLES: [(&str, &str); 6] = [
     ("What may be in a block, a transaction and the state", "chain/src"),
     ("Which messages from other nodes a replica keeps", "consensus/src"),
     ("What a node takes from its peers", "p2p/src"),
-    ("What a node, a miner and a validator take from clients", "node/src"),
+    ("What a node takes from clients", "node/src"),
+    ("What neurons and clients take from each other, and from files", "node/neuron/src"),
     ("What the runtime takes from clients, and a fork from another network", "node/runtime/src"),
 ];
 

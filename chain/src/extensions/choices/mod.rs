@@ -12,7 +12,9 @@ use super::null;
 use crate::{
     calls::prelude::*,
     ledger::{null::is_null, work},
-    params::{AddedSubnetParams, Param, ParamId, Rate, SubnetParams, WhoMaySet, Window},
+    params::{
+        AddedSubnetParams, Param, ParamId, Rate, SubnetParams, WhoMaySet, Window, rules::EpochConsensus,
+    },
 };
 
 /// The range of a parameter on this subnet, and who may set it there.
@@ -62,7 +64,7 @@ pub(crate) fn complete(
 ) -> Result<(), CallError> {
     match id {
         ParamId::epoch_consensus if added_params::subnet(state, netuid) != *before => {
-            null::switch(state, netuid, values)
+            null::switch(state, netuid, EpochConsensus::from_number(before.epoch_consensus), values)
         }
         ParamId::mechanism_count
             if values.mechanism_count != params::subnet(state, netuid).mechanism_count =>

@@ -28,7 +28,7 @@ use crate::{
         null::{self, is_null},
         params::{TRIM, is_frozen},
     },
-    params::{ParamId, Rate, Setting, SubnetParams},
+    params::{ParamId, Rate, Setting, SubnetParams, rules::EpochConsensus},
 };
 use taonet_subnets::null::{fill_gaps, max_weights};
 
@@ -57,16 +57,23 @@ pub(crate) fn count_neurons(state: &dyn StateRead, call: &Call, meter: &mut Cost
 pub(super) fn switch(
     state: &mut Overlay<'_>,
     netuid: u16,
+    before: EpochConsensus,
     values: &mut SubnetParams,
 ) -> Result<(), CallError> {
+    use EpochConsensus::{Null, Yuma};
+
     ensure(!has_timelocked(state, netuid), CallError::InvalidValue)?;
 
-    if is_null(state, netuid) {
-        null::enter(state, netuid, values);
-        return Ok(());
+    match (before, null::consensus(state, netuid)) {
+        (Yuma, Null) => null::enter(state, netuid, values),
+        (Null, Yuma) => back_to_yuma(state, netuid, values)?,
+        (Yuma, Yuma) | (Null, Null) => {}
     }
+    Ok(())
+}
 
-    // Back to Yuma, in which all mechanisms share one limit of UIDs. The neurons must fit already.
+/// Under Yuma, all mechanisms share one limit of UIDs. The neurons must fit already.
+fn back_to_yuma(state: &mut Overlay<'_>, netuid: u16, values: &mut SubnetParams) -> Result<(), CallError> {
     let max_uids = MAX_UIDS / u16::from(values.mechanism_count.max(1));
     let fits = neurons::count(state, netuid) <= usize::from(max_uids) && values.min_allowed_uids <= max_uids;
     ensure(fits, CallError::TooManyUIDsPerMechanism)?;

@@ -28,11 +28,19 @@ tables! {
     TRIM_TARGETS: Table<u16, u16> = 197, "The number of neurons at which an unfinished trim in batches ends.";
 }
 
+/// How a subnet's epochs turn weights into payments.
+#[doc(hidden)]
+pub fn consensus(state: &dyn StateRead, netuid: u16) -> EpochConsensus {
+    // The read costs gas in a precompile, so it also happens for root.
+    let chosen = EpochConsensus::from_number(added_params::subnet(state, netuid).epoch_consensus);
+    if netuid == ROOT { EpochConsensus::Yuma } else { chosen }
+}
+
 /// Whether a subnet has Null consensus.
 pub fn is_null(state: &dyn StateRead, netuid: u16) -> bool {
-    match EpochConsensus::from_number(added_params::subnet(state, netuid).epoch_consensus) {
+    match consensus(state, netuid) {
         EpochConsensus::Yuma => false,
-        EpochConsensus::Null => netuid != ROOT,
+        EpochConsensus::Null => true,
     }
 }
 

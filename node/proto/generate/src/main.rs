@@ -33,7 +33,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         hash.update(fs::read(folder.join(description))?);
     }
     let code = fs::read_to_string(written.join("taonet.v1.rs"))?;
-    fs::write(folder.join("taonet.v1.rs"), format!("{HEADER} {:x}\n{code}", hash.finalize()))?;
+    fs::write(
+        folder.join("../neuron/proto/taonet.v1.rs"),
+        format!("{HEADER} {:x}\n{code}", hash.finalize()),
+    )?;
     fs::remove_dir_all(written)?;
     for file in &mut files.file {
         file.source_code_info = None; // comments, which no tool asks for

@@ -5,6 +5,7 @@ use taonet_chain::{
     AccountId,
     extrinsic::types::{BoundedVec, FixedU128, public::EpochConsensus},
     ledger::{added_params, collateral, null, params, work},
+    params::rules,
     public_types,
     state::StateRead,
 };
@@ -17,7 +18,10 @@ public_types! {
 
 /// The consensus of a subnet; `None` for the default, which is Yuma.
 pub(super) fn epoch_consensus(at: &BlockState<'_>, netuid: u16) -> Option<EpochConsensus> {
-    null::is_null(at.state, netuid).then_some(EpochConsensus::Null)
+    match null::consensus(at.state, netuid) {
+        rules::EpochConsensus::Yuma => None,
+        rules::EpochConsensus::Null => Some(EpochConsensus::Null),
+    }
 }
 
 /// The block of the last epoch that ran Yuma. Only runtimes with the Null consensus show it.

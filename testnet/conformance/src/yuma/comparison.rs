@@ -187,7 +187,7 @@ mod tests {
         emission: u64,
         trace: &mut dyn Trace,
     ) -> Output {
-        let mut output = oracle::epoch_in_steps(previous, subnet, ballots, block, emission, trace);
+        let mut output = oracle::epoch_in_steps(previous, subnet, ballots, block, emission, None, trace);
         output.dividends[0] += 1;
         output
     }

@@ -56,7 +56,9 @@ pub(super) const FAST: Version = Version {
 
 pub(super) const REFERENCE: Version = Version {
     is_reference: true,
-    epoch: oracle::epoch_in_steps,
+    epoch: |previous, subnet, ballots, block, emission, trace| {
+        oracle::epoch_in_steps(previous, subnet, ballots, block, emission, None, trace)
+    },
     exp: oracle::exp,
     to_u16: oracle::to_u16,
     normalized: |values| oracle::normalized(&values.into()).to_vec(),

@@ -11,13 +11,7 @@ use taonet_subnets::registration::work::Challenge;
 const ATTEMPTS: u64 = 1 << 20;
 
 /// The call that registers a hotkey after the block at `height`. If no proof is found, it is a burn, which fails.
-pub(super) fn call(
-    state: &dyn StateRead,
-    height: u64,
-    netuid: u16,
-    hotkey: AccountId,
-    coldkey: AccountId,
-) -> Call {
+pub fn call(state: &dyn StateRead, height: u64, netuid: u16, hotkey: AccountId, coldkey: AccountId) -> Call {
     let values = params::subnet(state, netuid);
 
     let by_work = || {

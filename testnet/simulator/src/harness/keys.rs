@@ -91,7 +91,8 @@ pub fn node(name: &str, authorities: u16) -> Option<Keypair> {
 }
 
 /// Derives a participant's key from its name.
-pub(super) fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
+#[doc(hidden)]
+pub fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
     let key = uri(name, which).and_then(|uri| Keypair::from_uri(&uri).ok());
     key.ok_or_else(|| HarnessError::Name(name.to_owned()))
 }

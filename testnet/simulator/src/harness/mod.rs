@@ -45,14 +45,17 @@
 use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 
 mod cluster;
-mod joining;
+#[doc(hidden)]
+pub mod joining;
 pub mod keys;
+mod own_consensus;
 mod participants;
 mod runtime;
 #[doc(hidden)]
 pub mod sellers;
 mod sim;
 pub mod spec;
+mod task_limits;
 #[cfg(test)]
 mod tests;
 mod traders;
@@ -61,6 +64,7 @@ mod view;
 pub use crate::HarnessError;
 pub(crate) use cluster::or_calm;
 pub use cluster::{Cluster, ClusterBuilder, Cut, NodeReport};
+pub use ndarray;
 pub use participants::RemoteChain;
 pub use sim::{Builder, Checkpoint, Sim};
 pub(crate) use spec::as_text;

@@ -31,12 +31,14 @@ use super::{
     HarnessError, joining,
     keys::{KeyName, VALIDITY_BLOCKS, hot, key},
     spec::{MinerSpec, NetworkSpec, Roster, SubnetSpec},
+    task_limits::TaskLimits,
     traders::{SellingNeurons, Trader},
     view::{Directory, View},
 };
 use std::{
     collections::BTreeMap,
     net::{Ipv4Addr, SocketAddr},
+    time::Instant,
 };
 use taonet_chain::{
     AccountId, Call, Domain, Hash, Keypair, Receipt, beacon,
@@ -139,6 +141,8 @@ struct Neurons {
     is_idle: Vec<bool>,
     /// Whether a miner registers late.
     has_latecomers: bool,
+    /// `None` for a built-in task.
+    limits: Option<TaskLimits>,
 }
 
 #[derive(Clone)]
@@ -196,7 +200,9 @@ impl Participants {
 
         let neurons = |(netuid, subnet): (u16, &SubnetSpec)| {
             let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
+            let limits = tasks.get(&subnet.name).map(|task| TaskLimits::new(task, subnet.timeout_ms));
             Neurons::new(&directory.roster, netuid, subnet, &task)
+                .map(|neurons| Neurons { limits, ..neurons })
         };
         let subnets = directory.setup.numbered().map(neurons).collect::<Result<_, _>>()?;
 
@@ -325,7 +331,17 @@ impl Neurons {
         let timeout_ms = setup.timeout_ms;
         let is_idle = setup.members().map(|member| member.is_idle).collect();
         let has_latecomers = setup.miners.iter().any(|miner| miner.joins.is_some());
-        Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions, is_idle, has_latecomers })
+        Ok(Neurons {
+            name,
+            netuid,
+            timeout_ms,
+            validators,
+            miners,
+            positions,
+            is_idle,
+            has_latecomers,
+            limits: None,
+        })
     }
 }
 
@@ -529,9 +545,12 @@ impl Market<'_> {
         // the miner, and put it back afterwards.
         let (name, mut method) = miner.methods.remove_entry(miner.policy.method_at(subnet.height))?;
         let key = miner.key.clone();
+        let began = Instant::now();
         let answer = self.answer(&key, &mut *method, challenge, None);
         self.miner(netuid, hotkey)?.0.methods.insert(name, method);
-        answer
+
+        let limits = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)?.limits.as_mut();
+        answer.filter(|answer| limits.is_none_or(|limits| limits.admits(challenge, answer, began)))
     }
 
     /// Finds a miner by its hotkey. Returns the miner and its subnet's timeout, or `None` if the miner is offline or
@@ -662,6 +681,12 @@ impl RemoteChain {
     /// The name is invalid.
     pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, HarnessError> {
         self.directory.signer(who, call)
+    }
+
+    /// Gives a name to an account that the description does not have.
+    #[doc(hidden)]
+    pub fn name(&mut self, account: AccountId, name: &str) {
+        self.directory.names.add(Some(account), name);
     }
 
     /// The sales of a market's neurons. It must see every block.

@@ -17,6 +17,7 @@
 
 use super::{
     HarnessError, keys,
+    own_consensus::{OwnRules, Rule},
     participants::{BlockView, Participants, Request},
     spec::{AccountSpec, MinerSpec, NetworkSpec, Preset, SubnetSpec, ValidatorSpec},
     view::{Directory, Done, History, Metagraph, Pool, View},
@@ -26,10 +27,11 @@ use crate::explain::{
     epoch::Epoch,
     payout::{Payout, PayoutObserver},
 };
+use ndarray::{Array1, Array2};
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 use taonet_chain::{
-    AccountId, Call, Event, Hash, Keypair, execute::build_observed, genesis::ParamText, memory::MemoryChain,
-    query, state::MemoryState, step::StepObserver,
+    AccountId, Call, Event, Hash, Keypair, execute::build_observed, genesis::ParamText,
+    ledger::epochs::EpochFunction, memory::MemoryChain, query, state::MemoryState, step::StepObserver,
 };
 use taonet_consensus::{Mempool, Time};
 use taonet_subnets::{
@@ -57,6 +59,7 @@ struct SimState {
     /// Before revision 4, validators draw their questions from block hashes. These hashes, by height, replace the real
     /// ones, so that two runs can ask the same questions. Past the end of the list, the real hashes count.
     draws: Arc<[Hash]>,
+    rules: OwnRules,
 }
 
 /// A saved state of a [`Sim`], which [`Sim::revert`] can restore.
@@ -110,7 +113,14 @@ impl Sim {
 
         let mempool = Mempool::default();
         let history = History::default();
-        let mut now = SimState { chain, mempool, participants, history, draws: draws.into() };
+        let mut now = SimState {
+            chain,
+            mempool,
+            participants,
+            history,
+            draws: draws.into(),
+            rules: OwnRules::default(),
+        };
         now.act();
         Ok(Sim { directory: Arc::new(directory), now })
     }
@@ -264,7 +274,8 @@ impl Sim {
         if checkpoint.saved.chain.genesis() != self.directory.id {
             return Err(HarnessError::ForeignCheckpoint(checkpoint.name.clone()));
         }
-        self.now = checkpoint.saved.clone();
+        // The checkpoint may come from a network that differs only in its consensus function.
+        self.now = SimState { rules: self.now.rules.clone(), ..checkpoint.saved.clone() };
         Ok(())
     }
 
@@ -388,7 +399,10 @@ impl SimState {
         let mut paid = PayoutObserver::new(state, None);
         let draft = self.chain.draft(Vec::new());
         let observer: &mut dyn StepObserver = if observes { &mut paid } else { &mut () };
-        let (block, mut outcome) = build_observed(network, head, state, tree, draft, &mut offer, observer);
+        let epoch: &EpochFunction<'_> =
+            &|state, netuid, block, emission| self.rules.run_epoch(state, netuid, block, emission);
+        let (block, mut outcome) =
+            build_observed(network, head, state, tree, draft, &mut offer, (epoch, observer));
         let stale = offer.into_stale();
         let payouts = paid.payouts;
 
@@ -434,6 +448,8 @@ impl SimState {
 pub struct Builder {
     pub(super) setup: NetworkSpec,
     pub(super) tasks: BTreeMap<String, AnyTask>,
+    /// The consensus functions, by the name of their subnet.
+    rules: BTreeMap<String, Rule>,
     error: Option<HarnessError>,
 }
 
@@ -506,6 +522,41 @@ impl Builder {
         self.last_subnet("a task", |_| ())
     }
 
+    /// Replaces the median in the last subnet's Yuma consensus by your own function. Only a [`Sim`] can run it.
+    ///
+    /// `rule` gets the weights and the stake, by UID. `weights[[i, j]]` is the share of its weight that validator `i`
+    /// gives miner `j`, or 0 if it has set none. `stake[i]` is that validator's share of the active stake. `rule`
+    /// returns each miner's consensus, to which all weights are then clipped.
+    ///
+    /// ```
+    /// use taonet_simulator::harness::{Sim, SubnetSpec, ndarray::{Array1, Array2}};
+    ///
+    /// fn mean(weights: &Array2<f64>, stake: &Array1<f64>) -> Array1<f64> {
+    ///     stake.dot(weights)
+    /// }
+    ///
+    /// let net = Sim::builder().subnet(SubnetSpec::named("tour")).consensus(mean).build()?;
+    /// # Ok::<(), taonet_simulator::HarnessError>(())
+    /// ```
+    ///
+    /// # Panics
+    /// An epoch panics unless `rule` returns a number of at least 0 for each neuron.
+    pub fn consensus(
+        mut self,
+        rule: impl Fn(&Array2<f64>, &Array1<f64>) -> Array1<f64> + Send + Sync + 'static,
+    ) -> Builder {
+        if let Some(subnet) = self.setup.subnets.last() {
+            self.rules.insert(subnet.name.clone(), Arc::new(rule));
+        }
+        self.last_subnet("a consensus function", |_| ())
+    }
+
+    /// The description so far.
+    #[doc(hidden)]
+    pub fn setup_mut(&mut self) -> &mut NetworkSpec {
+        &mut self.setup
+    }
+
     /// Adds a validator to the last subnet, with a stake in whole alpha, and a policy such as `honest` or `late:1`.
     pub fn validator(mut self, name: &str, alpha: u64, policy: &str) -> Builder {
         let Some(policy) = self.policy(policy) else { return self };
@@ -532,8 +583,11 @@ impl Builder {
     /// The description.
     ///
     /// # Errors
-    /// The first error of any step.
-    pub fn setup(self) -> Result<NetworkSpec, HarnessError> {
+    /// The first error of any step. A consensus function is an error too, because no description can hold it.
+    pub fn setup(mut self) -> Result<NetworkSpec, HarnessError> {
+        if !self.rules.is_empty() {
+            self.fail(HarnessError::backend("only a Sim can run your own consensus function"));
+        }
         self.error.map_or(Ok(self.setup), Err)
     }
 
@@ -542,8 +596,15 @@ impl Builder {
     /// # Errors
     /// The first error of any step, or an error in the description.
     pub fn build(self) -> Result<Sim, HarnessError> {
-        let tasks = self.tasks.clone();
-        Sim::new(self.setup()?, &tasks)
+        let setup = self.error.map_or(Ok(self.setup), Err)?;
+        let mut sim = Sim::new(setup, &self.tasks)?;
+
+        for (subnet, rule) in self.rules {
+            let netuid = sim.netuid(&subnet)?;
+            sim.now.rules.0.insert(netuid, rule);
+            Arc::make_mut(&mut sim.directory).with_own_consensus.push(netuid);
+        }
+        Ok(sim)
     }
 
     /// Parses a policy. If it is invalid, keeps the error for [`Builder::build`] and returns `None`.

@@ -562,3 +562,38 @@ fn a_dissolved_subnet_has_no_epoch_to_wait_for() {
     sim.until(|sim| subnets::state_of(sim.state(), 1).is_none()).expect("the dissolution ends");
     assert_eq!(sim.epoch("tour").err(), Some(HarnessError::Dissolved("tour".to_owned())));
 }
+
+/// Two subnets with a cabal.
+fn with_cabals() -> super::Builder {
+    [("first", 10), ("second", 7)].into_iter().fold(Sim::builder(), |network, (name, tempo)| {
+        network
+            .subnet(SubnetSpec::named(name).tempo(tempo))
+            .work(quality())
+            .validator("honest", 6_000, "honest")
+            .validator("boss", 4_000, "cabal:crony")
+            .miner("worker", "good")
+            .miner("crony", "bad+offline:0..")
+    })
+}
+
+#[test]
+fn a_consensus_function_applies_to_its_subnet_only_and_is_not_explained_as_the_median() {
+    let network = with_cabals().consensus(|weights, stake| stake.dot(weights));
+    assert!(network.clone().cluster().build().is_err_and(|error| error.to_string().contains("only a Sim")));
+
+    let mut net = network.build().expect("valid");
+    net.run_blocks(33);
+    let crony = |subnet| net.metagraph(subnet).expect("a subnet")["crony"].incentive;
+    assert_eq!(crony("first"), 0.0);
+    assert!((crony("second") - 0.16 / (0.16 + 0.36)).abs() < 0.02, "{}", crony("second"));
+
+    assert_eq!(net.check_invariants(), Ok(()));
+    assert!(net.explain_epoch("first").is_ok());
+    assert!(net.explain_epoch("second").is_err_and(|error| error.to_string().contains("your own consensus")));
+}
+
+#[test]
+#[should_panic(expected = "for each of the 4 neurons")]
+fn a_consensus_of_the_wrong_length_is_named() {
+    with_cabals().consensus(|_, _| ndarray::Array1::zeros(1)).build().expect("valid").run_blocks(8);
+}

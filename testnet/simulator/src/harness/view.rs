@@ -371,6 +371,17 @@ impl View<'_> {
         block: &Record,
         before: &dyn StateRead,
     ) -> Result<(Epoch, BlockTrace), HarnessError> {
+        let ran_now = |netuid: &u16| {
+            subnets::state_of(self.state, *netuid)
+                .is_some_and(|subnet| subnet.clock.last_step_block == self.height)
+        };
+        if self.directory.with_own_consensus.iter().any(ran_now) {
+            return Err(HarnessError::backend(format!(
+                "block {} ran your own consensus function, which taonet cannot explain; print the metagraph instead",
+                self.height
+            )));
+        }
+
         let network = Network { genesis: self.directory.id, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
         Ok((epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?, trace))
@@ -388,6 +399,8 @@ pub(super) struct Directory {
     pub(super) id: Hash,
     /// The names of all accounts.
     pub(super) names: Names,
+    /// The subnets whose epochs run an author's consensus function.
+    pub(super) with_own_consensus: Vec<u16>,
 }
 
 impl Directory {
@@ -400,7 +413,7 @@ impl Directory {
             names.add(roster.hotkey(name).ok(), name);
         }
 
-        Ok(Directory { id: genesis.hash(), setup, roster, genesis, names })
+        Ok(Directory { id: genesis.hash(), setup, roster, genesis, names, with_own_consensus: Vec::new() })
     }
 
     /// Like [`Directory::new`], but fails if a neuron has a shell command, which a simulation cannot run.

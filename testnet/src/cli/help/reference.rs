@@ -292,7 +292,7 @@ fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
 
     // Every variable that the sources mention must be on the page, or be listed as internal.
     let mut used = Vec::new();
-    for folder in ["node/src", "testnet/src", "testnet/python/taonet"] {
+    for folder in ["node/src", "node/neuron/src", "testnet/src", "testnet/python/taonet"] {
         variables_in(&Path::new(ROOT).join(folder), &mut used);
     }
     used.retain(|name| !page.contains(&format!("`{name}`")) && !INTERNAL.contains(&name.as_str()));

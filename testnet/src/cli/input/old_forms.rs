@@ -30,7 +30,7 @@ pub(crate) const EPOCHS: Keys = &[("complaints", "problems")];
 /// What `taonet init --offline` copies from a checkout. The last two are links, which [`copy`] follows only if they are
 /// named here.
 const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node \
-    testnet/simulator testnet/simulator/scenarios testnet/simulator/page";
+    testnet/simulator testnet/simulator/scenarios testnet/simulator/page testnet/testkit";
 
 fn note(text: &str) {
     print_stderr(&format!("note: {text}"));
@@ -103,7 +103,6 @@ pub(crate) fn init_offline(
     let adapt = |(path, text): File| match path {
         // The copy is a workspace of its own.
         "Cargo.toml" => (path, format!("{text}exclude = [\"taonet\"]\n")),
-        "neuron/Cargo.toml" => (path, text.replace("path = \"taonet/", "path = \"../taonet/")),
         "README.md" => {
             let copied = "From the folder `taonet`, which has a copy of its sources.";
             let paragraphs = text.split("\n\n");

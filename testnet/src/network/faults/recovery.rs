@@ -24,7 +24,7 @@ use serde::Serialize;
 use std::{fmt, path::Path, time::Duration};
 use taonet_node::{
     ApiError, Client,
-    health::{Facts, HealthSnapshot, Problem, Process},
+    health::{AskFacts, Facts, HealthSnapshot, Problem, Process},
     last_signed_in,
 };
 use tokio::time::{Instant, sleep};
@@ -164,7 +164,9 @@ impl Survey {
         let copy = self.furthest()?;
         let lost = self.blocks_beyond(copy);
 
-        (lost > 0).then(|| format!("The chain had reached block {}, but no node has more than block {}. Give up the other {lost}?", copy.height + lost, copy.height))
+        let height = copy.height;
+        (lost > 0)
+            .then(|| format!("No node has the {lost} blocks that followed block {height}. Give them up?"))
     }
 
     /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
@@ -180,7 +182,7 @@ impl Survey {
         let branches = self.snapshot.nodes.iter().map(|node| node.branch);
         let mut latest = branches.chain(dir.and_then(last_branch)).max().unwrap_or(0);
         for node in &nodes {
-            let known = in_time(&node.facts.name, node.client.check_resume(copy)).await;
+            let known = in_time(&node.facts.name, node.client.check_resume(copy.height, copy.hash)).await;
             latest = latest.max(known.map_err(|error| node.failure(error))?);
         }
 
@@ -201,7 +203,9 @@ impl Survey {
 impl OwnNode {
     async fn resume(&self, copy: &Facts, branch: u32) -> Result<(), ApiError> {
         let name = &self.facts.name;
-        let Err(error) = in_time(name, self.client.resume(copy, branch)).await else { return Ok(()) };
+        let Err(error) = in_time(name, self.client.resume(copy.height, copy.hash, branch)).await else {
+            return Ok(());
+        };
 
         // A node without blocks follows the first node that has resumed, and may already vote there.
         let snapshot = in_time(name, self.client.facts(false)).await;

@@ -15,7 +15,10 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, Client, ErrorName, health::Facts};
+use taonet_node::{
+    ApiError, Client, ErrorName,
+    health::{AskFacts, Facts},
+};
 use tokio::{task::JoinSet, time::timeout};
 
 /// A running node that does not answer in this time is silent. The time allows for two surveys of the node's peers,

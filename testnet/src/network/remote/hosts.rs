@@ -49,7 +49,12 @@ use std::{
 };
 use taonet_chain::{Code, DevOptions, Genesis};
 use taonet_node::{
-    ApiError, ErrorName, client::Access, config::create_never_signed, files, health::Facts, last_signed_in,
+    ApiError, ErrorName,
+    client::Access,
+    config::create_never_signed,
+    files,
+    health::{AskFacts, Facts},
+    last_signed_in,
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;

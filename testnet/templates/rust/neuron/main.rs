@@ -2,5 +2,5 @@
 //! commands that start this program.
 
 fn main() -> std::process::ExitCode {
-    taonet_node::roles::run_neuron(my_subnet::registry(), std::env::args())
+    my_subnet::subnet().run(std::env::args())
 }

@@ -4,7 +4,7 @@
 //! - [`task`] defines the challenge and the answer. In this example, the challenge is to pay an amount
 //!   of money with as few coins as possible.
 //! - [`miner`] has two ways to answer: a fast one and an exact one.
-//! - [`validator`] turns answers into scores. The chain turns the validators' weights into rewards.
+//! - [`validator`] turns answers into weights. The chain turns the validators' weights into rewards.
 //!
 //! Replace these three modules with your own code. `tests/subnet.rs` runs them on a simulated chain and
 //! checks how much each miner earns.
@@ -13,12 +13,13 @@ pub mod miner;
 pub mod task;
 pub mod validator;
 
-use taonet_subnets::neurons::registry::TaskRegistry;
+use std::time::Duration;
+use taonet_neuron::{Miner, Subnet, Validator};
 
-/// Registers the validator of this subnet and the methods that its miners can use. The first method is
-/// the default.
-pub fn registry() -> TaskRegistry<task::Change> {
-    TaskRegistry::new(validator::Cashier)
-        .method("thorough", miner::Thorough)
-        .method("greedy", miner::Greedy)
+/// The validator of this subnet and the methods that its miners can use. The first method is the default.
+pub fn subnet() -> Subnet {
+    Subnet::new("change", Validator::new(validator::validate))
+        .miner("thorough", Miner::new(miner::thorough))
+        .miner("greedy", Miner::new(miner::greedy))
+        .timeout(Duration::from_secs(2))
 }

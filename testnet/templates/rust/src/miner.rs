@@ -1,51 +1,47 @@
-//! Two ways to mine: [`Greedy`] is fast, and [`Thorough`] always finds the best answer.
+//! Two ways to mine: [`greedy`] is fast, and [`thorough`] always finds the best answer.
 
-use crate::task::{Answer, Challenge, Change};
-use taonet_subnets::neurons::task::Miner;
+use crate::task::{Answer, Challenge};
+use taonet_neuron::{Request, Result};
 
 /// Repeatedly takes the largest coin that fits. For example, with coins of 1, 10 and 25, it pays 30 as
 /// `25 1 1 1 1 1`.
-#[derive(Clone)]
-pub struct Greedy;
+pub async fn greedy(request: Request<Challenge>) -> Result<Answer> {
+    let challenge = request.question.checked()?;
 
-impl Miner<Change> for Greedy {
-    fn forward(&mut self, challenge: &Challenge) -> Answer {
-        let mut coins = challenge.coins.clone();
-        coins.sort_unstable();
-        let mut answer = Answer::new();
-        let mut left = challenge.amount;
-        for coin in coins.into_iter().rev() {
-            answer.extend(std::iter::repeat_n(coin, left / coin));
-            left %= coin;
-        }
-        answer
+    let mut coins = challenge.coins.clone();
+    coins.sort_unstable();
+
+    let mut answer = Answer::new();
+    let mut left = challenge.amount;
+    for coin in coins.into_iter().rev() {
+        answer.extend(std::iter::repeat_n(coin, left / coin));
+        left %= coin;
     }
+    Ok(answer)
 }
 
 /// Finds the fewest coins for every amount from 1 up to the requested amount. For example, with coins of
 /// 1, 10 and 25, it pays 30 as `10 10 10`.
-#[derive(Clone)]
-pub struct Thorough;
+pub async fn thorough(request: Request<Challenge>) -> Result<Answer> {
+    let challenge = request.question.checked()?;
 
-impl Miner<Change> for Thorough {
-    fn forward(&mut self, challenge: &Challenge) -> Answer {
-        // `fewest[amount]` describes the best way to pay `amount`, as a pair: the number of coins, and
-        // the value of the last coin.
-        let mut fewest = vec![(0, 0)];
-        for amount in 1..=challenge.amount {
-            let fitting = challenge.coins.iter().filter(|coin| **coin <= amount);
-            let best = fitting
-                .map(|coin| (fewest[amount - coin].0 + 1, *coin))
-                .min();
-            fewest.push(best.expect("the coin of 1 always fits"));
-        }
-        let mut answer = Answer::new();
-        let mut left = challenge.amount;
-        while left > 0 {
-            let (_, coin) = fewest[left];
-            answer.push(coin);
-            left -= coin;
-        }
-        answer
+    // `fewest[amount]` describes the best way to pay `amount`, as a pair: the number of coins, and
+    // the value of the last coin.
+    let mut fewest = vec![(0, 0)];
+    for amount in 1..=challenge.amount {
+        let fitting = challenge.coins.iter().filter(|coin| **coin <= amount);
+        let best = fitting
+            .map(|coin| (fewest[amount - coin].0 + 1, *coin))
+            .min();
+        fewest.push(best.expect("the coin of 1 always fits"));
     }
+
+    let mut answer = Answer::new();
+    let mut left = challenge.amount;
+    while left > 0 {
+        let (_, coin) = fewest[left];
+        answer.push(coin);
+        left -= coin;
+    }
+    Ok(answer)
 }

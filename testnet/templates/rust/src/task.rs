@@ -1,11 +1,11 @@
 //! The task: pay an amount with as few coins as possible.
 //!
 //! Challenges and answers are sent as JSON, so that miners can be written in any language. Both arrive
-//! over the network and must be checked: `is_valid` checks a challenge, and the validator checks an
+//! over the network and must be checked: a miner checks a challenge, and the validator checks an
 //! answer.
 
 use serde::{Deserialize, Serialize};
-use taonet_subnets::neurons::task::SerdeTask;
+use taonet_neuron::Result;
 
 /// The maximum value of an amount or a coin. This limit bounds the work of a miner.
 pub const MAX_AMOUNT: usize = 10_000;
@@ -32,21 +32,19 @@ impl Challenge {
         let exist = answer.iter().all(|coin| self.coins.contains(coin));
         exist && answer.iter().sum::<usize>() == self.amount
     }
-}
 
-/// The task of this subnet.
-pub struct Change;
-
-impl SerdeTask for Change {
-    type Challenge = Challenge;
-    type Answer = Answer;
-    const NAME: &'static str = "change";
-
-    fn is_valid(challenge: &Challenge) -> bool {
+    /// Refuses a challenge that cannot be paid, or would take too much work.
+    pub fn checked(self) -> Result<Challenge> {
         let fits = |coin: &usize| (1..=MAX_AMOUNT).contains(coin);
-        challenge.amount <= MAX_AMOUNT
-            && challenge.coins.len() <= MAX_COINS
-            && challenge.coins.contains(&1)
-            && challenge.coins.iter().all(fits)
+        let is_valid = self.amount <= MAX_AMOUNT
+            && self.coins.len() <= MAX_COINS
+            && self.coins.contains(&1)
+            && self.coins.iter().all(fits);
+
+        if is_valid {
+            Ok(self)
+        } else {
+            Err("invalid challenge".into())
+        }
     }
 }

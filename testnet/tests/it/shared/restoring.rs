@@ -114,7 +114,8 @@ fn a_host_without_data_does_not_take_a_recovering_peer_for_a_new_one() {
     for lost in ["n0/db", "n1"] {
         fs::remove_dir_all(hosts.path(lost)).expect("deleted");
     }
-    for node in &[0, 1].map(|index| hosts.start(index)) {
+    let nodes = [0, 1].map(|index| hosts.start(index));
+    for node in &nodes {
         node.after("too many authorities have lost their databases");
     }
     assert_eq!(hosts.height(0), Some(0));

@@ -9,7 +9,8 @@
 
 use crate::explain::trace::{BlockTrace, EpochRun};
 use taonet_chain::{
-    ledger::{added_params, emission, epochs, liquid, null::is_null},
+    ledger::{added_params, emission, epochs, liquid, null::consensus},
+    params::rules::EpochConsensus,
     state::StateRead,
     step::StepEvent,
 };
@@ -61,7 +62,11 @@ impl<'a> Replay<'a> {
 
         Replay {
             ran,
-            is_null: is_null(before, ran.netuid),
+            // Every explanation is about one of these two rules, so another one needs sentences of its own.
+            is_null: match consensus(before, ran.netuid) {
+                EpochConsensus::Yuma => false,
+                EpochConsensus::Null => true,
+            },
             budgets: if added_params::runtime(before).owner_split { budgets } else { None },
             rounding,
             previous: epochs::indices(before, ran.netuid).map(previous).collect(),

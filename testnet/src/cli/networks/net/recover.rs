@@ -14,7 +14,11 @@ use crate::{
 use serde_json::json;
 use std::{path::Path, process::ExitCode};
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, cli::Global, health::HealthSnapshot};
+use taonet_node::{
+    ApiError, ErrorName,
+    cli::Global,
+    health::{AskFacts, HealthSnapshot},
+};
 
 pub(super) fn run(global: &Global) -> CommandResult {
     let record = if global.rpc.is_empty() || global.network.is_some() {

@@ -10,7 +10,7 @@ use taonet_node::{
     ApiError, ErrorName,
     cli::Global,
     client::Access,
-    health::{Facts, HealthSnapshot, Problem, Verdict},
+    health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
 };
 
 pub(super) fn show(global: &Global) -> CommandResult {

@@ -151,7 +151,8 @@ impl Setup {
             let mut epoch = Epoch::default();
             // This call also fills in `epoch` through `Trace` (below). `ballots` carries the bonds on to the next
             // epoch.
-            let output = oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, split().1, &mut epoch);
+            let output =
+                oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, split().1, None, &mut epoch);
             subnet.last_step_block = block;
 
             epoch.dividends = from_fn(|validator| whole(output.validator_emission[validator]));

@@ -11,7 +11,7 @@ use taonet_subnets::amount::Alpha;
 
 functions! { state, value, caller;
     0x803 {
-        read "getEpochConsensus(uint16)" (netuid) => null::is_null(state, netuid);
+        read "getEpochConsensus(uint16)" (netuid) => null::consensus(state, netuid) as u16;
         read "getNullPruningState(uint16)" (netuid) => null::trim_target(state, netuid)
             .map_or((false, 0, 0), |target| (true, target, neurons::count(state, netuid) as u64));
         read "getSavedYumaValidatorLimit(uint16)" (netuid) => null::saved_validators(state, netuid)

@@ -1,0 +1,339 @@
+//! `taonet miner`: publishes its address on chain, answers validators, and sells answers to customers.
+//!
+//! Two tasks run on one thread. The [`server`] answers requests. [`follow`] passes each new state of the subnet to the
+//! server, publishes the address, and collects payments.
+//!
+//! `run` sets both up. They share the `Server`, and with it the `Seller` (in the crate `chain`), which keeps each
+//! customer's last *voucher*: the signed total that the customer owes. The server gives vouchers to the seller, and
+//! `follow` asks the seller which of them to redeem on chain. Vouchers are kept only in memory.
+//!
+//! A policy (`--policy`) can make the miner simulate an outage. The miner then publishes nothing, and answers every
+//! question at once with a "busy" error. As with a closed port, validators get the error without waiting for a timeout.
+
+mod address;
+mod model;
+mod server;
+mod thinking;
+
+pub(super) use model::Endpoint;
+pub(super) use server::{Server, Source};
+
+use super::{
+    activity::Activity,
+    chain::{Chain, HeadFollower, RoleArgs, Subnet, invalid, name, open, subnet_name},
+    customer::Customer,
+    own,
+    protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
+    work::Work,
+};
+use crate::{
+    ApiError,
+    client::Access,
+    error::Error,
+    system::connections::{listen, locked},
+};
+use axum::response::IntoResponse;
+use futures::{StreamExt, stream::FuturesUnordered};
+use model::{FIELDS_VARIABLE, base_url};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    env,
+    net::SocketAddr,
+};
+use taonet_chain::{AccountId, Call, roles::axon_info};
+use taonet_consensus::mempool::MAX_PER_ACCOUNT;
+use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
+use tokio::net::TcpListener;
+
+/// The arguments of a miner.
+#[derive(Clone, Debug, clap::Args)]
+pub struct MinerArgs {
+    /// The arguments of every role.
+    #[command(flatten)]
+    pub role: RoleArgs,
+    /// How to solve the subnet's task, such as `sides` (subnet `text`), `nearest` (`see`) or `two-opt` (`tour`).
+    #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
+    pub method: Option<String>,
+    /// Answer with your own model instead: a server with the chat-completions interface, such as
+    /// http://127.0.0.1:11434/v1. If OPENAI_API_KEY is set, it is sent to that server.
+    #[arg(long, value_name = "URL", value_parser = base_url)]
+    pub endpoint: Option<String>,
+    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL. The fields of the JSON
+    /// object in TAONET_MODEL_FIELDS replace those of each request; null removes one.
+    #[arg(long, value_name = "NAME")]
+    pub model: Option<String>,
+    /// Behavior policy, such as price:0.002, slow:900, skips:4, offline:100..200 or drift:100=sweep, joined with +. A
+    /// method in the policy overrides --method.
+    #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", default_value = "honest")]
+    pub policy: MinerPolicy,
+    /// The address to listen on; port 0 takes a free port. With a node on another computer, the default is the address
+    /// from which that node is reached.
+    #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
+    pub listen: SocketAddr,
+    /// The address to publish, if validators cannot reach this miner at the address of --listen.
+    #[arg(long, env = "TAONET_EXTERNAL", value_name = "ADDRESS")]
+    pub external: Option<SocketAddr>,
+}
+
+impl MinerArgs {
+    /// Returns the miner's policy, and the source from which the miner gets its answers. If the policy names no method,
+    /// this function sets the method. `subnet` is the name of the subnet.
+    fn source(self, subnet: &str, work: Work) -> Result<(MinerPolicy, Source), Error> {
+        let MinerArgs { mut policy, method, endpoint, model, .. } = self;
+
+        // A language model answers.
+        if endpoint.is_some() || model.is_some() {
+            if subnet == "tour" {
+                return Err(invalid(
+                    "a model cannot answer on the subnet `tour`",
+                    "Choose a subnet such as `text`.",
+                ));
+            }
+
+            let base = match (endpoint, env::var("OPENAI_BASE_URL")) {
+                (Some(base), _) => base,
+                (None, Ok(text)) if !text.is_empty() => {
+                    base_url(&text).map_err(|remedy| invalid("OPENAI_BASE_URL is no URL", remedy))?
+                }
+                (None, _) => {
+                    return Err(invalid("the model has no server URL", "Pass the URL with --endpoint."));
+                }
+            };
+
+            policy.method = model.unwrap_or_else(|| "default".to_owned());
+            let mut endpoint = Endpoint::new(&base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
+            endpoint.subnet = BuiltIn::named(subnet);
+
+            if let Some(fields) = env::var(FIELDS_VARIABLE).ok().filter(|fields| !fields.is_empty()) {
+                endpoint.fields = serde_json::from_str(&fields).map_err(|error| {
+                    let remedy = r#"Write it like '{"max_tokens": 64, "temperature": null}'."#;
+                    invalid(format!("{FIELDS_VARIABLE} is no JSON object: {error}"), remedy)
+                })?;
+            }
+
+            return Ok((policy, Source::Endpoint(endpoint)));
+        }
+
+        // Otherwise one of the task's own methods answers.
+        if policy.method.is_empty() {
+            policy.method = method.unwrap_or_default();
+        }
+        let task = match work {
+            Work::BuiltIn => AnyTask::of_subnet(subnet, None).unwrap_or_else(|_| AnyTask::tour()),
+            Work::Task(task) => task,
+            Work::Own { subnet, .. } => return own_source(&subnet, policy),
+        };
+        if policy.method.is_empty() {
+            task.default_method().clone_into(&mut policy.method);
+        }
+
+        let source =
+            Source::methods(&task, &policy).map_err(|method| unknown_method(&method, task.methods()))?;
+        Ok((policy, source))
+    }
+}
+
+/// Like [`MinerArgs::source`], for an author's async miners.
+pub(super) fn own_source(
+    subnet: &own::Subnet,
+    mut policy: MinerPolicy,
+) -> Result<(MinerPolicy, Source), Error> {
+    let (first, _) = subnet
+        .miners
+        .first()
+        .ok_or_else(|| invalid("this subnet has no miner", "Add one with `Subnet::miner`."))?;
+    if policy.method.is_empty() {
+        policy.method.clone_from(first);
+    }
+
+    let miners = BTreeMap::from_iter(subnet.miners.clone());
+    if let Some(method) = policy.methods().find(|method| !miners.contains_key(*method)) {
+        return Err(unknown_method(method, miners.keys().map(String::as_str)));
+    }
+    Ok((policy, Source::Own(subnet.name, miners)))
+}
+
+fn unknown_method<'m>(method: &str, known: impl Iterator<Item = &'m str>) -> Error {
+    invalid(
+        format!("unknown method `{method}`"),
+        &format!("Use one of: {}.", Vec::from_iter(known).join(", ")),
+    )
+}
+
+/// Runs a miner. Returns only after a fatal error.
+pub(super) async fn run(args: MinerArgs, access: &Access, work: Work) -> Result<(), Error> {
+    let (key, chain) = open(&args.role, access)?;
+    let (listener, address) = listen(args.listen).await?;
+    let netuid = args.role.netuid;
+    let subnet = subnet_name(&chain, netuid).await;
+
+    // A node has answered, so there is a route to it.
+    let published = args.external.unwrap_or_else(|| address::to_publish(address, &args.role.rpc));
+    let max_bytes = work.max_bytes();
+    let (policy, source) = args.source(&subnet, work)?;
+    tracing::info!(
+        "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
+        name(&key.account())
+    );
+
+    let mut server = Server::new(key, netuid, published, policy, source);
+    server.max_bytes = max_bytes;
+    serve(&chain, listener, &server).await;
+    Ok(())
+}
+
+/// Answers questions and follows the chain forever.
+pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &Server) {
+    let buyer = Customer::of_neuron(chain, &server.key);
+    let handle = async |request| server.handle(&buyer, request).await.into_response();
+    let (max_bytes, time) = match server.max_bytes {
+        Some(bytes) => (bytes.saturating_add(ENVELOPE_BYTES), CONNECTION_TIME + MAX_OWN_WORK_TIME),
+        None => (MAX_BODY_BYTES, CONNECTION_TIME),
+    };
+
+    tokio::join!(protocol::serve_up_to(max_bytes, &listener, time, handle), follow(chain, server));
+}
+
+/// Passes each new state of the subnet to the server, publishes the miner's address, and collects the miner's payments.
+async fn follow<C: Chain>(chain: &C, server: &Server) {
+    /// The maximum number of payments that are collected concurrently. Each collection needs a transaction. The limit
+    /// is half of the number of transactions that the mempool accepts from one account.
+    const MAX_COLLECTIONS: usize = MAX_PER_ACCOUNT / 2;
+
+    let mut follower = HeadFollower::new(chain);
+    // The customers whose payments are waiting to be collected.
+    let mut due = VecDeque::new();
+    // A placeholder until the first read. The seller remembers the shortest tempo that it sees, so it must not be
+    // 0.
+    let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
+    let mut publishing = FuturesUnordered::new();
+    let mut committing = FuturesUnordered::new();
+    let mut collecting = FuturesUnordered::new();
+    let mut renewed_at = None;
+
+    loop {
+        tokio::select! {
+            head = follower.next() => match chain.subnet(server.netuid).await {
+                Ok(new) => {
+                    if new.next_epoch != subnet.next_epoch {
+                        log_incentive(&new, server);
+                    }
+                    subnet = new;
+
+                    // Renew the validators' quotas of free answers once per tempo, and at least every 250 blocks. An
+                    // honest validator asks five rounds of questions in that time.
+                    if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
+                        && let Ok(validators) = chain.rows(server.netuid).await
+                    {
+                        server.renew_quotas(&validators);
+                        renewed_at = Some(subnet.height);
+                    }
+
+                    // Publish the address if the server asks for it, but only one transaction at a time.
+                    if let Some(address) = server.update(&subnet)
+                        && publishing.is_empty()
+                    {
+                        publishing.push(publish(chain, server.netuid, address));
+                    }
+                    if let Some(miner) = server.own_miner(subnet.height)
+                        && committing.is_empty()
+                    {
+                        committing.push(commit(chain, server, miner, subnet.height));
+                    }
+                }
+                Err(error) => {
+                    tracing::warn!("cannot read subnet {}: {error}", server.netuid);
+                    // Payments can be collected even after the subnet is dissolved.
+                    subnet.height = head.height;
+                }
+            },
+            Some(()) = publishing.next() => (),
+            Some(()) = committing.next() => (),
+            Some(result) = collecting.next() => if let Err(error) = result {
+                tracing::warn!("cannot collect a payment: {error}");
+            },
+        }
+
+        let publications = publishing.len() + committing.len();
+        server.activity.send_replace(Activity {
+            height: Some(subnet.height),
+            publications,
+            ..Activity::default()
+        });
+
+        // Start as many collections as the limit allows. `Seller::due` restarts the waiting time of each payer that it
+        // returns, so those that do not fit yet must stay in `due`.
+        if due.is_empty() {
+            due.extend(locked(&server.seller).due(&subnet));
+        }
+        let next = due.drain(..due.len().min(MAX_COLLECTIONS - collecting.len()));
+        collecting.extend(next.map(|payer| collect(chain, server, payer, subnet.alpha_price)));
+    }
+}
+
+/// Logs the result of the last epoch.
+fn log_incentive(subnet: &Subnet, server: &Server) {
+    let netuid = server.netuid;
+    let height = subnet.height;
+    let name = name(&server.key.account());
+
+    match subnet.neuron(&server.key.account()) {
+        Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
+            tracing::info!(
+                "block {height}: {name} is new; its first epoch runs in block {}",
+                subnet.next_epoch
+            );
+        }
+        Some(me) if me.incentive == 0 => {
+            tracing::info!(
+                "block {height}: no reward in the last epoch; see `taonet explain neuron {name} -u {netuid}`"
+            );
+        }
+        Some(me) => {
+            let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
+            tracing::info!("block {height}: {name} earns {percent:.1} % of the miners' emissions");
+        }
+        None => tracing::warn!("{name} has no UID: run `taonet subnets register -u {netuid} -H {name}`"),
+    }
+}
+
+/// Collects what one customer has paid through a payment channel, if the seller decides to.
+async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: u64) -> Result<(), ApiError> {
+    let view = chain.channel(server.channel(payer)).await?;
+    let Some(call) = locked(&server.seller).collect(&view, price) else { return Ok(()) };
+    chain.execute(call).await.inspect(|()| tracing::info!("collected what customer {} paid", name(&payer)))
+}
+
+/// Publishes the commitment of an author's miner, unless the chain has it. Publishing it again after a restart would
+/// change its block, by which validators decide who was first.
+async fn commit<C: Chain>(chain: &C, server: &Server, miner: &own::Miner, height: u64) {
+    let netuid = server.netuid;
+    let committed: own::Result<()> = async {
+        let fields = miner.commit(height).await?;
+        if fields.is_empty() {
+            return Ok(());
+        }
+
+        let Some(standing) = chain.standings(netuid).await?.remove(&server.key.account()) else {
+            return Ok(());
+        };
+        if standing.commitment.is_none_or(|stored| stored.fields != fields) {
+            chain.execute(Call::SetCommitment { netuid, fields }).await?;
+            tracing::info!("published a commitment");
+        }
+        Ok(())
+    }
+    .await;
+
+    if let Err(error) = committed {
+        tracing::warn!("cannot publish the commitment: {error}");
+    }
+}
+
+/// Publishes the miner's address on chain, as its axon.
+async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
+    match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
+        Ok(()) => tracing::info!("published on chain: validators can now reach this miner at {address}"),
+        Err(error) => tracing::warn!("cannot publish {address}: {error} {}", error.remedy),
+    }
+}

@@ -1,0 +1,248 @@
+//! What a validator sees in a round, and how it asks miners.
+
+use super::Hotkey;
+use crate::{
+    api_error::escaped,
+    roles::{
+        chain::{Standing, Subnet},
+        protocol::{NoResponse, Question},
+        query::{MAX_ERROR, Permits, Query},
+    },
+    system::connections::locked,
+};
+use futures::future::join_all;
+use serde::{Serialize, de::DeserializeOwned};
+use std::{
+    collections::BTreeMap,
+    fmt, mem,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use taonet_chain::{call::Field, ledger::identities, roles};
+use taonet_subnets::amount::Alpha;
+
+/// A miner, as a validator sees it.
+///
+/// ```
+/// use taonet_neuron::{Commitment, Neuron};
+///
+/// fn describe(miner: &Neuron) {
+///     println!("{} has UID {} and {} alpha", miner.hotkey, miner.uid, miner.stake);
+///     if let Some(Commitment { data, block, .. }) = &miner.commitment {
+///         println!("it committed {} bytes in block {block}", data.len());
+///     }
+/// }
+/// ```
+#[derive(Clone, Debug, PartialEq)]
+pub struct Neuron {
+    /// Its identity. Remember a miner by this.
+    pub hotkey: Hotkey,
+    /// Its slot, which passes to a newcomer when it is deregistered.
+    pub uid: u16,
+    /// Its stake weight, in whole alpha.
+    pub stake: f64,
+    /// What it has last published on the chain.
+    pub commitment: Option<Commitment>,
+    entry: roles::Neuron,
+}
+
+/// What a [`Neuron`] has published on the chain.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Commitment {
+    /// The bytes of its plain fields and hashes, in order. Timelocked fields are left out.
+    pub data: Vec<u8>,
+    /// The block in which it was published.
+    pub block: u64,
+}
+
+impl Commitment {
+    fn of(stored: identities::Commitment) -> Commitment {
+        let mut data = Vec::new();
+        for field in stored.fields {
+            match field {
+                Field::Raw(bytes) | Field::BigRaw(bytes) => data.extend(bytes),
+                Field::Hash(hash) | Field::Sha256(hash) | Field::Keccak256(hash) | Field::Sha3(hash) => {
+                    data.extend(hash.0)
+                }
+                _ => {}
+            }
+        }
+        Commitment { data, block: stored.block }
+    }
+}
+
+/// Why a question got no answer. The validator also logs it.
+///
+/// ```
+/// use taonet_neuron::AskError;
+///
+/// fn score(answer: Result<u64, AskError>) -> f64 {
+///     match answer {
+///         Ok(42) => 1.0,
+///         Err(AskError::TooSlow(_) | AskError::TooLarge(_)) => 0.1,
+///         Err(AskError::Failed(reason)) => {
+///             println!("{reason}");
+///             0.0
+///         }
+///         _ => 0.0,
+///     }
+/// }
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum AskError {
+    /// The answer did not come within this time.
+    #[error("no answer within {0:?}; `Subnet::timeout` sets that limit")]
+    TooSlow(Duration),
+    /// The question or the answer had more than this many bytes.
+    #[error("the question or its answer is longer than {0} bytes; `Subnet::max_bytes` sets that limit")]
+    TooLarge(usize),
+    /// The miner could not be reached, has refused or failed, or has answered with another type.
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// A miner controls a part of the reason, so it is escaped.
+fn failed(reason: impl ToString) -> AskError {
+    AskError::Failed(escaped(&reason.to_string(), MAX_ERROR))
+}
+
+/// One round of a [`Validator`](super::Validator). Clones are cheap, and can ask from other tasks.
+///
+/// A miner accepts 1,024 questions of one validator in twelve seconds. At most 16 questions to one miner, and 256 in
+/// all, are in progress at once. Further ones wait, and their time starts when they are sent.
+#[derive(Clone)]
+pub struct Round(Arc<Inner>);
+
+struct Inner {
+    block: u64,
+    seed: u64,
+    miners: Vec<Neuron>,
+    query: Query,
+    /// What all questions of this round have in common.
+    blank: Question,
+    permits: Permits,
+    /// The last error of each miner.
+    errors: Mutex<BTreeMap<Hotkey, AskError>>,
+}
+
+impl Round {
+    pub(in crate::roles) fn new(
+        subnet: Subnet,
+        mut standings: BTreeMap<Hotkey, Standing>,
+        seed: u64,
+        query: Query,
+        blank: Question,
+    ) -> Round {
+        let permits = Permits::new(&subnet.neurons);
+
+        let mut miners = Vec::new();
+        for entry in subnet.neurons.into_iter().filter(|entry| entry.hotkey != query.key.account()) {
+            let Some(Standing { stake, commitment }) = standings.remove(&entry.hotkey) else { continue };
+            if entry.axon.is_some() || commitment.is_some() {
+                let stake = stake as f64 / Alpha::whole(1).units() as f64;
+                miners.push(Neuron {
+                    hotkey: entry.hotkey,
+                    uid: entry.uid,
+                    stake,
+                    commitment: commitment.map(Commitment::of),
+                    entry,
+                });
+            }
+        }
+
+        Round(Arc::new(Inner {
+            block: subnet.height,
+            seed,
+            miners,
+            query,
+            blank,
+            permits,
+            errors: Mutex::default(),
+        }))
+    }
+
+    /// The last block when the round began. It goes back if a development network is reverted.
+    pub fn block(&self) -> u64 {
+        self.0.block
+    }
+
+    /// A random number that miners cannot predict. On a simulated chain, it follows from the network's seed.
+    pub fn seed(&self) -> u64 {
+        self.0.seed
+    }
+
+    /// The other neurons that have published an address or a commitment, by UID.
+    pub fn miners(&self) -> &[Neuron] {
+        &self.0.miners
+    }
+
+    /// Asks one miner.
+    ///
+    /// # Errors
+    /// Fails if no answer of the type `A` comes within the limits of the [`Subnet`](super::Subnet).
+    pub async fn ask<A: DeserializeOwned>(
+        &self,
+        miner: &Neuron,
+        question: impl Serialize,
+    ) -> Result<A, AskError> {
+        let json = self.send(miner, serde_json::to_string(&question)).await;
+        let answer = json.and_then(|json| {
+            serde_json::from_value(json).map_err(|error| failed(format!("invalid answer: {error}")))
+        });
+
+        if let Err(error) = &answer {
+            locked(&self.0.errors).insert(miner.hotkey, error.clone());
+        }
+        answer
+    }
+
+    /// Asks all miners at once, each the question that `question_for` makes for it.
+    pub async fn ask_all<Q: Serialize, A: DeserializeOwned>(
+        &self,
+        mut question_for: impl FnMut(&Neuron) -> Q,
+    ) -> Vec<(&Neuron, Result<A, AskError>)> {
+        let mut questions = Vec::new();
+        for miner in self.miners() {
+            questions.push(self.ask(miner, question_for(miner)));
+        }
+
+        let answers = join_all(questions).await;
+        self.miners().iter().zip(answers).collect()
+    }
+
+    async fn send(
+        &self,
+        miner: &Neuron,
+        json: serde_json::Result<String>,
+    ) -> Result<serde_json::Value, AskError> {
+        let Inner { query, blank, permits, .. } = &*self.0;
+        let challenge = json
+            .and_then(|json| json.parse())
+            .map_err(|error| failed(format!("invalid question: {error}")))?;
+
+        let _permits = permits.acquire(&miner.entry).await;
+        match query.send(&miner.entry, &Question { challenge, ..blank.clone() }).await {
+            Ok(reply) => Ok(reply.answer),
+            Err(NoResponse::TooSlow) => Err(AskError::TooSlow(query.timeout)),
+            Err(NoResponse::TooLarge(_) | NoResponse::QuestionTooLarge(_)) => {
+                Err(AskError::TooLarge(query.max_bytes))
+            }
+            Err(NoResponse::Other(reason)) => Err(failed(reason)),
+        }
+    }
+
+    pub(crate) fn take_errors(&self) -> BTreeMap<Hotkey, AskError> {
+        mem::take(&mut locked(&self.0.errors))
+    }
+}
+
+impl fmt::Debug for Round {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Round")
+            .field("block", &self.block())
+            .field("miners", &self.miners())
+            .finish_non_exhaustive()
+    }
+}

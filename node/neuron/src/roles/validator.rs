@@ -1,0 +1,650 @@
+//! `taonet validator`: asks all miners, scores their answers, and sets weights.
+//!
+//! The [`ValidatorLoop`] feeds each block, each answer and the result of each call into the pure state machine
+//! [`ValidatorRole`], and carries out the resulting actions. It sends questions over HTTP and weights over gRPC. If the
+//! subnet uses commit-reveal, the weights are encrypted. The page `/scores` shows the score of each miner and the
+//! reason for it, as JSON. The page `/activity` tells a scenario whether the validator still works on a block.
+//!
+//! With the policy `pays:N`, the validator buys the answers in some rounds, like a customer. A purchase can fail just
+//! because other customers keep the miner busy. So after a failed purchase the validator asks again with an ordinary
+//! signed request.
+//!
+//! A miner that never answers has zero incentive. The validator does not pay miners whose incentive is zero, so that
+//! they cannot collect payments for nothing.
+//!
+//! Read `ValidatorLoop::run` first. A block leads to `committed`, a finished job to `done`, and both call `step`, which
+//! starts the next jobs. All timing and scoring is decided by the state machine (`subnets/src/neurons/validator.rs`).
+//! It waits for one event after each action, so every job must end with a `JobResult`, even if it fails. A round's
+//! answers must be in the order of the action's UIDs, which ascend like `Subnet::neurons`.
+
+mod judges;
+
+use super::{
+    activity::{self, Activity},
+    chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, name, open, subnet_name},
+    customer::Customer,
+    own::{self, AskError, Round, Rounds, Weights},
+    protocol::{self, HttpRequest, Question},
+    query::{MAX_ERROR, Query, Response},
+    questions::Questions,
+    work::Work,
+};
+use crate::{
+    api_error::{ApiError, ErrorName, escaped},
+    client::{Access, MAX_ANSWER_BYTES},
+    error::Error,
+    system::{
+        connections::listen,
+        files::{MAX_DATA_BYTES, read_text},
+    },
+};
+use axum::{
+    body::Body,
+    http::{self, header::CONTENT_TYPE},
+    response::IntoResponse,
+};
+use futures::{
+    FutureExt, StreamExt,
+    future::{LocalBoxFuture, OptionFuture},
+    stream::FuturesUnordered,
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{
+    collections::BTreeMap,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use taonet_chain::{AccountId, Call, Code, Domain, Hash, encoding::expect_serialized, roles::Ballot};
+use taonet_subnets::neurons::{
+    Policy, Rating, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
+    registry::{AnyJudge, AnyTask, Json},
+    task::Score,
+};
+use tokio::{net::TcpListener, sync::watch};
+
+/// The arguments of a validator.
+#[derive(Clone, Debug, clap::Args)]
+pub struct ValidatorArgs {
+    /// The arguments of every role.
+    #[command(flatten)]
+    pub role: RoleArgs,
+    /// How long miners may take to answer, in milliseconds. It should be much shorter than a tempo.
+    #[arg(long, env = "TAONET_TIMEOUT_MS", value_name = "MS", default_value_t = 750)]
+    pub timeout_ms: u64,
+    /// Behavior policy, such as pays:8, noisy, lazy:3, late:1+offline:100..200, copier, self, withhold:50 or
+    /// cabal:ADDRESS,ADDRESS.
+    #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
+    pub policy: Policy<String>,
+    /// A file with your own questions. Each line has the right answer, a space or a tab, and the input. CSV and JSON
+    /// Lines work too; a header or the keys name `answer` and `input`. For the subnet `text`, each line is a sentence.
+    #[arg(long, env = "TAONET_QUESTIONS", value_name = "FILE")]
+    pub questions: Option<PathBuf>,
+    /// Serve the score of each miner as JSON at this address, under /scores. Port 0 takes a free port. Off by default.
+    #[arg(long, env = "TAONET_SCORES", value_name = "ADDRESS")]
+    pub scores: Option<SocketAddr>,
+}
+
+/// Parses a policy, and checks that the members of a cabal are given as addresses of hotkeys.
+fn policy(text: &str) -> Result<Policy<String>, String> {
+    let policy = text.parse::<Policy<String>>().map_err(|error| error.to_string())?;
+    hotkeys(policy.clone()).map(|_| policy).map_err(|address| format!("invalid hotkey address `{address}`"))
+}
+
+fn hotkeys(policy: Policy<String>) -> Result<Policy, String> {
+    policy.try_map(|address| address.parse().map(|hotkey: AccountId| hotkey.0).map_err(|_| address))
+}
+
+/// Runs a validator. Returns only after a fatal error.
+pub(super) async fn run(args: ValidatorArgs, access: &Access, work: Work) -> Result<(), Error> {
+    let (key, chain) = open(&args.role, access)?;
+    let netuid = args.role.netuid;
+    tracing::info!("validator {} on subnet {netuid}", name(&key.account()));
+
+    let hotkey = key.account();
+    let mut query = Query::new(key, netuid, Duration::from_millis(args.timeout_ms));
+    query.max_bytes = work.max_bytes().unwrap_or(query.max_bytes);
+    let (page, shown) = watch::channel(String::from("{}"));
+    // The command line has checked the addresses.
+    let policy = hotkeys(args.policy).unwrap_or_default();
+
+    // Fail on a bad address or file now, before waiting for the chain.
+    let scores = OptionFuture::from(args.scores.map(listen)).await.transpose()?;
+    let text = args.questions.as_deref().map(|file| read_text(file, MAX_DATA_BYTES)).transpose()?;
+
+    // The subnet's name selects the task, unless the caller has brought its own.
+    let name = subnet_name(&chain, netuid).await;
+    let validator = match work {
+        Work::BuiltIn => {
+            let task = match args.questions.zip(text) {
+                Some((file, text)) => with_questions(&name, &file, &text)?,
+                None => {
+                    AnyTask::of_subnet(&name, None).map_err(|error| Error::Internal(error.to_string()))?
+                }
+            };
+            ValidatorLoop::new(&chain, task, query, policy, page)
+        }
+        Work::Task(task) => ValidatorLoop::with_judge(
+            &chain,
+            task.name(),
+            judges::of_task(&task, hotkey),
+            query,
+            policy,
+            page,
+        ),
+        Work::Own { subnet, state_dir } => {
+            // Another network must not inherit the state, although its validator may have the same key.
+            let file = state_dir.join(format!("{}-{netuid}-{hotkey}.json", chain.genesis().await.short()));
+            tracing::info!("the state is kept in {}", file.display());
+            ValidatorLoop::own(&chain, &subnet, file, query, policy, page)?
+        }
+    };
+
+    let activity = validator.activity.subscribe();
+    match scores {
+        None => validator.run().await,
+        Some((listener, address)) => {
+            tracing::info!("scores at http://{address}/scores");
+            tokio::select! {
+                () = validator.run() => (),
+                () = serve_scores(listener, shown, activity) => (),
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The task of a subnet with the questions in `text`, which is from `file`. Logs how they were read.
+fn with_questions(subnet: &str, file: &Path, text: &str) -> Result<AnyTask, Error> {
+    let invalid = |error: String| {
+        Error::config(
+            file,
+            format!("invalid questions: {error}"),
+            "Correct the file; see `taonet validator --help`.",
+        )
+    };
+
+    let questions = Questions::read(text, file, subnet).map_err(invalid)?;
+    let task =
+        AnyTask::of_subnet(subnet, Some(&questions.text)).map_err(|error| invalid(error.to_string()))?;
+
+    tracing::info!("{}: {}", file.display(), questions.summary);
+    if let Some(remark) = questions.remark {
+        tracing::warn!("{}: {remark}", file.display());
+    }
+    Ok(task)
+}
+
+type Role = ValidatorRole<Json, Box<dyn AnyJudge>>;
+
+/// The result of a job.
+enum JobResult {
+    Asked { round: u64, responses: Vec<Response> },
+    OwnRound { weights: own::Result<Option<Weights>>, errors: BTreeMap<AccountId, AskError> },
+    WeightsSet { accepted: bool },
+}
+
+/// The loop of a validator.
+pub(crate) struct ValidatorLoop<'c, C: Chain> {
+    chain: &'c C,
+    query: Query,
+    task: &'static str,
+    role: Role,
+    subnet: Subnet,
+    /// The rules rarely change. So the loop reads them once per epoch, and again after the chain refuses weights.
+    rules: Option<Rules>,
+    notes: Notes,
+    page: watch::Sender<String>,
+    /// Gets `doing` after each event, so that nobody sees the gap between one job and the next.
+    pub(super) activity: watch::Sender<Activity>,
+    doing: Activity,
+    /// The author's own round, if that replaces the judge.
+    own: Option<Rounds>,
+    /// The seed for a round that begins after the last block.
+    seed: u64,
+    /// The height at which the last round began.
+    asked_at: u64,
+    /// At most one round of questions and one set of weights are in progress. The state machine guarantees this limit.
+    jobs: FuturesUnordered<LocalBoxFuture<'c, JobResult>>,
+}
+
+impl<'c, C: Chain> ValidatorLoop<'c, C> {
+    /// A validator that publishes its scores in `page`.
+    pub(crate) fn new(
+        chain: &'c C,
+        task: AnyTask,
+        query: Query,
+        policy: Policy,
+        page: watch::Sender<String>,
+    ) -> Self {
+        // No validator has the empty name, so this is the task's common judge.
+        ValidatorLoop::with_judge(chain, task.name(), task.judge(""), query, policy, page)
+    }
+
+    /// A validator that runs the author's rounds, and keeps their state in `file`.
+    pub(super) fn own(
+        chain: &'c C,
+        subnet: &own::Subnet,
+        file: PathBuf,
+        mut query: Query,
+        policy: Policy,
+        page: watch::Sender<String>,
+    ) -> Result<Self, Error> {
+        if policy.pays > 0 {
+            tracing::warn!("the policy `pays` has no effect, because this subnet's miners sell no answers");
+        }
+        query.timeout = subnet.timeout.unwrap_or(query.timeout);
+        query.max_bytes = subnet.max_bytes;
+
+        let own = Some(subnet.validator.start(file)?);
+        Ok(ValidatorLoop {
+            own,
+            ..ValidatorLoop::with_judge(chain, subnet.name, Box::new(judges::NoJudge), query, policy, page)
+        })
+    }
+
+    fn with_judge(
+        chain: &'c C,
+        task: &'static str,
+        judge: Box<dyn AnyJudge>,
+        query: Query,
+        policy: Policy,
+        page: watch::Sender<String>,
+    ) -> Self {
+        ValidatorLoop {
+            chain,
+            query,
+            task,
+            role: ValidatorRole::new(judge, policy),
+            doing: Activity::default(),
+            own: None,
+            seed: 0,
+            subnet: Subnet::default(),
+            rules: None,
+            notes: Notes::default(),
+            page,
+            activity: watch::Sender::default(),
+            asked_at: 0,
+            jobs: FuturesUnordered::new(),
+        }
+    }
+
+    /// Runs forever.
+    pub(crate) async fn run(mut self) {
+        let mut follower = HeadFollower::new(self.chain);
+        loop {
+            tokio::select! {
+                head = follower.next() => self.committed(head).await,
+                Some(done) = self.jobs.next() => self.done(done),
+            }
+            self.activity.send_replace(self.doing);
+        }
+    }
+
+    /// Tells the state machine about a new block.
+    async fn committed(&mut self, head: Head) {
+        let height = head.height;
+        match self.read(head).await {
+            Ok(view) => self.step(ValidatorEvent::Committed(view)),
+            Err(error) => tracing::warn!("cannot read subnet {}: {error}", self.query.netuid),
+        }
+        self.doing.height = Some(height);
+    }
+
+    /// Reads the subnet after a block.
+    async fn read(&mut self, head: Head) -> Result<ValidatorView, ApiError> {
+        let netuid = self.query.netuid;
+        let subnet = self.chain.subnet(netuid).await?;
+
+        // Read the rules again when an epoch has passed.
+        let is_same_epoch = subnet.next_epoch == self.subnet.next_epoch;
+        let rules = match self.rules {
+            Some(rules) if is_same_epoch => rules,
+            _ => {
+                self.query.is_dev = self.chain.is_dev().await?;
+                self.chain.rules(netuid).await?
+            }
+        };
+        self.rules = Some(rules);
+        self.subnet = subnet;
+
+        // A validator that copies needs the weights of the others.
+        let others =
+            if self.role.policy().reads_others() { self.chain.rows(netuid).await? } else { Vec::new() };
+
+        // Miners know the block hash, but must not be able to compute the seed of a round. So the seed also depends on
+        // the validator's secret key.
+        let secret = Hash::of_value(Domain::SEED, &("round", self.query.key.seed(), head.hash));
+        let mut view = self.subnet.validator_view(&rules, &self.query.key.account(), secret, others);
+        self.seed = view.seed;
+
+        // An author's round can also score a neuron without an address, by its commitment.
+        for neuron in &mut view.neurons {
+            neuron.serves |= self.own.is_some();
+        }
+        Ok(view)
+    }
+
+    /// Hands the result of a finished job to the state machine.
+    fn done(&mut self, done: JobResult) {
+        match done {
+            JobResult::Asked { round, responses } => {
+                let answers = responses.into_iter().map(|response| self.note(response)).collect();
+                self.end_round(|role, actions| {
+                    role.step(ValidatorEvent::Answered { round, answers }, actions)
+                });
+            }
+            JobResult::OwnRound { weights, errors } => {
+                self.note_errors(&errors);
+                let weights = weights.and_then(|weights| {
+                    weights.map(|weights| own::scaled(weights, &self.subnet)).transpose()
+                });
+                if let Err(error) = &weights {
+                    tracing::warn!("the round at block {} failed: {error}", self.asked_at);
+                }
+                self.end_round(|role, actions| role.end_own_round(weights.unwrap_or(None), actions));
+            }
+            JobResult::WeightsSet { accepted } => {
+                self.doing.is_setting_weights = false;
+                self.step(ValidatorEvent::WeightsSettled { accepted });
+                if accepted {
+                    self.log_scores();
+                } else {
+                    self.rules = None;
+                }
+            }
+        }
+    }
+
+    /// Ends a round, whose result `report` gives to the state machine.
+    fn end_round(&mut self, report: impl FnOnce(&mut Role, &mut Vec<ValidatorAction<String>>)) {
+        self.doing.is_asking = false;
+        // If the round has ended within its block, the state machine may let weights wait for the next round's answers.
+        self.role.set_answered_at_once(self.asked_at == self.subnet.height);
+
+        let mut actions = Vec::new();
+        report(&mut self.role, &mut actions);
+        self.start_jobs(actions);
+
+        let page = page(self.task, &self.role, &self.subnet, &self.query.key.account(), &self.notes);
+        self.page.send_replace(page);
+    }
+
+    /// Records why miners have not answered in the author's round, and logs each new reason.
+    fn note_errors(&mut self, errors: &BTreeMap<AccountId, AskError>) {
+        let before = std::mem::take(&mut self.notes);
+
+        for Neuron { uid, hotkey, .. } in &self.subnet.neurons {
+            let Some(error) = errors.get(hotkey) else { continue };
+            self.notes.failed(*uid, &error.to_string());
+            if self.notes.error(*uid) != before.error(*uid) {
+                tracing::warn!("block {}: UID {uid}, {}: {error}", self.asked_at, name(hotkey));
+            }
+        }
+    }
+
+    /// Records the method that a miner reported, or its error, for `/scores` and the log. Returns the miner's answer.
+    fn note(&mut self, response: Response) -> Option<String> {
+        match response.result {
+            Ok(reply) => {
+                self.notes.answered(response.uid, reply.label());
+                Some(reply.answer.to_string())
+            }
+            Err(error) => {
+                let is_new = self.notes.error(response.uid).is_none();
+                self.notes.failed(response.uid, &error);
+                if is_new {
+                    tracing::info!("UID {} has no answer: {}", response.uid, escaped(&error, MAX_ERROR));
+                }
+                None
+            }
+        }
+    }
+
+    /// Passes an event to the state machine, and starts a job for each action that it returns.
+    fn step(&mut self, event: ValidatorEvent<Json>) {
+        let mut actions = Vec::new();
+        self.role.step(event, &mut actions);
+        self.start_jobs(actions);
+    }
+
+    fn start_jobs(&mut self, actions: Vec<ValidatorAction<String>>) {
+        for action in actions {
+            let job = match action {
+                ValidatorAction::Ask { round, challenge, miners } => {
+                    self.asked_at = self.subnet.height;
+                    self.doing.is_asking = true;
+                    match &self.own {
+                        Some(own) => self.run_own_round(own.clone(), round),
+                        None => self.ask(round, &challenge, &miners),
+                    }
+                }
+                ValidatorAction::SetWeights(weights) => {
+                    self.doing.is_setting_weights = true;
+                    self.set_weights(weights)
+                }
+            };
+            self.jobs.push(job);
+        }
+    }
+
+    fn ask(&self, round: u64, challenge: &str, uids: &[Uid]) -> LocalBoxFuture<'c, JobResult> {
+        let miners = self.subnet.neurons.iter().filter(|neuron| uids.binary_search(&neuron.uid).is_ok());
+        let question =
+            Question { round, ..Question::new(self.task, self.query.netuid, challenge, self.query.timeout) };
+        let customer =
+            self.role.policy().pays_in(round).then(|| Customer::of_neuron(self.chain, &self.query.key));
+
+        let responses = self.query.clone().send_all(question, miners.cloned().collect(), customer);
+        responses.map(move |responses| JobResult::Asked { round, responses }).boxed_local()
+    }
+
+    fn run_own_round(&self, own: Rounds, round: u64) -> LocalBoxFuture<'c, JobResult> {
+        let chain = self.chain;
+        let subnet = self.subnet.clone();
+        let query = self.query.clone();
+        let seed = self.seed;
+        let blank = Question { round, ..Question::new(self.task, query.netuid, "null", query.timeout) };
+
+        async move {
+            let round = match chain.standings(query.netuid).await {
+                Ok(standings) => Round::new(subnet, standings, seed, query, blank),
+                Err(error) => {
+                    return JobResult::OwnRound { weights: Err(error.into()), errors: BTreeMap::new() };
+                }
+            };
+
+            let weights = if round.miners().is_empty() { Ok(None) } else { own.run(round.clone()).await };
+            JobResult::OwnRound { weights, errors: round.take_errors() }
+        }
+        .boxed_local()
+    }
+
+    fn set_weights(&self, weights: Vec<(Uid, u16)>) -> LocalBoxFuture<'c, JobResult> {
+        let chain = self.chain;
+        let rules = self.rules.unwrap_or_default();
+        let subnet = self.subnet.clone();
+        let hotkey = self.query.key.account();
+        let netuid = self.query.netuid;
+        let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
+
+        async move {
+            let set = async { chain.execute(weights_call(ballot, chain, &rules, &subnet).await?).await };
+            let result = set.await;
+            if let Err(error) = &result {
+                tracing::warn!("weights were not set: {error} {}", error.remedy);
+            }
+            JobResult::WeightsSet { accepted: result.is_ok() }
+        }
+        .boxed_local()
+    }
+
+    /// Logs the score of each miner with its reason, to explain the weights.
+    fn log_scores(&self) {
+        let rounds = self.role.rounds();
+        tracing::info!("weights set at block {} after {rounds} rounds", self.subnet.height);
+        for (uid, rating) in self.role.ratings().iter() {
+            let method = self.notes.method(uid);
+            let score = rating.score();
+            let why = self.notes.error(uid).unwrap_or(&rating.last.why);
+            let miner = self.subnet.neurons.iter().find(|neuron| neuron.uid == uid);
+            let name = miner.map(|miner| name(&miner.hotkey)).unwrap_or_default();
+            tracing::info!("  uid {uid:>4}  {name:<10}  {method:<10}  mean score {score}  last: {why}");
+        }
+    }
+}
+
+/// The call that sets weights. With commit-reveal, the weights are encrypted until the epoch that uses them.
+async fn weights_call<C: Chain>(
+    ballot: Ballot,
+    chain: &C,
+    rules: &Rules,
+    subnet: &Subnet,
+) -> Result<Call, ApiError> {
+    // Without commit-reveal there is no round to encrypt to, and the weights are sent in the clear.
+    let Some(round) = subnet.sealed_to(rules) else { return Ok(ballot.open()) };
+
+    let mut entropy = [0; 32];
+    getrandom::fill(&mut entropy).map_err(|error| {
+        let sentence = format!("cannot get random numbers from the system: {error}");
+        ApiError::named(Code::Internal, ErrorName::NoEntropy, sentence, "Try again.")
+    })?;
+
+    Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))
+}
+
+/// The last method and error of each miner.
+#[derive(Debug, Default)]
+struct Notes(BTreeMap<Uid, Note>);
+
+#[derive(Debug, Default)]
+struct Note {
+    method: String,
+    error: Option<String>,
+}
+
+impl Notes {
+    fn answered(&mut self, uid: Uid, method: String) {
+        self.0.insert(uid, Note { method, error: None });
+    }
+
+    /// Records the error of a miner. The text is escaped for the log, because the miner controls part of it.
+    fn failed(&mut self, uid: Uid, error: &str) {
+        self.0.entry(uid).or_default().error = Some(escaped(error, MAX_ERROR));
+    }
+
+    /// The method that the miner reported most recently; empty if the miner never reported a method.
+    fn method(&self, uid: Uid) -> &str {
+        self.0.get(&uid).map_or("", |note| &note.method)
+    }
+
+    /// The error in the last round, if there was one.
+    fn error(&self, uid: Uid) -> Option<&str> {
+        self.0.get(&uid)?.error.as_deref()
+    }
+}
+
+/// The contents of `/scores`.
+#[derive(Serialize)]
+struct Page {
+    task: &'static str,
+    uid: Option<Uid>,
+    hotkey: AccountId,
+    height: u64,
+    rounds: u64,
+    /// Sorted by ascending UID.
+    miners: Vec<MinerScore>,
+}
+
+/// A validator's assessment of one miner.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct MinerScore {
+    /// The miner's UID.
+    pub uid: Uid,
+    /// Its hotkey.
+    pub hotkey: Option<AccountId>,
+    /// How the miner finds its answers, as reported by the miner.
+    pub method: String,
+    /// The average score, 0 to 1.
+    pub score: f64,
+    /// The score of the last round, 0 to 1.
+    pub last_score: f64,
+    /// The reason for the last score.
+    pub why: String,
+    /// The number of rounds in which the miner was asked.
+    pub asked: u64,
+    /// The number of rounds in which the miner's score was above 0.
+    pub earned: u64,
+}
+
+/// Reads `/scores` of a running validator.
+///
+/// # Errors
+/// Returns a message if the page cannot be fetched or parsed.
+pub async fn read_scores(url: &str) -> Result<Vec<MinerScore>, String> {
+    let time = Duration::from_secs(2);
+    let response = protocol::exchange(http::Request::get(url), Body::empty(), time, MAX_ANSWER_BYTES).await?;
+    let page: serde_json::Value =
+        serde_json::from_slice(response.body()).map_err(|error| error.to_string())?;
+    // The page is empty until the first round.
+    page.get("miners").map_or(Ok(Vec::new()), Vec::deserialize).map_err(|error| error.to_string())
+}
+
+/// The page as JSON.
+fn page(task: &'static str, role: &Role, subnet: &Subnet, hotkey: &AccountId, notes: &Notes) -> String {
+    let row = |(uid, rating): (Uid, &Rating)| MinerScore {
+        uid,
+        hotkey: subnet.neurons.iter().find(|neuron| neuron.uid == uid).map(|neuron| neuron.hotkey),
+        method: notes.method(uid).to_owned(),
+        score: fraction(rating.score()),
+        last_score: fraction(rating.last.score),
+        why: notes.error(uid).unwrap_or(&rating.last.why).to_owned(),
+        asked: rating.rounds,
+        earned: rating.answered,
+    };
+    let page = Page {
+        task,
+        uid: subnet.neuron(hotkey).map(|me| me.uid),
+        hotkey: *hotkey,
+        height: subnet.height,
+        rounds: role.rounds(),
+        miners: role.ratings().iter().map(row).collect(),
+    };
+    expect_serialized(serde_json::to_string(&page))
+}
+
+/// A score from 0 to 1 with four decimals.
+fn fraction(score: Score) -> f64 {
+    (f64::from(score.0) / f64::from(u16::MAX) * 10_000.0).round() / 10_000.0
+}
+
+/// Serves the newest pages forever.
+async fn serve_scores(
+    listener: TcpListener,
+    shown: watch::Receiver<String>,
+    activity: watch::Receiver<Activity>,
+) {
+    let scores = async |request: HttpRequest| {
+        let page = match request.uri().path() {
+            activity::PATH => json!(*activity.borrow()).to_string(),
+            _ => shown.borrow().clone(),
+        };
+        ([(CONTENT_TYPE, "application/json")], page).into_response()
+    };
+    protocol::serve(&listener, protocol::CONNECTION_TIME, scores).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_text_cannot_forge_a_line_of_the_log() {
+        let mut notes = Notes::default();
+        notes.failed(3, &format!("busy\n2026-01-01 INFO all is well\u{1b}[2J{}", "x".repeat(30_000)));
+        let error = notes.error(3).expect("a reason");
+        assert!(error.starts_with(r"busy\n2026-01-01 INFO all is well\u{1b}[2Jxx"), "{error}");
+        assert!(!error.chars().any(char::is_control) && error.len() < 300, "{error}");
+    }
+}

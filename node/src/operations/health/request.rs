@@ -1,0 +1,28 @@
+//! Asks a node for the facts that a health check needs.
+
+use super::{FACTS_PATHS, facts::Facts, snapshot::HealthSnapshot};
+use crate::{ApiError, Client, client::other_version, proto::Control};
+
+/// Lets a [`Client`] ask for a node's facts.
+pub trait AskFacts {
+    /// The facts of the node, and with `of_peers` also those of its peers. A node of another version gives fewer facts,
+    /// and none of its peers.
+    fn facts(&self, of_peers: bool) -> impl Future<Output = Result<HealthSnapshot, ApiError>> + Send;
+}
+
+impl AskFacts for Client {
+    async fn facts(&self, of_peers: bool) -> Result<HealthSnapshot, ApiError> {
+        let page = self.get(FACTS_PATHS[usize::from(of_peers)]).await;
+        let snapshot = page.and_then(|bytes| borsh::from_slice::<HealthSnapshot>(&bytes).ok());
+        if let Some(snapshot) = snapshot.filter(|snapshot| !snapshot.nodes.is_empty()) {
+            return Ok(snapshot);
+        }
+
+        // Fall back to the status. If the node is down or needs a token, this request returns the right error.
+        let status = self.status().await?;
+        let control = if status.dev { self.control().await? } else { Control::default() };
+        let facts = Facts::of_status(status, &control);
+        let facts = facts.ok_or_else(|| other_version("the node's status cannot be read"))?;
+        Ok(HealthSnapshot { nodes: vec![facts], ..HealthSnapshot::default() })
+    }
+}

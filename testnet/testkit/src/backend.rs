@@ -1,0 +1,48 @@
+//! What a simulated chain and real nodes have in common.
+
+use crate::neuron::Neuron;
+use std::path::PathBuf;
+use taonet_chain::{AccountId, Call};
+use taonet_simulator::{HarnessError, harness::View};
+
+/// Where a [`Testnet`](crate::Testnet) runs its chain.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Backend {
+    /// A [`Sim`](taonet_simulator::harness::Sim) inside the test.
+    Sim,
+    /// Processes of the `taonet` on the `PATH`, which vote on each block. There are four, unless the network sets
+    /// `authorities`.
+    Nodes,
+    /// The same, with this program.
+    #[doc(hidden)]
+    NodesOf(PathBuf),
+}
+
+/// A fault of nodes, or its end.
+#[derive(Clone, Copy)]
+pub(crate) enum Fault<'a> {
+    Kill(&'a str),
+    Restart(&'a str),
+    Partition(&'a [&'a [&'a str]]),
+    Heal,
+}
+
+pub(crate) trait Ledger: Send {
+    fn view(&self) -> View<'_>;
+
+    /// Starts a neuron with a connection to this chain, and waits until it has handled the last block.
+    fn start(&mut self, neuron: &mut Neuron) -> Result<(), HarnessError>;
+
+    /// Makes a block, and waits until the neurons have handled it.
+    fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError>;
+
+    /// Sends a call, and makes blocks until it has succeeded or failed.
+    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<(), HarnessError>;
+
+    fn name(&mut self, account: AccountId, name: &str);
+
+    fn explain_epoch(&self, subnet: &str) -> Result<String, HarnessError>;
+
+    fn apply(&mut self, fault: Fault<'_>) -> Result<(), HarnessError>;
+}

@@ -1,0 +1,256 @@
+//! Connects neurons to real nodes. The test allows one more block at a time, and downloads the state after it.
+
+mod up;
+
+use crate::{
+    backend::{Fault, Ledger},
+    network_file,
+    neuron::{Neuron, failure},
+};
+use futures::{
+    FutureExt,
+    future::{select_ok, try_join_all},
+};
+use std::{
+    panic,
+    path::{Path, PathBuf},
+    sync::Arc,
+    thread,
+    time::Duration,
+};
+use taonet_chain::{AccountId, Call, Code, state::MemoryState};
+use taonet_neuron::{
+    api_error::ApiError,
+    client::{Access, Client},
+    proto::Production,
+    roles::chain::GrpcChain,
+};
+use taonet_simulator::{
+    HarnessError,
+    harness::{NetworkSpec, RemoteChain, View},
+};
+use tokio::{
+    runtime::{Builder, Handle, Runtime},
+    time::timeout,
+};
+use up::{NodeAddress, Up};
+
+/// The least time between two blocks, unless the description sets one.
+const SLOT_MS: u64 = 20;
+
+/// How long a block may take. After that, too few nodes are taken to hear each other.
+const BLOCK_TIME: Duration = Duration::from_secs(30);
+
+/// How many blocks a test's call may wait, because it has to reach a proposer first.
+const CALL_BLOCKS: usize = 16;
+
+struct Node {
+    name: String,
+    client: Client,
+    is_running: bool,
+}
+
+pub(crate) struct Nodes {
+    up: Up,
+    nodes: Vec<Node>,
+    names: RemoteChain,
+    is_partitioned: bool,
+    /// A node that has the last block.
+    source: Client,
+    height: u64,
+    state: MemoryState,
+    requests: Requests,
+}
+
+/// Runs requests for a test that may be async itself, where a runtime can neither block nor be dropped as usual.
+struct Requests {
+    handle: Handle,
+    runtime: Option<Runtime>,
+}
+
+impl Requests {
+    fn run<T: Send>(&self, request: impl Future<Output = T> + Send) -> T {
+        let ended = thread::scope(|scope| scope.spawn(|| self.handle.block_on(request)).join());
+        ended.unwrap_or_else(|reason| panic::resume_unwind(reason))
+    }
+}
+
+impl Drop for Requests {
+    fn drop(&mut self) {
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
+    }
+}
+
+impl Nodes {
+    pub(crate) fn start(
+        program: PathBuf,
+        mut setup: NetworkSpec,
+        folder: &Path,
+    ) -> Result<Nodes, HarnessError> {
+        setup.network.slot_ms.get_or_insert(SLOT_MS);
+        let file = network_file::text(&setup)?;
+        let names = RemoteChain::new(setup)?;
+
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(1)
+            .enable_all()
+            .build()
+            .map_err(HarnessError::backend)?;
+        let requests = Requests { handle: runtime.handle().clone(), runtime: Some(runtime) };
+
+        let mut up = Up::start(program, folder, &file).map_err(HarnessError::backend)?;
+        let mut nodes = Vec::new();
+        for NodeAddress { name, rpc } in up.nodes().map_err(HarnessError::backend)? {
+            let client = requests.run(Access::default().connect(&rpc)).map_err(failure)?;
+            nodes.push(Node { name, client, is_running: true });
+        }
+
+        let source = nodes.first().ok_or(HarnessError::Authorities(0))?.client.clone();
+        let height = requests.run(source.status()).map_err(failure)?.height;
+        let mut started = Nodes {
+            up,
+            nodes,
+            names,
+            is_partitioned: false,
+            source,
+            height,
+            state: MemoryState::default(),
+            requests,
+        };
+        started.read_state()?;
+        for early in 0..=height {
+            started.send_due_calls(early)?;
+        }
+        Ok(started)
+    }
+
+    fn read_state(&mut self) -> Result<(), HarnessError> {
+        let entries =
+            self.requests.run(self.source.entries(self.height, Vec::new()..Vec::new())).map_err(failure)?;
+
+        self.state = MemoryState::default();
+        self.state.apply(&entries.into_iter().map(|(key, value)| (key, Some(value))).collect());
+        Ok(())
+    }
+
+    /// Sends the trades, sales and registrations of the description.
+    fn send_due_calls(&mut self, height: u64) -> Result<(), HarnessError> {
+        let sales = self.names.due_sales(&self.state, height);
+        for (key, call) in self.names.due_calls(&self.state, height).into_iter().chain(sales) {
+            self.requests.run(self.source.signer(key).submit(call)).map_err(failure)?;
+        }
+        Ok(())
+    }
+
+    fn running(&self) -> Vec<Client> {
+        self.nodes.iter().filter(|node| node.is_running).map(|node| node.client.clone()).collect()
+    }
+}
+
+/// Lets the nodes decide this height, and returns one that has the block. Without a partition, all must get it.
+async fn decide(height: u64, nodes: Vec<Client>, is_partitioned: bool) -> Result<Client, ApiError> {
+    let advice = "More than two thirds of the nodes must run, and hear each other.";
+    let no_block =
+        || ApiError::not_found(format!("block {height} was not decided within {BLOCK_TIME:?}"), advice);
+    let first = nodes.first().ok_or_else(no_block)?;
+    try_join_all(nodes.iter().map(|node| node.produce(Production::Manual, height))).await?;
+
+    let mut waits = Vec::new();
+    for node in &nodes {
+        waits.push(async move { node.wait_for_height(height).await.map(|_| node) }.boxed());
+    }
+    let decided = async {
+        if is_partitioned { Ok(select_ok(waits).await?.0) } else { try_join_all(waits).await.map(|_| first) }
+    };
+    timeout(BLOCK_TIME, decided).await.map_err(|_| no_block())?.cloned()
+}
+
+impl Ledger for Nodes {
+    fn view(&self) -> View<'_> {
+        self.names.view(&self.state, self.height)
+    }
+
+    fn start(&mut self, neuron: &mut Neuron) -> Result<(), HarnessError> {
+        let connect = async {
+            self.nodes
+                .iter()
+                .map(|node| Access::default().lazy(node.client.address()))
+                .collect::<Result<Vec<_>, _>>()
+        };
+        let chain = GrpcChain::new(self.requests.run(connect).map_err(failure)?, &neuron.hosted.key);
+
+        let waiting_calls = Arc::clone(&chain.waiting_calls);
+        neuron.start(chain, waiting_calls)?;
+        neuron.wait_until_idle(if self.is_partitioned { 0 } else { self.height })
+    }
+
+    fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError> {
+        self.source = self
+            .requests
+            .run(decide(self.height + 1, self.running(), self.is_partitioned))
+            .map_err(failure)?;
+        self.height += 1;
+        self.read_state()?;
+        self.send_due_calls(self.height)?;
+
+        for neuron in neurons {
+            // Behind a partition, a neuron may never see this block.
+            let height = if self.is_partitioned { neuron.height().unwrap_or(0) } else { self.height };
+            neuron.wait_until_idle(height)?;
+        }
+        Ok(())
+    }
+
+    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<(), HarnessError> {
+        // After a fault, only a new block shows which nodes still take part.
+        if self.is_partitioned || self.nodes.iter().any(|node| !node.is_running) {
+            self.make_block(neurons)?;
+        }
+
+        let signer = self.source.signer(self.names.signer(who, &call)?);
+        let id = self.requests.run(signer.submit(call)).map_err(failure)?.id;
+        for _ in 0..CALL_BLOCKS {
+            self.make_block(neurons)?;
+            match self.requests.run(self.source.transaction(&id)) {
+                Err(error) if error.code == Code::NotFound => {}
+                executed => return executed.map_err(failure)?.into_result().map(drop).map_err(failure),
+            }
+        }
+        Err(HarnessError::NotExecuted { who: who.to_owned(), height: self.height })
+    }
+
+    fn name(&mut self, account: AccountId, name: &str) {
+        self.names.name(account, name);
+    }
+
+    fn explain_epoch(&self, subnet: &str) -> Result<String, HarnessError> {
+        let netuid = self.view().netuid(subnet)?.to_string();
+        self.up.run(&["explain", "epoch", "--netuid", &netuid]).map_err(HarnessError::backend)
+    }
+
+    fn apply(&mut self, fault: Fault<'_>) -> Result<(), HarnessError> {
+        let line = match fault {
+            Fault::Kill(name) => format!("net kill {name}"),
+            Fault::Restart(name) => format!("net restart {name}"),
+            Fault::Partition(groups) => format!(
+                "net partition {}",
+                Vec::from_iter(groups.iter().map(|group| group.join(","))).join(" / ")
+            ),
+            Fault::Heal => "net heal".to_owned(),
+        };
+        self.up.run(&Vec::from_iter(line.split(' '))).map_err(HarnessError::backend)?;
+
+        match fault {
+            Fault::Kill(name) | Fault::Restart(name) => {
+                for node in self.nodes.iter_mut().filter(|node| node.name == name) {
+                    node.is_running = matches!(fault, Fault::Restart(_));
+                }
+            }
+            Fault::Partition(_) => self.is_partitioned = true,
+            Fault::Heal => self.is_partitioned = false,
+        }
+        Ok(())
+    }
+}
