@@ -49,6 +49,7 @@ use libp2p::{
     gossipsub::{MessageAcceptance, MessageId, PublishError, TopicHash},
     identify,
     identity::Keypair,
+    metrics::Recorder,
     ping,
     request_response::{self, OutboundRequestId},
     swarm::{ConnectionError, DialError, NetworkBehaviour, SwarmEvent},

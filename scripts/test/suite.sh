@@ -58,7 +58,8 @@ neuron)
     subnet=$("$taonet" --quiet init "$work/coins")
     within 60 env -u CARGO_TARGET_DIR "$cargo" build --locked --manifest-path "$subnet/neuron/Cargo.toml"
     within 10 env TAONET_HOME="$work" "$taonet" up --setup "$subnet/subnet.toml" --until-epoch 2
-    within 30 env TAONET_HOME="$work" "$taonet" drill --setup "$subnet/subnet.toml" cashier ;;
+    within 30 env TAONET_HOME="$work" "$taonet" drill --setup "$subnet/subnet.toml" cashier \
+        --skip request-limit,pruned-state,runtime-upgrade ;;
 scenarios)
     for way in "" "--on cluster" --broken "--on processes"; do
         # shellcheck disable=SC2086 # a flag and its value

@@ -18,7 +18,8 @@ TESTS = re.compile(r"(?ms)^#\[cfg\(test\)\]\nmod \w+ \{.*?^\}")
 
 def facts(source: Path) -> set[Fact]:
     found: set[Fact] = set()
-    for path in (path for folder in ("node", "node/neuron", "testnet") for path in source.glob(f"{folder}/src/**/*.rs")):
+    crates = ("node", "node/neuron", "testnet")
+    for path in (path for folder in crates for path in source.glob(f"{folder}/src/**/*.rs")):
         if not {"tests", "tests.rs", "fuzz.rs"} & set(path.relative_to(source).parts):
             code = re.sub(r"(?m)^ *//.*", "", TESTS.sub("", path.read_text("utf-8")))
             routes = set(re.findall(r'"(/[a-z][\w/.{}*-]*)"', code)) - {MODEL_BASE}

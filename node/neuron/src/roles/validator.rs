@@ -332,7 +332,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             JobResult::Asked { round, responses } => {
                 let answers = responses.into_iter().map(|response| self.note(response)).collect();
                 self.end_round(|role, actions| {
-                    role.step(ValidatorEvent::Answered { round, answers }, actions)
+                    role.step(ValidatorEvent::Answered { round, answers }, actions);
                 });
             }
             JobResult::OwnRound { weights, errors } => {

@@ -63,7 +63,7 @@ impl Commitment {
             match field {
                 Field::Raw(bytes) | Field::BigRaw(bytes) => data.extend(bytes),
                 Field::Hash(hash) | Field::Sha256(hash) | Field::Keccak256(hash) | Field::Sha3(hash) => {
-                    data.extend(hash.0)
+                    data.extend(hash.0);
                 }
                 _ => {}
             }
