@@ -93,7 +93,7 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
     Ok(seed)
 }
 
-/// Like [`load_key`](super::load_key), but also reads the sr25519 keys of the official SDK, unless they are encrypted.
+/// Like the node's `load_key`, but also reads the sr25519 keys of the official SDK, unless they are encrypted.
 pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     if is_encrypted(file) {
         let remedy = "for its address, name the `coldkeypub.txt` beside it; to sign, use its mnemonic, or a wallet \

@@ -149,9 +149,20 @@ class Api:
         literals = (path for path, fact in self.shown() if path in items and is_literal(fact))
         return sorted(path for path in literals if items[path] not in released)
 
+    def impls_in_other_crates(self) -> Iterator[Fact]:
+        """The traits that one crate implements for a type of another. rustdoc does not list them under the type."""
+        for crate in self.crates.values():
+            for item in crate["index"].values():
+                type_ = item["inner"].get("impl", {}).get("for", {}).get("resolved_path")
+                owner = type_ and self.find(crate, type_["id"])
+                if owner and owner[0] is not crate:
+                    paths = [path for path, (_, exported) in self.paths if exported is owner[1]]
+                    yield from ((path, fact) for fact in Writer(crate).impls([item["id"]]) for path in paths)
+
     def missing(self, recorded: set[Fact]) -> set[Fact]:
         """The recorded facts that no longer hold."""
         today = {(path, fact) for path, (crate, item) in self.paths for fact in Writer(crate).describe(item)}
+        today.update(self.impls_in_other_crates())
         by_subject = defaultdict(list)
         for subject, fact in today:
             by_subject[subject].append(re.findall(r"\w+|\S", fact))

@@ -10,7 +10,7 @@
 //! human readers, and does not affect scores.
 //!
 //! A validator signs its request ([`crate::btauth`]). A customer pays instead of signing. The miner answers the
-//! customer's first request with an [`Offer`] and status 402. The customer then repeats the request with a [`Payment`].
+//! customer's first request with an `Offer` and status 402. The customer then repeats the request with a `Payment`.
 //! The headers and the fields of the offer are named as in the x402 payment protocol.
 
 use super::chain::Neuron;
