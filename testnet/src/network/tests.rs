@@ -100,7 +100,9 @@ async fn a_node_that_listens_and_then_ends_has_not_started() {
 #[tokio::test]
 async fn a_node_is_not_started_on_a_port_that_is_in_use() {
     let (_listener, address) = stranger().await;
+    let folder = tempfile::tempdir().expect("a folder");
     let mut network = record(&address);
+    network.nodes[0].dir = folder.path().to_owned();
     let failure = restart(&mut network, 0).await.err().expect("an error");
     assert_eq!(failure.sentence, format!("n0: another process answers at {address}"));
     assert_eq!(network.nodes[0].process, None, "no process should have been started");

@@ -163,7 +163,13 @@ fn nodes_that_have_all_lost_the_chain_say_so_and_begin_again_on_request() {
         delete_database(&home, node);
     }
     refused(&home, "restart n0 n1", "net recover --yes");
+
+    // A peer that claims to be new must not make n0 sign the same heights again.
     fs::write(home.0.path().join("a/n1/never-signed"), "").expect("written");
     run(&home, "restart n1");
+    let log = || String::from_utf8_lossy(&home.taonet(&["logs", "n0"]).stdout).into_owned();
+    until("n0 refuses to vote", || log().contains("this key has signed at height"));
+
+    run(&home, "net recover --yes");
     pay(&home, &nodes, 1);
 }
