@@ -214,7 +214,7 @@ async fn start_after(
 
     // One task runs the servers, the moves between branches, and the health log.
     let to_driver = context.requests.clone();
-    let shared = Shared { context, reader, history: Arc::default() };
+    let shared = Shared { context, reader };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
     let serving =
         serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone(), monitor.routes());

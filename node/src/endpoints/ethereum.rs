@@ -33,7 +33,7 @@ pub(crate) use filters::{Filter, Filters};
 use crate::{
     driver::Request,
     endpoints::json_rpc::{Answer, RpcError, hex_text, parse, response},
-    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, Shared, StateReader},
+    rpc::{AddressQueues, Context, MAX_ANSWER_BYTES, Shared, StateReader, state_at},
     store::View,
     system::connections::CLIENT,
 };
@@ -105,7 +105,6 @@ pub(crate) fn is_method(name: &str) -> bool {
 pub(crate) struct Endpoint {
     context: Arc<Context>,
     reader: Arc<StateReader>,
-    history: Arc<History>,
     pub(crate) filters: Arc<Filters>,
     /// Limits the number of messages that are answered at the same time.
     messages: Semaphore,
@@ -117,11 +116,10 @@ pub(crate) struct Endpoint {
 }
 
 impl Endpoint {
-    pub(crate) fn new(Shared { context, reader, history }: Shared) -> Endpoint {
+    pub(crate) fn new(Shared { context, reader }: Shared) -> Endpoint {
         Endpoint {
             context,
             reader,
-            history,
             filters: Arc::default(),
             messages: Semaphore::new(MAX_MESSAGES),
             slow: Semaphore::new(MAX_MESSAGES / 4 * 3),
@@ -286,15 +284,12 @@ impl Endpoint {
 
         let only_argument = || take::<1>(params).map(|[only_argument]| only_argument);
         let install = |topic| self.filters.install(self.watch(chain, topic), client);
-        let state =
-            |block| -> Answer<_> { Ok(self.history.state(chain.view, chain.height(Block::any(block)?)?)?) };
+        let state = |block| -> Answer<_> { Ok(state_at(chain.view, chain.height(Block::any(block)?)?)?) };
 
         match method {
             "web3_sha3" => Ok(hex_text(&keccak(&bytes(only_argument()?)?).0).into()),
             "eth_feeHistory" => fees::history(chain, params),
-            "eth_call" | "eth_estimateGas" => {
-                simulation::answer(chain, &self.history, params, method != "eth_call")
-            }
+            "eth_call" | "eth_estimateGas" => simulation::answer(chain, params, method != "eth_call"),
             "eth_getBalance" | "eth_getTransactionCount" | "eth_getCode" => {
                 let [owner, block] = take(params)?;
                 let owner = address(owner)?;

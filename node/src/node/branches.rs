@@ -102,12 +102,11 @@ impl Branches {
         branch: Branch,
         request: impl FnOnce(oneshot::Sender<Result<(), E>>) -> Request,
     ) -> Result<Result<(), E>, ApiError> {
-        let Shared { context, reader, history } = &self.shared;
+        let Shared { context, reader } = &self.shared;
         let _reads = reader.pause().await;
 
         let moved = context.ask(request).await?;
         if moved.is_ok() {
-            history.clear();
             context.neuron_links.forget_refusals();
             self.ethereum.filters.restart(branch.first_height);
             context.branch.send_replace(branch);

@@ -38,13 +38,19 @@ struct LinksFile {
 
 /// Reads the link faults from a node's directory. Without the file there are none.
 pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
+    load_on(dir, genesis.is_dev())
+}
+
+/// Like [`load`], for a caller that knows the kind of network without reading its genesis.
+#[doc(hidden)]
+pub fn load_on(dir: &Path, is_dev: bool) -> Result<NodeFaults, Error> {
     let file = dir.join(LINKS_FILE);
     let text = match files::read(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
         text => text.map_err(|error| Error::config(&file, error, "make it readable for this user"))?,
     };
 
-    if !genesis.is_dev() {
+    if !is_dev {
         let sentence = "link faults exist on development networks only";
         let remedy = "remove the file, or use the genesis of a development network";
         return Err(Error::config(&file, sentence, remedy));

@@ -15,7 +15,7 @@ use crate::{
     api_error::ApiError,
     operations::telemetry::Progress,
     proto::{self, get_block_request::Block},
-    store::{NOT_RECORDED, Results, View},
+    store::{NOT_RECORDED, ROUTINE_EVENTS, Results, View, number_of},
 };
 use futures::{Stream, stream};
 use serde_json::Value;
@@ -148,7 +148,13 @@ fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
 
     let remedy =
         "Ask an archive node ([storage] archive = true). A fork lacks the original network's blocks.";
-    Ok(ApiError::not_found(format!("block {height} is no longer kept"), remedy))
+    let first = view.complete_from()?;
+    let reason = if height < first {
+        format!("this node's record begins at block {first}")
+    } else {
+        "it had no transaction and no epoch".to_owned()
+    };
+    Ok(ApiError::not_found(format!("block {height} is no longer kept: {reason}"), remedy))
 }
 
 pub(super) fn block(view: &View<'_>, request: &proto::GetBlockRequest) -> Result<proto::Block, ApiError> {
@@ -175,16 +181,23 @@ pub(super) fn raw_events(
     view: &View<'_>,
     request: &proto::ListRawEventsRequest,
 ) -> Result<proto::RawEvents, ApiError> {
-    // The kind of an event is the first byte of its encoding.
     let numbers: BTreeSet<&u8> = request.numbers.iter().collect();
-    let is_wanted = |event: &Event| encoded(event).first().is_some_and(|number| numbers.contains(number));
+    let is_wanted = |event: &Event| numbers.contains(&number_of(event));
     let mut height = request.last_height;
     let mut searched = 0;
     let mut events = Vec::new();
 
     // Explanations add these events up, and the blocks before a migration lack some of them.
     let migrated = view.migrated_at()?.unwrap_or(0);
-    while height > migrated && searched < MAX_SEARCHED {
+    let needs_empty_blocks = ROUTINE_EVENTS.iter().any(|number| numbers.contains(number));
+    while searched < MAX_SEARCHED {
+        if !needs_empty_blocks {
+            height = view.skip_empty_back(height)?.max(migrated.min(height));
+        }
+        if height <= migrated {
+            break;
+        }
+
         let Some(results) = view.results(height)? else { break };
         searched += results.search_cost();
         events.extend(results.events.into_iter().rev().filter(is_wanted).map(|event| (height, event)));

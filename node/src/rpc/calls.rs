@@ -226,7 +226,8 @@ impl Query {
             }
         }
 
-        answer.first_block = first_kept(view, answer.first_block, answer.height)?;
+        // Blocks may have been deleted since the index read them.
+        answer.first_block = answer.first_block.max(view.complete_from()?);
         answer.calls.extend(calls.into_iter().rev());
         Ok(())
     }
@@ -249,20 +250,6 @@ impl Query {
         answer.is_cut = kept < answer.calls.len() || bytes > MAX_BYTES;
         answer.calls.drain(..answer.calls.len() - kept);
     }
-}
-
-/// The first block from `first` on that is still stored. Blocks may have been pruned since the index read them.
-fn first_kept(view: &View<'_>, mut first: u64, last: u64) -> Result<u64, ApiError> {
-    // A binary search works, because blocks are pruned from the oldest on.
-    let mut kept = last.saturating_add(1);
-    while first < kept {
-        let middle = first.midpoint(kept);
-        match view.results(middle)? {
-            Some(_) => kept = middle,
-            None => first = middle + 1,
-        }
-    }
-    Ok(first)
 }
 
 /// Fills in the result of a call that is in a block.

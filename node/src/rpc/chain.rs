@@ -190,14 +190,12 @@ grpc_service! {
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
         })?;
 
-        let history = Arc::clone(&service.history);
         let branch = service.context.network().branch;
-        service.reader.read(move |view| history.prove(view, tree, branch, &request)).await
+        service.reader.read(move |view| history::prove(view, tree, branch, &request)).await
     }
 
     async fn read_state(service, request: ReadStateRequest) -> proto::StatePage {
-        let history = Arc::clone(&service.history);
-        service.reader.read(move |view| history.page(view, &request)).await
+        service.reader.read(move |view| history::page(view, &request)).await
     }
 }
 

@@ -14,7 +14,7 @@
 //! `running`. Only `read_small` takes that permit itself. Every access to the database must hold such a permit: the
 //! node calls `pause` while it moves to another branch, so that no answer mixes two branches.
 
-use super::{history::History, server};
+use super::server;
 use crate::{
     api_error::{ApiError, ErrorName},
     driver,
@@ -183,7 +183,6 @@ impl Context {
 pub(crate) struct Shared {
     pub(crate) context: Arc<Context>,
     pub(crate) reader: Arc<StateReader>,
-    pub(crate) history: Arc<History>,
 }
 
 /// Implements all gRPC services.
@@ -191,7 +190,6 @@ pub(crate) struct Shared {
 pub(super) struct Service {
     pub(super) context: Arc<Context>,
     pub(super) reader: Arc<StateReader>,
-    pub(super) history: Arc<History>,
     /// Limits how many transactions from `submit_transactions` may wait in the driver's queue.
     pub(super) batch_room: Arc<Semaphore>,
 }
@@ -233,11 +231,10 @@ macro_rules! grpc_service {
                 request: tonic::Request<proto::$PastRequest>,
             ) -> Result<tonic::Response<proto::$PastReply>, tonic::Status> {
                 let height = convert::height(request.metadata())?;
-                let history = Arc::clone(&self.history);
                 let request = request.into_inner();
                 $(let $field = self.context.network().$field;)?
                 let answer = grpc_service!(@$($how)? read: self.reader, move |view| {
-                    let state = history.state(view, height.unwrap_or(view.head()?.height))?;
+                    let state = $crate::rpc::state_at(view, height.unwrap_or(view.head()?.height))?;
                     $of_state(&state, &request $(, $field)?)
                 });
                 Ok(tonic::Response::new(answer.await?))
@@ -512,7 +509,7 @@ mod tests {
     async fn slow_reads_of_many_addresses_leave_room_for_transactions() {
         let (_folder, context, reader) = crate::rpc::without_driver();
         let _running = reader.slow.enter().await.expect("nothing else runs");
-        let shared = crate::rpc::Shared { context, reader, history: Arc::default() };
+        let shared = crate::rpc::Shared { context, reader };
         let endpoint = Arc::new(Endpoint::new(shared));
         let post = |host, method| {
             let answer = Arc::clone(&endpoint).serve(format!(r#"{{"id":1,"method":"{method}"}}"#).into());

@@ -36,7 +36,7 @@ pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Branch, BranchRequest, Context, Resume, Shared, StateReader};
 pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
-pub(crate) use history::History;
+pub(crate) use history::state_at;
 pub(crate) use server::{neurons, serve as serve_router};
 pub(crate) use taonet_neuron::guard::{self, Guard, is_json};
 
@@ -80,7 +80,7 @@ const MAX_REQUEST_BYTES: usize = 64 * 1024;
 /// ended. `json_rpc` answers the JSON that is posted to `/`.
 pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     (listener, for_visitors): (TcpListener, Option<TcpListener>),
-    Shared { context, reader, history }: Shared,
+    Shared { context, reader }: Shared,
     ApiCredentials { token, tls }: ApiCredentials,
     monitoring: Router,
     json_rpc: impl FnOnce(Body) -> F + Clone + Send + Sync + 'static,
@@ -96,7 +96,7 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
 
     // Batches may fill only half of the driver's queue, so that other requests still get through.
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
-    let service = Service { context: Arc::clone(&context), reader, history, batch_room };
+    let service = Service { context: Arc::clone(&context), reader, batch_room };
     let routes = router(service, root, monitoring).await;
 
     // Each port gets its own guard. Without `allows_control`, it also refuses the methods that control time and

@@ -7,11 +7,12 @@
 //! b; c = 1)`, the fields `a` and `b` are `info.a.to_proto()` and `info.b.to_proto()`, and `c` is set directly. Amounts
 //! become base units, and accounts and hashes become text (`convert.rs`).
 
-use super::{
-    convert::{self, ToProto, arguments, message, to_proto},
-    history::StateAt,
+use super::convert::{self, ToProto, arguments, message, to_proto};
+use crate::{
+    api_error::ApiError,
+    proto,
+    store::{StateAt, View},
 };
-use crate::{api_error::ApiError, proto, store::View};
 use std::{
     cmp::Reverse,
     net::{IpAddr, Ipv4Addr, Ipv6Addr},

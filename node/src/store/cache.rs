@@ -1,5 +1,4 @@
-//! An in-memory cache for the small tables of the state. Most reads go to these tables, and each read from RocksDB
-//! would take microseconds.
+//! An in-memory cache for the tables of the state. Each read from RocksDB would take microseconds.
 //!
 //! Rules:
 //! 1. A table is loaded when it is first used, and is cached either completely or not at all. So the cache can also
@@ -10,8 +9,8 @@
 use std::cell::OnceCell;
 use taonet_chain::state::{MemoryState, chunks::Entry};
 
-/// The memory limit of a cached table: enough for the pools of 1,028 subnets, or for 7,000 accounts.
-const MAX_CACHED_TABLE_BYTES: usize = 1 << 20;
+/// The memory limit of a cached table: enough for the stakes of 128 full subnets, or for 100,000 accounts.
+const MAX_CACHED_TABLE_BYTES: usize = 16 << 20;
 
 /// The memory that an entry needs in addition to its key and value, in bytes.
 const ENTRY_OVERHEAD: usize = 100;

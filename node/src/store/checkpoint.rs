@@ -18,7 +18,7 @@
 //! silently leaves them out.
 
 use super::{
-    columns::{Column, Database, FORMAT, Syncs, classify, encode, meta},
+    columns::{Column, Database, FORMAT, FORMAT_4, Syncs, classify, encode, meta},
     format2,
     lock::Lock,
     open::{open_to_read, remove, with_suffix},
@@ -158,10 +158,10 @@ impl Checkpoints {
         let mut database = open_to_read(&dir, Column::all(), Arc::clone(&lock))?;
 
         match database.get(Column::Meta, meta::FORMAT)? {
-            Some(FORMAT) => {}
+            Some(FORMAT | FORMAT_4) => {}
             Some(format2::FORMAT) => {
                 // A checkpoint of the first release is converted once, into a copy beside it.
-                let converted = with_suffix(&dir, &format!(".format-{FORMAT}"));
+                let converted = with_suffix(&dir, &format!(".format-{FORMAT_4}"));
                 if !converted.exists() {
                     let unfinished = with_suffix(&dir, ".new");
                     format2::convert(&dir, &unfinished, &lock)?;

@@ -3,19 +3,25 @@
 //! | column  | key                         | value                                                   |
 //! |---------|-----------------------------|---------------------------------------------------------|
 //! | state   | raw key of a state table    | raw value: exactly what the state root commits to        |
-//! | blocks  | height, `u64` big endian    | [`CommittedBlock`]                                       |
+//! | blocks  | height, `u64` big endian    | [`CommittedBlock`](taonet_chain::CommittedBlock) |
 //! | results | height                      | [`Results`]: receipts and events of the block            |
 //! | heights | block id                    | height                                                  |
 //! | index   | transaction id              | [`Location`]                                             |
+//! |         | [`old_block_key`], [`logs_key`] | height |
 //! | undo    | height                      | [`Changes`](taonet_chain::state::Changes) that undo the block |
+//! | undo-index | a shard of `versions.rs` | the offsets of a key's old values in the undo records |
+//! | epoch-states | a shard, or a [`state_mark`] | a key's old values, or a size; see `prune.rs` |
+//! | old-blocks | height                   | [`OldBlock`](super::old_blocks::OldBlock) |
 //! | turns   | height                      | the change of the authority set at that height |
 //! | snapshot | chunk number (`u16` big endian), then raw key | raw value; see `snapshot.rs`         |
 //! | log     | sequence, `u64` big endian  | a write-ahead log record for the current height         |
-//! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
+//! | meta    | `format`, `genesis`, `tip`  | `u32`, [`struct@Hash`], [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `production-changed`        | the system time of the last command that set the mode, a `u64` |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
-//! |         | `pruned`                    | [`Pruned`] |
+//! |         | `pruned`                    | the blocks that format 4 had deleted |
+//! |         | `kept`                      | [`Kept`] |
+//! |         | `indexed`                   | the first undo record that `undo-index` lacks; all if missing |
 //! |         | `writer`                    | the version of the program that last opened the database, a `String` |
 //! |         | `migrated`                  | the height of the last block that was made with an earlier format |
 //!
@@ -29,20 +35,21 @@
 //! also needs a new empty database (`empty.rs`), and a place in `saved.rs` if state files should have it.
 //! `Column::of_blocks` includes it unless it is excluded there, so reverts and snapshots will replace its contents.
 
-use super::lock::Lock;
+use super::{kept::Kept, lock::Lock};
 use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, PrefixRange, ReadOptions, WriteBatch};
 use std::{
-    ops::Range,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, RwLock},
 };
-use taonet_chain::{CommittedBlock, Event, Receipt, encoding::to_borsh};
+use taonet_chain::{Event, Hash, Receipt, encoding::to_borsh};
 
 /// The version of the layout above. A higher one needs a migration from this one. Every format must keep `format` and
 /// `writer` as they are, so that an older program can say why it refuses the database.
-pub(super) const FORMAT: u32 = 4;
+pub(super) const FORMAT: u32 = 5;
+/// The format of the releases 0.1.0 to 0.6.0. It only lacks three columns, and the keys `kept` and `indexed`.
+pub(super) const FORMAT_4: u32 = 4;
 
 /// A column family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,10 +64,13 @@ pub(super) enum Column {
     Snapshot,
     Log,
     Meta,
+    UndoIndex,
+    EpochStates,
+    OldBlocks,
 }
 
 /// All columns with their names, in the order of [`Column`].
-const COLUMNS: [(Column, &str); 10] = [
+const COLUMNS: [(Column, &str); 13] = [
     (Column::State, "state"),
     (Column::Blocks, "blocks"),
     (Column::Results, "results"),
@@ -71,6 +81,9 @@ const COLUMNS: [(Column, &str); 10] = [
     (Column::Snapshot, "snapshot"),
     (Column::Log, "log"),
     (Column::Meta, "meta"),
+    (Column::UndoIndex, "undo-index"),
+    (Column::EpochStates, "epoch-states"),
+    (Column::OldBlocks, "old-blocks"),
 ];
 
 impl Column {
@@ -93,6 +106,15 @@ impl Column {
         matches!(self, Column::Heights | Column::Index)
     }
 
+    /// Whether the column holds the shards of `versions.rs`.
+    pub(super) fn has_shards(self) -> bool {
+        matches!(self, Column::UndoIndex | Column::EpochStates)
+    }
+
+    pub(super) fn is_in_format_4(self) -> bool {
+        !matches!(self, Column::UndoIndex | Column::EpochStates | Column::OldBlocks)
+    }
+
     pub(super) fn name(self) -> &'static str {
         COLUMNS[self as usize].1
     }
@@ -110,6 +132,26 @@ pub(super) mod meta {
     pub(in crate::store) const PRUNED: &[u8] = b"pruned";
     pub(in crate::store) const WRITER: &[u8] = b"writer";
     pub(in crate::store) const MIGRATED: &[u8] = b"migrated";
+    pub(in crate::store) const KEPT: &[u8] = b"kept";
+    pub(in crate::store) const INDEXED: &[u8] = b"indexed";
+
+    /// The keys that describe the stored history, and are replaced with it.
+    pub(in crate::store) const OF_HISTORY: [&[u8]; 3] = [PRUNED, KEPT, INDEXED];
+}
+
+/// The key under which the column `index` has the height of a block in `old-blocks`.
+pub(super) fn old_block_key(id: &Hash) -> Vec<u8> {
+    [&id.0[..], b"b"].concat()
+}
+
+/// The key under which the column `index` lists a block with contract logs. Its start is too long to occur in a hash.
+pub(super) fn logs_key(height: u64) -> Vec<u8> {
+    [&b"the blocks with logs"[..], &height.to_be_bytes()].concat()
+}
+
+/// The key that the column `epoch-states` has if the state *before* the block at `height` can be read.
+pub(super) fn state_mark(height: u64) -> Vec<u8> {
+    [&[0][..], &height.to_be_bytes()].concat()
 }
 
 /// The receipts and events that a block produced.
@@ -148,34 +190,6 @@ pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     options
 }
 
-/// The heights of deleted blocks. Usually they form a single range. Changing the node's `history` setting can add
-/// another range.
-#[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
-pub(super) struct Pruned(Vec<Range<u64>>);
-
-impl Pruned {
-    /// Adds a range, and merges it with the ranges that it touches.
-    pub(super) fn add(&mut self, mut new: Range<u64>) {
-        let start = new.start;
-        let end = new.end;
-        for old in self.0.extract_if(.., |old| old.start <= end && start <= old.end) {
-            new = new.start.min(old.start)..new.end.max(old.end);
-        }
-        self.0.push(new);
-    }
-
-    /// Whether the block at `height` was deleted. The genesis is never deleted.
-    pub(super) fn contains(&self, height: u64) -> bool {
-        height > 0 && self.0.iter().any(|range| range.contains(&height))
-    }
-
-    /// Whether this value of an index ([`Column::is_index`]) points to a deleted block.
-    pub(super) fn has_block_of(&self, value: &[u8]) -> bool {
-        // Unlike the keys, the value is borsh, so its height is little endian.
-        value.first_chunk().is_some_and(|height| self.contains(u64::from_le_bytes(*height)))
-    }
-}
-
 /// Whether a node waits until its writes have reached the disk. Either way, it loses nothing if the process is killed.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -191,9 +205,11 @@ pub(super) struct Database {
     pub(super) db: DB,
     /// The directory of the database, for error messages.
     pub(super) dir: PathBuf,
-    /// An in-memory copy of the value that the column `meta` stores under `pruned`. Compactions read it to drop the
-    /// entries of deleted blocks from `heights` and `index`.
-    pub(super) pruned: Arc<Mutex<Pruned>>,
+    /// The bounds behind which compactions drop entries. They may lag behind the stored ones. A call of RocksDB never
+    /// returns once the process is exiting, and the exit waits for compactions. So no call may be made under this lock.
+    pub(super) expiry: Arc<Mutex<Kept>>,
+    /// Shared by the reads that are running.
+    pub(super) reading: RwLock<()>,
     pub(super) syncs: Syncs,
     /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
     /// after `db`.
@@ -205,6 +221,11 @@ impl Database {
         self.db.cf_handle(column.name()).ok_or_else(|| self.corrupt(column, "the column family is missing"))
     }
 
+    /// Whether the column exists. A database of an earlier format that is open only for reading lacks some.
+    pub(super) fn has(&self, column: Column) -> bool {
+        self.db.cf_handle(column.name()).is_some()
+    }
+
     /// All entries of a column in ascending order of their keys.
     pub(super) fn entries<T: BorshDeserialize>(&self, column: Column) -> Result<Vec<T>, Error> {
         let iterator = self.db.iterator_cf(self.column(column)?, IteratorMode::Start);
@@ -214,17 +235,6 @@ impl Database {
                 self.decode(column, &value)
             })
             .collect()
-    }
-
-    /// The blocks that are stored at these heights, ascending.
-    pub(super) fn blocks(
-        &self,
-        heights: Range<u64>,
-    ) -> Result<impl Iterator<Item = Result<CommittedBlock, Error>>, Error> {
-        let mut options = ReadOptions::default();
-        options.set_iterate_range(heights.start.to_be_bytes()..heights.end.to_be_bytes());
-        let entries = self.db.iterator_cf_opt(self.column(Column::Blocks)?, options, IteratorMode::Start);
-        Ok(entries.map(|entry| self.decode(Column::Blocks, &entry.map_err(|error| self.failed(&error))?.1)))
     }
 
     pub(super) fn get<T: BorshDeserialize>(&self, column: Column, key: &[u8]) -> Result<Option<T>, Error> {
@@ -297,4 +307,12 @@ pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
 /// The stored form of a value.
 pub(super) fn encode(value: &impl BorshSerialize) -> Vec<u8> {
     to_borsh(value)
+}
+
+/// Reads a length and that many bytes, as borsh writes them, and advances `rest` past them.
+pub(super) fn take<'b>(rest: &mut &'b [u8]) -> Option<&'b [u8]> {
+    let (length, after) = rest.split_first_chunk()?;
+    let (bytes, after) = after.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)?;
+    *rest = after;
+    Some(bytes)
 }

@@ -25,8 +25,8 @@ pub(crate) use blocks::NOT_RECORDED;
 pub(super) use blocks::checkpoint_info;
 
 use super::{
-    Reader,
-    columns::{Column, Database, FORMAT as NEW_FORMAT, encode, meta},
+    BATCH_BYTES, Reader,
+    columns::{Column, Database, FORMAT_4 as NEW_FORMAT, encode, meta},
     lock::Lock,
     open::{self, open_files, open_to_read, remove, stored_format, with_suffix},
 };
@@ -52,8 +52,6 @@ pub(super) const FORMAT: u32 = 2;
 const BACKUP_SUFFIX: &str = ".format-2";
 /// The suffix of the old database while three renames replace it.
 const REPLACED_SUFFIX: &str = ".replaced";
-/// A batch is written when it has this many bytes.
-const BATCH_BYTES: usize = 1 << 20;
 /// The time between two lines about the progress.
 const PROGRESS: Duration = Duration::from_secs(2);
 

@@ -12,7 +12,8 @@
 //! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, `fatal` unwinds that
 //!    thread, and the node stops. Other threads read through a [`Reader`], which returns errors instead and never stops
 //!    the node.
-//! 5. Only two threads write: the driver thread, and the thread that copies the state for snapshot sync (`snapshot`).
+//! 5. Three threads write: the driver thread, one that copies the state for snapshot sync (`snapshot`), and one that
+//!    prunes the history (`prune`).
 //! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch. A state key that several of these blocks
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
 //!    date. Until the batch is written, readers do not see its blocks, and a crash loses them. Afterwards, the
@@ -21,9 +22,8 @@
 //!    next `sync_wal`. The node sends nothing that it has signed before that. So a crash loses them as it loses votes
 //!    that are still on their way, and peers send them again.
 //!
-//! An *undo record* holds the old values of the keys that a block changed. The store keeps the undo records of the last
-//! [`DEFAULT_HISTORY`] blocks. It keeps the blocks and their results [`BLOCKS_PER_UNDO`] times as long, so that lagging
-//! peers can fetch them. An archive node keeps everything.
+//! An *undo record* holds the old values of the keys that a block changed. `past.rs` reads earlier states from these
+//! records, and `prune.rs` says how long states and blocks are kept. An archive node keeps everything.
 //!
 //! The replica calls the store through the trait `Store`. Read `try_commit` first, which adds a block to the `Group`,
 //! and then `write`. Code that reads blocks or scans the state in RocksDB must go through `flushed`, or it misses the
@@ -35,13 +35,20 @@ mod checkpoint;
 mod columns;
 mod empty;
 mod format2;
+mod kept;
 mod lock;
+mod old_blocks;
 mod old_chains;
 mod open;
+mod past;
+mod prune;
+mod ranges;
 mod reader;
 mod revert;
 mod saved;
 mod snapshot;
+mod undo;
+mod versions;
 
 #[cfg(test)]
 mod tests;
@@ -51,15 +58,18 @@ pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_val
 pub use columns::Syncs;
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
+pub(crate) use old_blocks::{ROUTINE_EVENTS, number_of};
 pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
+pub(crate) use past::StateAt;
 pub use reader::{Entry, Reader, View};
 pub(crate) use revert::{Difference, Revert};
 pub use saved::Saved;
 
 use crate::Error;
 use cache::TableCache;
-use columns::{Column, Database, encode, meta, within};
+use columns::{Column, Database, encode, logs_key, meta, within};
+use prune::{ByteLimits, PruningThread};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use snapshot::StateCopy;
 use std::{
@@ -67,15 +77,16 @@ use std::{
     cell::{OnceCell, RefCell},
     panic,
     path::Path,
-    sync::{Arc, Once, PoisonError},
+    sync::{Arc, Once},
 };
 use taonet_chain::{
-    AuthoritySetChange, CommittedBlock, Genesis, Head, Outcome, contracts, next_head,
+    AuthoritySetChange, CommittedBlock, Event, Genesis, Head, Outcome, contracts, next_head,
     state::{Changes, MemoryState, StateRead, chunks::Entry as StateEntry},
 };
 use taonet_consensus::{
     Chunk, Control, Snapshot, SnapshotManifest, Store, Time, WalEntry, store::changes_authorities,
 };
+use versions::Shards;
 
 /// The number of undo records that are kept by default. They cover four minutes at a block time of 250 ms, or three
 /// hours at 12 s.
@@ -91,9 +102,8 @@ pub const DEFAULT_FREE_MIB: u64 = 64;
 const MAX_GROUP_BLOCKS: u64 = 512;
 /// A batch of several blocks is written as soon as it has this many bytes.
 const MAX_GROUP_BYTES: usize = 2 << 20;
-/// If at least this many blocks are deleted at once, they are deleted as a range. A range deletion needs only one
-/// write, but each range deletion slows down later reads.
-const RANGE_BLOCKS: u64 = 32;
+/// Long work is written in batches of about this many bytes, so that it needs little memory.
+const BATCH_BYTES: usize = 1 << 20;
 
 /// How much of the past is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,6 +123,8 @@ pub(crate) fn fatal(reason: Error) -> ! {
 pub struct RocksStore {
     database: Arc<Database>,
     history: History,
+    limits: ByteLimits,
+    pruning: RefCell<PruningThread>,
     head: Head,
     /// The sequence number of the next WAL record to be written.
     next: u64,
@@ -140,6 +152,7 @@ struct Group {
     /// only their final versions are added when the batch is written.
     batch: WriteBatch,
     state: Changes,
+    undo_index: Shards<undo::Offset>,
     control: Option<Control>,
 }
 
@@ -164,9 +177,11 @@ impl RocksStore {
 
         let database = Arc::new(database);
         let free_mib = DEFAULT_FREE_MIB;
-        Ok(RocksStore {
+        let store = RocksStore {
             database,
             history,
+            limits: ByteLimits::default(),
+            pruning: RefCell::default(),
             head,
             next,
             votes: Vec::new(),
@@ -176,7 +191,10 @@ impl RocksStore {
             cache: TableCache::new(),
             group_size: 1,
             group: RefCell::default(),
-        })
+        };
+
+        store.prepare_history()?;
+        Ok(store)
     }
 
     /// Lets consecutive blocks or votes share a batch from now on.
@@ -236,6 +254,7 @@ impl RocksStore {
         // Read the old values before the cache and the group get the new ones. This list is sorted by key, so it has
         // the same encoding as the map `Changes`.
         let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get_ref(key))).collect();
+        let undo = encode(&undo);
 
         let mut group = match self.group.take() {
             Some(group) => group,
@@ -248,7 +267,8 @@ impl RocksStore {
         let batch = &mut group.batch;
         self.put_block(batch, committed, outcome)?;
         batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
-        batch.put_cf(self.database.column(Column::Undo)?, head.height.to_be_bytes(), encode(&undo));
+        batch.put_cf(self.database.column(Column::Undo)?, head.height.to_be_bytes(), &undo);
+        self.database.index_record(&mut group.undo_index, head.height, &undo)?;
         self.replace_wal(batch, log)?;
 
         // Later reads must see the new state at once, although it is written only with the group.
@@ -274,9 +294,9 @@ impl RocksStore {
         Ok(())
     }
 
-    /// Writes a group as one atomic batch, together with the head and the deletion of expired blocks.
-    fn write(&self, Group { blocks, mut batch, state, control }: Group) -> Result<(), Error> {
-        self.prune(&mut batch, blocks)?;
+    /// Writes a group as one atomic batch, together with the head.
+    fn write(&self, Group { blocks, mut batch, state, undo_index, control }: Group) -> Result<(), Error> {
+        undo_index.put(&mut batch, self.database.column(Column::UndoIndex)?);
 
         let column = self.database.column(Column::State)?;
         for (key, value) in state {
@@ -291,7 +311,8 @@ impl RocksStore {
         if let Some(control) = control {
             batch.put_cf(column, meta::CONTROL, encode(&control));
         }
-        self.database.write(batch)
+        self.database.write(batch)?;
+        self.prune_if_due(blocks)
     }
 
     /// Writes the votes that are not written yet, and then `last`.
@@ -348,42 +369,9 @@ impl RocksStore {
                 batch.put_cf(index, hash.0, encode(&Location { height, position }));
             }
         }
-        Ok(())
-    }
 
-    /// Deletes the blocks and undo records that have expired because `count` new blocks were added.
-    fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), Error> {
-        let History::Blocks(kept) = self.history else { return Ok(()) };
-
-        // The heights that have just become older than `age` blocks.
-        let too_old = |age: u64| {
-            let end = self.head.height.saturating_add(1).saturating_sub(age);
-            end.saturating_sub(count)..end
-        };
-
-        let blocks = too_old(kept.saturating_mul(BLOCKS_PER_UNDO));
-        if !blocks.is_empty() {
-            let mut pruned = self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner);
-            pruned.add(blocks.clone());
-            let encoded = encode(&*pruned);
-
-            // Compactions need this lock. A call of RocksDB never returns once the process is exiting, and the exit
-            // waits for compactions, so the lock must be free before the call.
-            drop(pruned);
-            batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encoded);
-        }
-
-        for (column, old) in
-            [(Column::Undo, too_old(kept)), (Column::Blocks, blocks.clone()), (Column::Results, blocks)]
-        {
-            let column = self.database.column(column)?;
-            if old.end - old.start >= RANGE_BLOCKS {
-                batch.delete_range_cf(column, old.start.to_be_bytes(), old.end.to_be_bytes());
-            } else {
-                for height in old {
-                    batch.delete_cf(column, height.to_be_bytes());
-                }
-            }
+        if outcome.events.iter().any(|event| matches!(event, Event::ContractLog { .. })) {
+            batch.put_cf(index, logs_key(height), encode(&height));
         }
         Ok(())
     }
@@ -460,7 +448,8 @@ impl Store for RocksStore {
         let is_served = migrated.is_none_or(|last: u64| first > last) && self.block(first).is_some();
         let end = if is_served { u64::MAX } else { first };
 
-        let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));
+        let blocks = self.database.by_height(Column::Blocks, first..end).unwrap_or_else(|error| fatal(error));
+        let blocks = blocks.map(|entry| self.database.decode::<CommittedBlock>(Column::Blocks, &entry?.1));
         let blocks = blocks.map(|block| block.unwrap_or_else(|error| fatal(error))).zip(first..end);
         // Stop at the first gap.
         blocks.map_while(|(next, height)| (next.block.header.height == height).then_some(next))
@@ -592,6 +581,7 @@ impl Store for RocksStore {
             self.cache = TableCache::new();
             self.next = log.len() as u64;
             self.votes.clear();
+            self.prepare_history().unwrap_or_else(|error| fatal(error));
         }
     }
 }

@@ -17,8 +17,9 @@
 //!    distribution. With a newer library, it still writes files that 7.8 can read.
 
 use super::{
-    columns::{Column, Database, FORMAT, Pruned, Syncs, classify, encode, meta},
+    columns::{Column, Database, FORMAT, FORMAT_4, Syncs, classify, encode, meta},
     empty,
+    kept::Kept,
     lock::Lock,
 };
 use crate::Error;
@@ -30,7 +31,7 @@ use std::{
     fs::{self, File},
     io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, RwLock},
 };
 use taonet_chain::{Genesis, Hash, Head};
 
@@ -60,6 +61,8 @@ const INDEX_LEVEL_BYTES: u64 = 16 << 20;
 const WAL_BYTES: u64 = 16 << 20;
 /// RocksDB's block size (its unit of reading) for the columns of blocks, results and undo records, in bytes.
 const HISTORY_BLOCK_BYTES: usize = 32 << 10;
+/// The block size for lists of changes. The values of one key resemble each other, so larger blocks compress better.
+const SHARD_BLOCK_BYTES: usize = 16 << 10;
 /// The maximum number of open files. It is low, so that many nodes on one machine do not run out of file descriptors.
 const OPEN_FILES: i32 = 256;
 
@@ -72,12 +75,25 @@ pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Databa
     }
 
     // Check the format without changing any file. It is checked again below, in case it could not be read here.
-    if let Some((found, _)) = stored_format(dir).filter(|(found, _)| *found != FORMAT) {
+    let format = stored_format(dir).map(|(format, _)| format);
+    if let Some(found) = format.filter(|found| ![FORMAT, FORMAT_4].contains(found)) {
         return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT });
     }
 
     require_log(dir)?;
-    let database = Database { syncs, ..open_files(dir, false, lock)? };
+    let mut options = database_options();
+    if format == Some(FORMAT_4) {
+        // A database of another network must stay as its own release can open it.
+        check_genesis(&open_to_read(dir, [Column::Meta].into_iter(), Arc::clone(&lock))?, &genesis.hash())?;
+        options.create_missing_column_families(true);
+    }
+
+    let database = Database { syncs, ..open_with(dir, &options, lock)? };
+    if format == Some(FORMAT_4) {
+        // `RocksStore::prepare_history` adds the rest.
+        database.put(Column::Meta, meta::FORMAT, &FORMAT)?;
+    }
+
     match database.get(Column::Meta, meta::FORMAT)? {
         Some(FORMAT) => check_genesis(&database, &genesis.hash())?,
         Some(found) => return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT }),
@@ -88,8 +104,6 @@ pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Databa
         database.put(Column::Meta, meta::WRITER, &VERSION)?;
     }
 
-    let pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
-    *database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
     Ok(database)
 }
 
@@ -199,13 +213,16 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Da
         empty::copy_to(dir).map_err(|error| Error::storage(dir, error))?;
     }
 
+    open_with(dir, &database_options(), lock)
+}
+
+fn open_with(dir: &Path, options: &Options, lock: Arc<Lock>) -> Result<Database, Error> {
     let cache = Cache::new_lru_cache(CACHE_BYTES);
-    let pruned = Arc::default();
+    let expiry = Arc::default();
     let columns = Column::all()
-        .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
-    let db =
-        DB::open_cf_descriptors(&database_options(), dir, columns).map_err(|error| classify(dir, &error))?;
-    Ok(Database { db, dir: dir.into(), pruned, syncs: Syncs::On, _lock: lock })
+        .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &expiry)));
+    let db = DB::open_cf_descriptors(options, dir, columns).map_err(|error| classify(dir, &error))?;
+    Ok(Database { db, dir: dir.into(), expiry, reading: RwLock::default(), syncs: Syncs::On, _lock: lock })
 }
 
 /// Opens some columns of a database without changing any of its files.
@@ -214,11 +231,19 @@ pub(super) fn open_to_read(
     columns: impl Iterator<Item = Column>,
     lock: Arc<Lock>,
 ) -> Result<Database, Error> {
-    let db = DB::open_cf_for_read_only(&database_options(), dir, columns.map(Column::name), false);
+    let options = database_options();
+    let mut columns = Vec::from_iter(columns);
+    if !columns.iter().all(|column| column.is_in_format_4()) {
+        let present = DB::list_cf(&options, dir).map_err(|error| classify(dir, &error))?;
+        columns.retain(|column| column.is_in_format_4() || present.iter().any(|name| name == column.name()));
+    }
+
+    let db = DB::open_cf_for_read_only(&options, dir, columns.into_iter().map(Column::name), false);
     Ok(Database {
         db: db.map_err(|error| classify(dir, &error))?,
         dir: dir.into(),
-        pruned: Arc::default(),
+        expiry: Arc::default(),
+        reading: RwLock::default(),
         syncs: Syncs::On,
         _lock: lock,
     })
@@ -241,17 +266,20 @@ fn database_options() -> Options {
     options
 }
 
-fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) -> Options {
+fn column_options(column: Column, cache: &Cache, expiry: &Arc<Mutex<Kept>>) -> Options {
     let mut table = BlockBasedOptions::default();
     table.set_format_version(5);
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
 
-    if column.is_by_height() {
+    if column.is_by_height() || column == Column::OldBlocks {
         // These columns are written in order and mostly read in order. They need no bloom filter, because lookups of
         // missing keys are rare.
         table.set_block_size(HISTORY_BLOCK_BYTES);
+    } else if column.has_shards() {
+        // A bloom filter does not help a seek.
+        table.set_block_size(SHARD_BLOCK_BYTES);
     } else {
         table.set_bloom_filter(10.0, false);
         table.set_partition_filters(true);
@@ -279,13 +307,12 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         options.set_target_file_size_multiplier(4);
     }
 
-    if column.is_index() {
+    if column.is_index() || column.has_shards() {
         options.set_max_bytes_for_level_base(INDEX_LEVEL_BYTES);
         options.set_target_file_size_base(INDEX_LEVEL_BYTES / 2);
-        // Compactions drop the index entries of pruned blocks.
-        let pruned = Arc::clone(pruned);
-        options.set_compaction_filter("pruned", move |_, _, value| {
-            if pruned.lock().is_ok_and(|pruned| pruned.has_block_of(value)) {
+        let expiry = Arc::clone(expiry);
+        options.set_compaction_filter("pruned", move |_, key, value| {
+            if expiry.lock().is_ok_and(|kept| kept.has_expired(column, key, value)) {
                 CompactionDecision::Remove
             } else {
                 CompactionDecision::Keep
@@ -293,7 +320,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         });
     }
 
-    if !matches!(column, Column::State | Column::Snapshot) {
+    if !matches!(column, Column::State | Column::Snapshot | Column::OldBlocks | Column::EpochStates) {
         // Most data in these columns is deleted soon, so compressing it is not worthwhile. Compression starts at the
         // third level, which holds long-lived data such as the old blocks of an archive node.
         options.set_compression_per_level(&[

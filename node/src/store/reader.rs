@@ -7,11 +7,18 @@
 //!    [`View`] cannot read a value, it reports the value as missing and remembers the error. [`Reader::read`] then
 //!    discards the result and returns that error. So a faulty disk never causes a wrong answer.
 
-use super::columns::{Column, Database, Location, Pruned, Results, meta, within};
+use super::{
+    columns::{Column, Database, Location, Results, meta, old_block_key, within},
+    kept::Kept,
+    old_blocks::OldBlock,
+};
 use crate::Error;
 use borsh::BorshDeserialize;
-use rocksdb::{Direction, IteratorMode, Snapshot};
-use std::{cell::RefCell, sync::Arc};
+use rocksdb::{DBPinnableSlice, DBRawIterator, Direction, IteratorMode, Snapshot};
+use std::{
+    cell::{OnceCell, RefCell},
+    sync::Arc,
+};
 use taonet_chain::{
     AuthoritySetChange, CommittedBlock, Hash, Head,
     state::{Changes, StateRead},
@@ -33,7 +40,9 @@ impl Reader {
 
     /// Runs `read` on a snapshot. Fails if any database access during `read` fails.
     pub fn read<T, E: From<Error>>(&self, read: impl FnOnce(&View<'_>) -> Result<T, E>) -> Result<T, E> {
+        let _reading = self.database.reading.read();
         let view = View {
+            kept: OnceCell::new(),
             database: &self.database,
             snapshot: self.database.db.snapshot(),
             failure: RefCell::new(None),
@@ -51,6 +60,7 @@ impl Reader {
 pub struct View<'a> {
     database: &'a Database,
     snapshot: Snapshot<'a>,
+    kept: OnceCell<Kept>,
     failure: RefCell<Option<Error>>,
 }
 
@@ -67,24 +77,42 @@ impl View<'_> {
 
     /// The block at a height; `None` for the genesis, for future blocks and for pruned blocks.
     pub fn block(&self, height: u64) -> Result<Option<CommittedBlock>, Error> {
-        self.value(Column::Blocks, &height.to_be_bytes())
+        self.part_of_block(Column::Blocks, height, |old| old.committed)
     }
 
     /// The results of the block at a height.
     pub fn results(&self, height: u64) -> Result<Option<Results>, Error> {
-        self.value(Column::Results, &height.to_be_bytes())
+        self.part_of_block(Column::Results, height, |old| old.results)
+    }
+
+    fn part_of_block<T: BorshDeserialize>(
+        &self,
+        column: Column,
+        height: u64,
+        part: fn(OldBlock) -> Vec<u8>,
+    ) -> Result<Option<T>, Error> {
+        let key = height.to_be_bytes();
+        if !self.kept()?.pruned.contains(height) {
+            return self.value(column, &key);
+        }
+
+        let old = self.value(Column::OldBlocks, &key)?;
+        old.map(|old| self.database.decode(Column::OldBlocks, &part(old))).transpose()
     }
 
     /// Looks up the height of a block by its id.
     pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, Error> {
-        let pruned = self.pruned()?;
-        Ok(self.value(Column::Heights, &id.0)?.filter(|height| !pruned.contains(*height)))
+        let kept = self.kept()?;
+        match self.value(Column::Heights, &id.0)? {
+            Some(height) if !kept.pruned.contains(height) => Ok(Some(height)),
+            _ => Ok(self.value(Column::Index, &old_block_key(id))?.filter(|height| !kept.has_lost(*height))),
+        }
     }
 
     /// The location of a transaction.
     pub fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, Error> {
-        let pruned = self.pruned()?;
-        Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !pruned.contains(at.height)))
+        let kept = self.kept()?;
+        Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !kept.has_lost(at.height)))
     }
 
     /// The last block that was made before the database was migrated from an earlier format, if it was. The blocks up
@@ -93,12 +121,24 @@ impl View<'_> {
         self.value(Column::Meta, meta::MIGRATED)
     }
 
-    fn pruned(&self) -> Result<Pruned, Error> {
-        Ok(self.value(Column::Meta, meta::PRUNED)?.unwrap_or_default())
+    pub(super) fn kept(&self) -> Result<&Kept, Error> {
+        if let Some(kept) = self.kept.get() {
+            return Ok(kept);
+        }
+
+        // The record is missing for a moment after a snapshot has replaced the chain.
+        let kept = match self.value(Column::Meta, meta::KEPT)? {
+            Some(kept) => kept,
+            None => Kept::after(self.head()?.height),
+        };
+        Ok(self.kept.get_or_init(|| kept))
     }
 
     /// The changes that undo the block at a height; `None` if they are no longer kept.
     pub fn undo(&self, height: u64) -> Result<Option<Changes>, Error> {
+        if height < self.kept()?.undo_from {
+            return Ok(None);
+        }
         self.value(Column::Undo, &height.to_be_bytes())
     }
 
@@ -146,8 +186,17 @@ impl View<'_> {
         self.snapshot.get_cf(handle, key).map_err(|error| self.database.failed(&error))
     }
 
+    pub(super) fn pinned(&self, column: Column, key: &[u8]) -> Result<Option<DBPinnableSlice<'_>>, Error> {
+        let handle = self.database.column(column)?;
+        self.snapshot.get_pinned_cf(handle, key).map_err(|error| self.database.failed(&error))
+    }
+
+    pub(super) fn raw_iterator(&self, column: Column) -> Result<DBRawIterator<'_>, Error> {
+        Ok(self.snapshot.raw_iterator_cf(self.database.column(column)?))
+    }
+
     /// Keeps the first error for [`Reader::read`] to return.
-    fn remember_failure(&self, error: Error) {
+    pub(super) fn remember_failure(&self, error: Error) {
         self.failure.borrow_mut().get_or_insert(error);
     }
 }

@@ -18,10 +18,12 @@
 use super::{
     RocksStore, TableCache,
     checkpoint::Saved,
-    columns::{Column, Pruned, encode, meta},
+    columns::{Column, encode, meta},
     fatal,
+    kept::Kept,
     open::put_block_zero,
     snapshot::END,
+    versions::height_in,
 };
 use crate::Error;
 use rocksdb::WriteBatch;
@@ -42,7 +44,6 @@ pub(crate) struct Revert {
 pub(crate) struct Difference {
     batch: WriteBatch,
     head: Head,
-    pruned: Pruned,
     /// The number of entries in the new log.
     logged: u64,
 }
@@ -52,6 +53,7 @@ impl RocksStore {
     pub(crate) fn difference(&self, revert: &Revert) -> Result<Difference, Error> {
         let database = self.flushed();
         let Saved { database: saved, head, .. } = &revert.checkpoint;
+        self.finish_pruning()?;
         self.require_space()?;
 
         let mut batch = WriteBatch::default();
@@ -60,20 +62,22 @@ impl RocksStore {
         }
 
         let column = database.column(Column::Meta)?;
-        let pruned: Pruned = saved.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
+
         let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
         batch.put_cf(column, meta::HEAD, encode(head));
-        batch.put_cf(column, meta::PRUNED, encode(&pruned));
+
         batch.put_cf(column, meta::BRANCH, encode(&revert.branch));
         batch.put_cf(column, meta::CONTROL, encode(&control));
-        match saved.get::<u64>(Column::Meta, meta::MIGRATED)? {
-            Some(height) => batch.put_cf(column, meta::MIGRATED, encode(&height)),
-            None => batch.delete_cf(column, meta::MIGRATED),
+        for key in meta::OF_HISTORY.into_iter().chain([meta::MIGRATED]) {
+            match saved.db.get_cf(saved.column(Column::Meta)?, key).map_err(|error| saved.failed(&error))? {
+                Some(value) => batch.put_cf(column, key, value),
+                None => batch.delete_cf(column, key),
+            }
         }
 
         // The log must not be empty, or a node at block 0 would assume that it has lost its log.
         self.replace_wal(&mut batch, &[WalEntry::Joined])?;
-        Ok(Difference { batch, head: head.clone(), pruned, logged: 1 })
+        Ok(Difference { batch, head: head.clone(), logged: 1 })
     }
 
     /// Computes the writes that reset the database to block 0, but on `branch` and with `log`.
@@ -85,6 +89,7 @@ impl RocksStore {
     ) -> Result<Difference, Error> {
         let database = self.flushed();
         let mut batch = WriteBatch::default();
+        self.finish_pruning()?;
         self.require_space()?;
 
         for column in Column::of_blocks() {
@@ -93,26 +98,28 @@ impl RocksStore {
         let head = put_block_zero(database, genesis, &mut batch)?;
 
         let column = database.column(Column::Meta)?;
-        for key in [meta::PRUNED, meta::CONTROL, meta::PRODUCTION_CHANGED, meta::MIGRATED] {
+        for key in
+            meta::OF_HISTORY.into_iter().chain([meta::CONTROL, meta::PRODUCTION_CHANGED, meta::MIGRATED])
+        {
             batch.delete_cf(column, key);
         }
         batch.put_cf(column, meta::BRANCH, encode(&branch));
 
         self.replace_wal(&mut batch, log)?;
-        Ok(Difference { batch, head, pruned: Pruned::default(), logged: log.len() as u64 })
+        Ok(Difference { batch, head, logged: log.len() as u64 })
     }
 
     /// Computes the writes that let the node vote on a new branch, after its last block.
     pub(crate) fn difference_to_new_branch(&self, branch: u32) -> Result<Difference, Error> {
         let database = self.flushed();
+        self.finish_pruning()?;
         self.require_space()?;
 
         let mut batch = WriteBatch::default();
         batch.put_cf(database.column(Column::Meta)?, meta::BRANCH, encode(&branch));
         self.replace_wal(&mut batch, &[WalEntry::Joined])?;
 
-        let pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
-        Ok(Difference { batch, head: self.head.clone(), pruned, logged: 1 })
+        Ok(Difference { batch, head: self.head.clone(), logged: 1 })
     }
 
     /// Carries out a revert, and syncs it to the disk. An error stops the node.
@@ -120,7 +127,7 @@ impl RocksStore {
         self.try_revert(difference).unwrap_or_else(|error| fatal(error));
     }
 
-    fn try_revert(&mut self, Difference { batch, head, pruned, logged }: Difference) -> Result<(), Error> {
+    fn try_revert(&mut self, Difference { batch, head, logged }: Difference) -> Result<(), Error> {
         // The snapshot for joining nodes belongs to the old branch.
         let was_copying = self.copy.take().is_some();
         if was_copying || self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)?.is_some() {
@@ -128,15 +135,15 @@ impl RocksStore {
         }
         self.snapshot.take();
 
-        // Compactions drop the index entries of the blocks in `pruned`. So update it before the batch brings blocks
-        // back.
-        *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
+        // The batch may bring back entries that had expired, so compactions must drop none until the next pruning.
+        *self.database.expiry.lock().unwrap_or_else(PoisonError::into_inner) = Kept::default();
         self.database.write(batch)?;
 
         self.head = head;
         self.next = logged;
         self.cache = TableCache::new();
         self.votes.clear();
+        self.prepare_history()?;
         self.database.fsync_wal()
     }
 
@@ -145,14 +152,26 @@ impl RocksStore {
         let database = &self.database;
         let Saved { database: saved, head, .. } = checkpoint;
 
+        if !saved.has(column) {
+            batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
+            return Ok(());
+        }
+
         // If the checkpoint's last block is in the database, the blocks up to it that both have are the same.
         let has_common_blocks =
             column.is_by_height() && database.get::<u64>(Column::Heights, &head.id.0)?.is_some();
         let after_head = head.height.saturating_add(1).to_be_bytes();
 
-        let pruned: Pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
-        // A compaction may be dropping the index entries of pruned blocks at this moment, so they count as missing.
-        let is_expired = |value: &[u8]| column.is_index() && pruned.has_block_of(value);
+        // A compaction may be dropping expired entries at this moment, so they count as missing.
+        let kept = database.kept()?;
+
+        // Below this height, a change of the setting `history` may have left gaps in either database.
+        let theirs_kept =
+            saved.get::<Kept>(Column::Meta, meta::KEPT)?.unwrap_or_else(|| Kept::after(head.height));
+        let unbroken_from = match column {
+            Column::Undo => kept.undo_deleted.max(theirs_kept.undo_deleted),
+            _ => kept.blocks_from.max(theirs_kept.blocks_from),
+        };
 
         // Walk through both columns in the order of their keys, as in a merge. `Less` means that only this database
         // has the key, and `Greater` that only the checkpoint has it.
@@ -172,12 +191,15 @@ impl RocksStore {
 
             match (order, ours.item(), theirs.item()) {
                 (Ordering::Less, Some((key, _)), _) => batch.delete_cf(handle, key),
-                (Ordering::Equal, Some((key, _)), _) if has_common_blocks && key < after_head.as_slice() => {
+                (Ordering::Equal, Some((key, _)), _)
+                    if has_common_blocks && (unbroken_from..=head.height).contains(&height_in(key)) =>
+                {
                     ours.seek(after_head);
                     theirs.seek(after_head);
                     continue;
                 }
-                (Ordering::Equal, Some((_, old)), Some((_, new))) if old == new && !is_expired(old) => {}
+                (Ordering::Equal, Some((key, old)), Some((_, new)))
+                    if old == new && !kept.has_expired(column, key, old) => {}
                 // The key is missing here, or has another value.
                 (_, _, Some((key, value))) => batch.put_cf(handle, key, value),
                 _ => {}

@@ -12,14 +12,16 @@
 //! 1. Numbers are little endian. `4 + n` is a length, followed by that many bytes.
 //! 2. The entries are those of `columns.rs`, with the database's format among them. So a later release migrates them as
 //!    it migrates any database.
-//! 3. Votes and the snapshot for peers belong to one node, and are left out.
+//! 3. Votes and the snapshot for peers belong to one node, and are left out. So is the index of the undo records,
+//!    which a node builds again.
 //!
 //! Saving is `Saved::of_database` and then `write`. Loading is `Saved::read` and then `restore`, which creates a node's
 //! database. In between, the entries stay encoded as in the file. `head` is only a copy for callers to read, whereas
 //! `write` saves a changed `description`, and a changed `control` if the database had one.
 
 use super::{
-    columns::{Column, Database, FORMAT, encode, meta},
+    BATCH_BYTES,
+    columns::{Column, Database, FORMAT, FORMAT_4, encode, meta, take},
     lock::Lock,
     open::{open_files, open_to_read},
 };
@@ -31,14 +33,14 @@ use std::{fs::File, io::Read, iter, path::Path};
 use taonet_chain::Head;
 use taonet_consensus::{Control, WalEntry};
 
-/// The size limit for a state file. A development network with its whole default history takes less than a tenth of it.
-const MAX_STATE_FILE_BYTES: u64 = 512 << 20;
+/// The size limit for a state file. The default network stays below it, however long it runs.
+const MAX_STATE_FILE_BYTES: u64 = 1 << 30;
 
 const MAGIC: &[u8] = b"taonet state\n";
 const VERSION: u32 = 1;
 
 /// The saved columns. Files name them by their places, so a new column goes to the end.
-const COLUMNS: [Column; 8] = [
+const COLUMNS: [Column; 10] = [
     Column::Meta,
     Column::State,
     Column::Blocks,
@@ -47,10 +49,9 @@ const COLUMNS: [Column; 8] = [
     Column::Index,
     Column::Undo,
     Column::SetChanges,
+    Column::OldBlocks,
+    Column::EpochStates,
 ];
-
-/// A database is restored in batches of about this many bytes.
-const BATCH_BYTES: usize = 1 << 20;
 
 /// The chain of one node, in memory.
 pub struct Saved {
@@ -236,11 +237,11 @@ impl Saved {
     }
 }
 
-/// Opens a database of the current format for reading.
+/// Opens a database of the current format, or of format 4, for reading.
 fn open_source(dir: &Path) -> Result<Database, Error> {
     let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
     let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
-    if database.get(Column::Meta, meta::FORMAT)? != Some(FORMAT) {
+    if !matches!(database.get(Column::Meta, meta::FORMAT)?, Some(FORMAT | FORMAT_4)) {
         let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
         return Err(Error::config(dir, "another version of taonet wrote the database", remedy));
     }
@@ -252,10 +253,10 @@ fn for_each_entry(
     database: &Database,
     mut visit: impl FnMut(u8, &[u8], &[u8]) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    for (place, column) in (0u8..).zip(COLUMNS) {
+    for (place, column) in (0u8..).zip(COLUMNS).filter(|(_, column)| database.has(*column)) {
         for entry in database.db.iterator_cf(database.column(column)?, IteratorMode::Start) {
             let (key, value) = entry.map_err(|error| database.failed(&error))?;
-            if column != Column::Meta || *key != *meta::SNAPSHOT {
+            if column != Column::Meta || ![meta::SNAPSHOT, meta::INDEXED].contains(&&*key) {
                 visit(place, &key, &value)?;
             }
         }
@@ -309,14 +310,6 @@ fn put(all: &mut Vec<u8>, bytes: &[u8]) {
     // Whatever is longer than 4 GiB fails the check of the size.
     all.extend(u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes());
     all.extend_from_slice(bytes);
-}
-
-/// Reads what [`put`] has written, and advances `rest` past it.
-fn take<'b>(rest: &mut &'b [u8]) -> Option<&'b [u8]> {
-    let (length, after) = rest.split_first_chunk()?;
-    let (bytes, after) = after.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)?;
-    *rest = after;
-    Some(bytes)
 }
 
 /// One entry of the saved database.

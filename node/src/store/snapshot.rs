@@ -20,7 +20,7 @@
 //! verified here: consensus passes only verified chunks, and installs only a complete snapshot.
 
 use super::{
-    RocksStore,
+    BATCH_BYTES, RocksStore,
     columns::{Column, Database, encode, meta},
 };
 use crate::Error;
@@ -44,8 +44,6 @@ use taonet_consensus::{Chunk, Snapshot, SnapshotManifest, WalEntry};
 
 /// A key that sorts after every real key in every column.
 pub(super) const END: [u8; 64] = [u8::MAX; 64];
-/// A batch is written when it has this many bytes, so that a copy of the state needs little memory.
-const BATCH_BYTES: usize = 1 << 20;
 
 impl RocksStore {
     pub(super) fn try_snapshot(&self) -> Result<Option<Snapshot>, Error> {
@@ -117,6 +115,7 @@ impl RocksStore {
         let Some(manifest) = self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)? else {
             return Ok(None);
         };
+        self.finish_pruning()?;
         self.require_space()?;
 
         let head = manifest.head();
@@ -145,6 +144,9 @@ impl RocksStore {
         batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
         batch.put_cf(self.database.column(Column::Meta)?, meta::HEAD, encode(&head));
 
+        for key in meta::OF_HISTORY {
+            batch.delete_cf(self.database.column(Column::Meta)?, key);
+        }
         self.replace_wal(&mut batch, log)?;
         self.database.write(batch)?;
         self.database.fsync_wal()?;

@@ -57,10 +57,11 @@ impl Fixture {
         let certificate = Certificate { height, round: 0, value: block.id(), signatures: Vec::new() };
         let committed = CommittedBlock { block, certificate };
         store.commit(&committed, &outcome, log);
+        store.finish_pruning().expect("pruned");
         committed
     }
 
-    fn transfer(&self) -> Transaction {
+    pub(super) fn transfer(&self) -> Transaction {
         let alice = Keypair::from_uri("//Alice").expect("a key");
         let nonce = taonet_chain::ledger::accounts::nonce(&self.chain.state, &alice.account());
         let to = Keypair::from_seed([9; 32]).account();
@@ -116,6 +117,9 @@ fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
     for n in 0..40u8 {
         let (block, mut outcome) = fixture.chain.build(fixture.chain.draft(vec![fixture.transfer()]));
         outcome.changes.extend([(vec![250, n / 3], None), (vec![250, n], Some(vec![n; 60_000]))]);
+        if n == 17 {
+            outcome.changes.insert(vec![250, 255], Some(vec![0; 16 << 20]));
+        }
         undos.push(fixture.chain.state.undo_of(&outcome.changes));
         fixture.chain.commit(&block, &outcome);
         let height = block.header.height;
@@ -197,59 +201,6 @@ fn received_votes_are_written_in_order_before_anything_that_follows_them() {
 }
 
 #[test]
-fn old_blocks_and_undo_records_are_deleted_except_in_an_archive() {
-    let mut fixture = Fixture::new();
-    let mut store = fixture.open_with(History::Blocks(1)).expect("a store");
-    let blocks: Vec<CommittedBlock> =
-        (0..BLOCKS_PER_UNDO + 2).map(|_| fixture.commit(&mut store, &[])).collect();
-    let undo =
-        |height: u64| store.database.get::<Changes>(Column::Undo, &height.to_be_bytes()).expect("readable");
-    let last = fixture.chain.head.height;
-    assert_eq!((undo(last).is_some(), undo(last - 1).is_some()), (true, false));
-    let reader = store.reader();
-    let known = |block: &CommittedBlock| {
-        let transaction = block.block.transactions[0].id();
-        reader.read(|view| {
-            let results = view.results(block.block.header.height)?.is_some();
-            let found =
-                (view.height_of(&block.block.id())?.is_some(), view.location_of(&transaction)?.is_some());
-            Ok::<_, Error>((results, found.0, found.1))
-        })
-    };
-    assert_eq!(known(&blocks[1]).expect("read"), (false, false, false));
-    assert_eq!(known(&blocks[2]).expect("read"), (true, true, true));
-    drop(store);
-
-    let mut fixture = Fixture::new();
-    let mut store = fixture.open();
-    let first = fixture.commit(&mut store, &[]);
-    (0..BLOCKS_PER_UNDO + 2).for_each(|_| drop(fixture.commit(&mut store, &[])));
-    assert_eq!(store.block(1), Some(first));
-}
-
-#[test]
-fn grouped_blocks_are_pruned_as_a_range_and_read_in_order() {
-    let mut fixture = Fixture::new();
-    let mut store = fixture.open_with(History::Blocks(RANGE_BLOCKS)).expect("a store");
-    store.group_commits();
-    let (pruned, last) = (2 * RANGE_BLOCKS, (BLOCKS_PER_UNDO + 2) * RANGE_BLOCKS);
-    let blocks: Vec<_> = (0..last).map(|_| fixture.commit(&mut store, &[])).collect();
-    assert!(store.blocks_from(pruned + 1).eq(blocks[pruned as usize..].iter().cloned()));
-    assert_eq!(store.blocks_from(pruned).next(), None);
-    for (height, CommittedBlock { block, .. }) in (1..).zip(&blocks) {
-        let kept = store.reader().read(|view| {
-            let (results, id) = (view.results(height)?.is_some(), view.height_of(&block.id())?.is_some());
-            Ok::<_, Error>([results, id, view.location_of(&block.transactions[0].id())?.is_some()])
-        });
-        assert_eq!(kept.expect("read"), [height > pruned; 3], "block {height}");
-        assert_eq!(store.undo(height).is_some(), height > last - RANGE_BLOCKS, "block {height}");
-    }
-    let index = store.database.column(Column::Index).expect("a column");
-    store.database.db.compact_range_cf(index, None::<&[u8]>, None::<&[u8]>);
-    assert_eq!(store.database.entries::<Location>(Column::Index).expect("read").len() as u64, last - pruned);
-}
-
-#[test]
 fn a_shorter_history_leaves_older_blocks_and_their_index() {
     let mut fixture = Fixture::new();
     let mut blocks = Vec::new();
@@ -262,21 +213,8 @@ fn a_shorter_history_leaves_older_blocks_and_their_index() {
     let store = fixture.open();
     let found =
         blocks[..5].iter().map(|id| store.reader().read(|view| view.height_of(id)).expect("readable"));
-    assert_eq!(found.collect::<Vec<_>>(), [Some(1), Some(2), None, None, Some(5)]);
+    assert_eq!(found.collect::<Vec<_>>(), [1, 2, 3, 4, 5].map(Some));
     assert_eq!(store.blocks_from(1).count(), 2);
-}
-
-#[test]
-fn the_index_has_exactly_the_stored_blocks_however_often_the_history_changes() {
-    let (mut fixture, mut ids) = (Fixture::new(), Vec::new());
-    for (kept, count) in [(3, 3 * BLOCKS_PER_UNDO + 2), (2, 2), (1, 2), (3, 2)] {
-        let mut store = fixture.open_with(History::Blocks(kept)).expect("a store");
-        ids.extend((0..count).map(|_| fixture.commit(&mut store, &[]).block.id()));
-        for (height, id) in (1..).zip(&ids) {
-            let found = store.reader().read(|view| view.height_of(id)).expect("readable");
-            assert_eq!(found, store.block(height).map(|_| height), "with a history of {kept}");
-        }
-    }
 }
 
 #[test]
@@ -391,7 +329,7 @@ fn a_log_that_is_lost_after_a_kill_is_noticed() {
 }
 
 /// Copies the files of an open database. The copy looks as if the process had been killed.
-fn copy(from: &Path, to: &Path) {
+pub(super) fn copy(from: &Path, to: &Path) {
     for entry in fs::read_dir(from).expect("files") {
         let entry = entry.expect("a file");
         fs::copy(entry.path(), to.join(entry.file_name())).expect("copied");
@@ -501,7 +439,7 @@ fn offering() -> (Fixture, RocksStore, SnapshotManifest, Changes) {
     (fixture, store, manifest, differences)
 }
 
-fn chunks(store: &RocksStore, manifest: &SnapshotManifest) -> Vec<Chunk> {
+pub(super) fn chunks(store: &RocksStore, manifest: &SnapshotManifest) -> Vec<Chunk> {
     manifest
         .wanted()
         .into_iter()
@@ -509,7 +447,7 @@ fn chunks(store: &RocksStore, manifest: &SnapshotManifest) -> Vec<Chunk> {
         .collect()
 }
 
-fn take_snapshot(store: &mut RocksStore, manifest: &SnapshotManifest, differences: &Changes) {
+pub(super) fn take_snapshot(store: &mut RocksStore, manifest: &SnapshotManifest, differences: &Changes) {
     store.take_snapshot(manifest, differences);
     store.copy.as_mut().expect("the copy has started").join();
     assert!(!store.is_taking_snapshot());
@@ -735,7 +673,7 @@ fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
 }
 
 /// The newest log of RocksDB.
-fn wal(dir: &Path) -> fs::File {
+pub(super) fn wal(dir: &Path) -> fs::File {
     let files = fs::read_dir(dir).expect("files").map(|entry| entry.expect("a file").path());
     let log = files.filter(|path| path.extension().is_some_and(|extension| extension == "log")).max();
     fs::OpenOptions::new().write(true).open(log.expect("a log")).expect("the log opens")

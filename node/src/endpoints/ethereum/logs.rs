@@ -114,13 +114,15 @@ impl Query {
 
         let mut found = Vec::new();
         let mut searched = 0;
-        for height in first..=last {
+        let mut height = chain.view.skip_to_logs(first)?;
+        while height <= last {
             if searched > MAX_SEARCHED || found.len() > MAX_LOGS {
                 let text =
                     format!("the block range is too large; start with blocks {first} to {}", height - 1);
                 return Err(RpcError::new(-32005, text));
             }
             found.extend(self.in_block(chain, height, &mut searched)?);
+            height = chain.view.skip_to_logs(height + 1)?;
         }
         Ok(found.into())
     }
@@ -132,6 +134,11 @@ impl Query {
         height: u64,
         searched: &mut usize,
     ) -> Answer<Vec<Value>> {
+        if chain.view.skip_to_logs(height)? > height {
+            *searched += 1;
+            return Ok(Vec::new());
+        }
+
         // The results alone show whether a log matches, so most blocks need not be read. If the block is no longer
         // kept, `StoredBlock::read` below returns the error.
         if let Some(results) = chain.view.results(height)? {

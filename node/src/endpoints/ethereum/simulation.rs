@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     endpoints::json_rpc::{Answer, RpcError, hex_text},
-    rpc::History,
+    rpc::state_at,
 };
 use serde_json::Value;
 use taonet_chain::{
@@ -36,14 +36,14 @@ pub(super) const HIGH_TIP: &str = "max priority fee per gas higher than max fee 
 pub(super) const LOW_GAS: &str = "intrinsic gas too low";
 
 /// The answer to `eth_call`, or to `eth_estimateGas`.
-pub(super) fn answer(chain: &Chain<'_>, history: &History, params: &Value, is_estimate: bool) -> Answer {
+pub(super) fn answer(chain: &Chain<'_>, params: &Value, is_estimate: bool) -> Answer {
     let [call, block, overrides, block_overrides] = take(params)?;
     require(block_overrides.is_null(), "too many arguments, want at most 3: the block cannot be overridden")?;
     let (mut message, nonce) = message(call, chain_id(chain.view).unwrap_or(0))?;
     let overrides = read_overrides(overrides)?;
 
     let height = chain.height(Block::any(block)?)?;
-    let stored = history.state(chain.view, height)?;
+    let stored = state_at(chain.view, height)?;
     let mut state = Overridden::new(&stored);
 
     // A nonce in the request is applied as one more override, for the sender.

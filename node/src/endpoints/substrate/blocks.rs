@@ -1,7 +1,7 @@
 //! Presents blocks, and the state after them, in the form that Substrate clients expect.
 //!
 //! The first functions look up blocks in a `View`, which is a snapshot of the database. `with_state` serves the
-//! requests of `state.rs`: it gets the state after a block from `History`, and passes it on as an `At`.
+//! requests of `state.rs`: it gets the state after a block from the store, and passes it on as an `At`.
 //!
 //! `At::value` asks the runtime for the value of a key, with two special cases. A key that the runtime names in
 //! `earlier_block` is read from that earlier state. For `System.Events`, the block is executed again on its parent's
@@ -10,7 +10,7 @@
 use super::{BlockState, Runtime, hex_text};
 use crate::{
     api_error::ApiError,
-    rpc::{Context, History, StoredBlock},
+    rpc::{Context, StoredBlock, state_at},
     store::View,
 };
 use serde_json::{Value, json};
@@ -134,12 +134,12 @@ impl At<'_> {
 /// Runs `read` on the state after the block at `height`.
 pub(super) fn with_state<T>(
     view: &View<'_>,
-    (context, history): (&Context, &History),
+    context: &Context,
     height: u64,
     read: impl FnOnce(&At<'_>) -> T,
 ) -> Result<T, ApiError> {
     let head = view.head()?;
-    let state = history.state(view, height)?;
+    let state = state_at(view, height)?;
     let is_genesis = height == context.genesis.height;
     let (hash, timestamp_ms) = match height {
         _ if is_genesis => (context.genesis_hash, context.genesis.timestamp_ms),
@@ -171,7 +171,7 @@ pub(super) fn with_state<T>(
         let fail = |error: ApiError| failure.set(Some(error).filter(|error| error.code != Code::NotFound));
         let parent = height.checked_sub(1)?;
         let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
-        let before = history.state(view, parent).map_err(fail).ok()?;
+        let before = state_at(view, parent).map_err(fail).ok()?;
 
         let movements = movements(&context.network(), &before, &committed.block).ok()?;
         runtime.events(at, &before, &movements)
@@ -188,7 +188,7 @@ pub(super) fn with_state<T>(
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
                 let fail = |error| failure.set(Some(earlier_not_kept(error, height)));
-                entry.insert(history.state(view, height).map_err(fail).ok())
+                entry.insert(state_at(view, height).map_err(fail).ok())
             }
         };
         runtime.value(&BlockState { state: past.as_ref()?, height, ..state }, key)

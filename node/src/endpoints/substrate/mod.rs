@@ -22,6 +22,7 @@ mod client;
 mod errors;
 mod faults;
 mod finality;
+mod listings;
 mod methods;
 mod pace;
 mod params;
@@ -39,7 +40,7 @@ use crate::{
     api_error::ApiError,
     endpoints::{ethereum, json_rpc::hex_text},
     operations::neuron_links::NeuronLink,
-    rpc::{Context, History, Shared, StateReader},
+    rpc::{Context, Shared, StateReader},
     store::Results,
     system::connections::{ConnectionLimiter, Limits},
 };
@@ -81,11 +82,11 @@ pub(crate) struct Endpoint {
     runtime: &'static dyn Runtime,
     context: Arc<Context>,
     reader: Arc<StateReader>,
-    history: Arc<History>,
     ethereum: Arc<ethereum::Endpoint>,
     /// The addresses on which the node listens for peers.
     listening: Vec<Address>,
     limiter: Arc<ConnectionLimiter>,
+    listings: Arc<listings::Listings>,
     /// The link of the neuron, if this endpoint serves one neuron's own port.
     neuron: Option<Arc<NeuronLink>>,
     /// Whether the neuron uses the path `/archive`, where no fault discards old states.
@@ -95,7 +96,7 @@ pub(crate) struct Endpoint {
 impl Endpoint {
     pub(crate) fn new(
         Options { runtime, connections_per_address, .. }: Options,
-        Shared { context, reader, history }: Shared,
+        Shared { context, reader }: Shared,
         ethereum: Arc<ethereum::Endpoint>,
         listening: Vec<Address>,
     ) -> Endpoint {
@@ -104,10 +105,10 @@ impl Endpoint {
             runtime,
             context,
             reader,
-            history,
             ethereum,
             listening,
             limiter,
+            listings: Arc::default(),
             neuron: None,
             is_archive: false,
         }

@@ -13,6 +13,7 @@ use super::{
     Endpoint, Runtime,
     blocks::{self, At},
     errors, faults, hex_text,
+    listings::Page,
     params::{Params, as_hash, as_number},
 };
 use crate::{
@@ -20,7 +21,7 @@ use crate::{
     rpc::MAX_ANSWER_BYTES,
     store::View,
 };
-use futures::{FutureExt, future::BoxFuture};
+use futures::{FutureExt, TryFutureExt, future::BoxFuture};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc};
 use taonet_chain::{
@@ -135,9 +136,21 @@ impl Endpoint {
                     ));
                 }
 
-                self.at(params.block(3)?, move |at| {
-                    Ok(to_hex_list(list_keys(runtime, at, &prefix, after.as_deref(), count)?))
+                let block = params.block(3)?;
+                self.at(block, move |at| {
+                    let list = |limit| list_keys(runtime, at, &prefix, after.as_deref(), limit);
+
+                    // A client that names a block and continues after a key will probably read on to the end.
+                    let keys = match (block, &after) {
+                        (Some(block), Some(after)) if after.len() > prefix.len() => {
+                            endpoint.listings.page(&Page { block, prefix: &prefix, after, count }, list)
+                        }
+                        _ => list(count),
+                    };
+                    Ok(to_hex_list(keys?))
                 })
+                .inspect_err(|_| self.listings.clear())
+                .boxed()
             }
             "state_queryStorageAt" => {
                 let keys = params.keys(0)?;
@@ -236,21 +249,18 @@ impl Endpoint {
     }
 
     fn with_state<T>(&self, view: &View<'_>, height: u64, read: impl FnOnce(&At<'_>) -> T) -> Answer<T> {
-        blocks::with_state(view, (&self.context, &self.history), height, read).or_else(|error| {
-            match error.code {
-                Code::NotFound => Err(self.discarded(view, height)?),
-                _ => Err(error.into()),
-            }
+        blocks::with_state(view, &self.context, height, read).or_else(|error| match error.code {
+            Code::NotFound => Err(self.discarded(view, height)?),
+            _ => Err(error.into()),
         })
     }
 
-    /// The height of a block whose state is kept. This is much cheaper than reading that state.
+    /// The height of a block whose state is kept.
     async fn require_state(self: &Arc<Self>, block: Option<Hash>) -> Answer<u64> {
         let endpoint = Arc::clone(self);
         let check = move |view: &View<'_>| {
             let height = endpoint.height(view, block)?;
-            // A past state is rebuilt from the undo data of the blocks after it.
-            let is_kept = height == view.head()?.height || view.undo(height.saturating_add(1))?.is_some();
+            let is_kept = view.state_at(height)?.is_some();
             if is_kept { Ok(height) } else { Err(endpoint.discarded(view, height)?) }
         };
         self.read(move |view| Ok(check(view))).await?

@@ -201,7 +201,7 @@ async fn http_needs_the_token_and_refuses_other_sites() {
 
 fn endpoint() -> (TempDir, Arc<Endpoint>) {
     let (folder, context, reader) = without_driver();
-    let shared = crate::rpc::Shared { context, reader, history: Arc::default() };
+    let shared = crate::rpc::Shared { context, reader };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
     (folder, Arc::new(Endpoint::new(Options::new(&Filled), shared, ethereum, Vec::new())))
 }

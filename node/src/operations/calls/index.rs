@@ -5,7 +5,8 @@
 //! 1. The index is in memory, and only requests build it: from the last block back, as far as they need. So a node that
 //!    nobody asks does no work for it, and the database has nothing that a revert or a snapshot could outdate.
 //! 2. It covers one range of blocks, of at most [`MAX_BLOCKS`] blocks and about [`MAX_MARKS`] entries. If new blocks do
-//!    not fit, or the range is no longer part of the chain, it begins again.
+//!    not fit, or the range is no longer part of the chain, it begins again. If older ones do not fit, it goes on for
+//!    one account alone.
 //! 3. The event of a reveal does not name its commit. A validator's commits are revealed in the order of their rounds,
 //!    so the last reveal belongs to the last commit that was due and no longer waits.
 //!
@@ -89,6 +90,8 @@ pub(crate) struct Index {
     last: u64,
     /// The id of the block `last`.
     id: Hash,
+    /// The account to which the index is limited, once all accounts have not fitted.
+    only: Option<AccountId>,
     entries: BTreeMap<Key, Entry>,
 }
 
@@ -108,12 +111,17 @@ impl Index {
         count: usize,
     ) -> Result<(), Error> {
         let head = view.head()?;
+        if self.only.is_some_and(|only| only != *account) {
+            *self = Index::default();
+        }
+
         // After a revert, the indexed blocks may no longer be part of the chain.
         let is_on_chain = self.last <= head.height && view.height_of(&self.id)? == Some(self.last);
 
         // Index the blocks since the last request, from the head backwards.
         let first = head.height.saturating_add(1);
-        let mut new = Index { first, last: head.height, id: head.id, entries: BTreeMap::new() };
+        let mut new =
+            Index { first, last: head.height, id: head.id, only: self.only, entries: BTreeMap::new() };
         while is_on_chain && new.first > self.last + 1 {
             if !new.add_earlier_block(view)? {
                 break;
@@ -135,13 +143,19 @@ impl Index {
             if blocks.contains(&self.first) {
                 found += self.transactions(account, &(self.first..=self.first)).count();
             }
+
+            if self.only.is_none() && self.entries.len() >= MAX_MARKS {
+                self.only = Some(*account);
+                self.entries.retain(|(other, ..), _| other == account);
+            }
         }
         Ok(())
     }
 
     /// Adds the block before the first one. Returns `false` if there is none, or no room.
     fn add_earlier_block(&mut self, view: &View<'_>) -> Result<bool, Error> {
-        let height = self.first.saturating_sub(1);
+        let height = view.skip_empty_back(self.first.saturating_sub(1))?;
+        self.first = height + 1;
         if self.entries.len() >= MAX_MARKS || self.last - height >= MAX_BLOCKS {
             return Ok(false);
         }
@@ -149,14 +163,15 @@ impl Index {
         let Some(results) = view.results(height)? else { return Ok(false) };
         let block = if results.receipts.is_empty() { None } else { view.block(height)? };
         let transactions = block.map(|committed| committed.block.transactions).unwrap_or_default();
+        let is_wanted = |account: &AccountId| self.only.is_none_or(|only| only == *account);
         for (position, transaction) in (0..).zip(&transactions) {
-            for account in inner::accounts(&transaction.body) {
+            for account in inner::accounts(&transaction.body).into_iter().filter(is_wanted) {
                 self.entries.insert((account, height, position), Entry::Transaction);
             }
         }
 
         for (event, place) in results.events.iter().zip(transactions.len() as u32..) {
-            if let Some((hotkey, entry)) = entry_of(event) {
+            if let Some((hotkey, entry)) = entry_of(event).filter(|(hotkey, _)| is_wanted(hotkey)) {
                 self.entries.insert((hotkey, height, place), entry);
             }
         }

@@ -21,11 +21,12 @@ struct Past {
 
 fn columns(store: &RocksStore) -> Vec<Entries> {
     let database = store.flushed();
-    let pruned: Pruned = database.get(Column::Meta, meta::PRUNED).expect("read").unwrap_or_default();
+    store.finish_pruning().expect("pruned");
+    let kept = database.kept().expect("read");
     let entries = |column: Column| -> Entries {
         let all = database.db.iterator_cf(database.column(column).expect("a column"), IteratorMode::Start);
         let all = all.map(|entry| entry.expect("read"));
-        all.filter(|(_, value)| !(column.is_index() && pruned.has_block_of(value))).collect()
+        all.filter(|(key, value)| !kept.has_expired(column, key, value)).collect()
     };
     Column::of_blocks().map(entries).collect()
 }
@@ -33,6 +34,8 @@ fn columns(store: &RocksStore) -> Vec<Entries> {
 /// Commits some blocks, and makes a checkpoint.
 fn advance(fixture: &mut Fixture, store: &mut RocksStore, blocks: u64, name: &str) -> Past {
     (0..blocks).for_each(|_| drop(fixture.commit(store, &[WalEntry::Start, WalEntry::Start])));
+    store.flush();
+    store.finish_pruning().expect("pruned");
     let info =
         CheckpointInfo { name: name.into(), head: store.head(), clock_ms: 0, transactions: Vec::new() };
     store.reader().read(|view| Checkpoints::of(fixture.dir.path()).make(view, &info)).expect("a checkpoint");
