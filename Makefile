@@ -9,7 +9,7 @@
 # make dev-test    likewise for tests: ARGS=WORD runs the integration tests with that word in their name,
 #                  and CRATE=chain runs that crate's unit tests instead
 # make bench       the main figures of docs/book/speed.md, in about fifteen minutes
-#                  WHAT=NAME measures one thing: instant python audit contracts page load instructions
+#                  WHAT=NAME measures one thing: instant python audit contracts page load history instructions
 # make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows apple
 # make fmt         format the Rust code
 # make setup       only install what the build needs
@@ -44,7 +44,7 @@ bench-%:
 test-main test-alone test-widths: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: build
-test-python test-lessons test-launch test-model bench-main bench-instant bench-python bench-audit: wheel
+test-python test-lessons test-launch test-model bench-main bench-instant bench-python bench-audit bench-history: wheel
 test-storm bench-load: optimized
 test-localnet: localnet-files
 test-image: image

@@ -23,6 +23,7 @@ instant)
     pip_install "$env" eth-account==0.14.0
     printf '| what | in comparison | here |\n|---|---|---|\n'
     "$env/bin/python" -B testnet/benches/instant.py "$target/dist/image/bin/taonet" ;;
+history) python3 -B testnet/benches/history.py "$target/dist/image/bin/taonet" "$@" ;;
 python) sh scripts/test/python.sh bench "$@" ;;
 audit) sh scripts/test/python.sh bench-audit "$@" ;;
 contracts) bench --workspace --bench network -- contracts "$@" ;;

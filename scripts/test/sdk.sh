@@ -66,7 +66,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
         run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py \
-            test_subnet.py test_faults.py
+            test_subnet.py test_faults.py test_old_blocks.py
         run sdk-10 test_timelocks.py
         run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py \
             test_own_process.py ;;

@@ -252,7 +252,7 @@ class AnyNetwork(ABC):
         return [Event(**row) for row in answer["events"]]
 
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
-        """One row for each neuron after each of the last epochs, oldest first. A node keeps 1,000 blocks."""
+        """One row for each neuron after each of the last epochs, oldest first. A node keeps about a day."""
         netuid = self._netuid(netuid)
         return [EpochRow(**row) for row in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)]
 

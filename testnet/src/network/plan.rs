@@ -24,6 +24,7 @@ use super::{
     ports::Ports,
     programs::sdk,
     stored::{
+        genesis_summary::GenesisSummary,
         layout::{NetworkDir, NodeDir},
         names::{Names, spelled},
         ownership,
@@ -385,6 +386,7 @@ fn write(
     }
 
     fs::write(NetworkDir::at(dir).genesis(), genesis.to_toml())?;
+    GenesisSummary::store(&NetworkDir::at(dir), &genesis)?;
 
     let mut nodes = Vec::new();
     for index in 0..options.node_count() {

@@ -377,11 +377,27 @@ fn a_read_of_a_past_block_gives_what_it_gave_then() {
 }
 
 #[test]
-fn a_series_ends_with_the_oldest_state_that_is_kept() {
+fn a_purchase_and_its_epochs_are_explained_after_the_blocks_around_them_are_gone() {
+    let net = Net::new();
+    net.run("weights set -u 1 -k val-a --uids m1,m2 --weights 1,3; stake add -u 1 -k //Dave -H val-a --amount 100");
+    let early = net.says("dev warp --epochs 2", &[]);
+    assert!(!early.contains("expired"), "{early}");
+    let rows = net.says("history m2 --csv", &["received"]);
+
+    net.says("dev warp --blocks 12700", &["the weights of val-a have expired"]);
+    net.refuses("query block 33", &["no longer kept", "no transaction"]);
+    net.says("calls //Dave", &["add_stake", "The record begins at block 1."]);
+    net.says("explain stake //Dave", &["paid 100.0000 τ"]);
+    net.says("explain epoch --block 40", &["m2"]);
+    net.says("history m2 --csv --epochs 999", &[&rows]);
+}
+
+#[test]
+fn an_old_state_is_kept_only_at_an_epoch() {
     let net = Net::new();
     net.run("dev warp --blocks 1100");
-    net.says("history --epochs 99", &["the series begins after block", "55 1100"]);
-    net.refuses("subnets show --block 1", &["no longer kept", "--archive"]);
+    net.says("history --epochs 99", &[" 1 20 ", "55 1100"]);
+    net.refuses("subnets show --block 7", &["no longer kept", "--archive"]);
     net.says("query block", &[" GMT"]);
     let events = net.says("query events --from 20 --to 39", &["RootClaimed //Alice got 0."]);
     assert!(!events.contains("got 0.0000 τ"), "{events}");

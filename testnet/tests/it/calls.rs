@@ -163,7 +163,7 @@ fn a_program_has_its_connections_and_the_calls_that_a_fault_has_failed() {
 }
 
 #[test]
-fn the_record_begins_with_the_oldest_block_that_is_kept() {
+fn calls_outlive_the_empty_blocks() {
     let home = Home::new();
     let node = &up(&home, 1, "tempo = 360")[0];
     submit(node, "//Bob", pay(1), |_| {}).expect("accepted");
@@ -178,8 +178,5 @@ fn the_record_begins_with_the_oldest_block_that_is_kept() {
     );
     run(&home, "dev mine 12100");
     let answer = run(&home, "calls bob");
-    assert_eq!(
-        (rows(&answer).len(), number(&answer, "first_block") + 11_999),
-        (0, number(&answer, "height"))
-    );
+    assert_eq!((rows(&answer).len(), number(&answer, "first_block")), (1, 1));
 }

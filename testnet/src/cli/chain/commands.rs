@@ -240,7 +240,7 @@ impl ChainCommand {
 /// The option `--block` of a query.
 #[derive(Args)]
 struct BlockOption {
-    /// Show the state after this block, which must be among the last 1,000 [default: the last block]
+    /// Show the state after this block: one of the last 1,000, or an epoch's [default: the last block]
     #[arg(long = "block", value_name = "HEIGHT")]
     after_block: Option<u64>,
 }

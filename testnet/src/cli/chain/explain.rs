@@ -57,7 +57,7 @@ pub(crate) struct Explain {
     what: Option<Topic>,
     /// Instead of a command: a word such as vtrust, or the name of a parameter, error, neuron, account or subnet
     term: Vec<String>,
-    /// Explain as of this block, which must be among the last 1,000 [default: the last block]
+    /// Explain as of this block: one of the last 1,000, or an epoch's [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
     block: Option<u64>,
 }

@@ -84,6 +84,7 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
 
     // Walk backwards from the last epoch, as far as the subnet's registration.
     let mut rows = Vec::new();
+    let mut is_cut = false;
     let mut block = now.last_epoch_block;
     for _ in 0..wanted.epochs {
         if block <= now.registered_at {
@@ -103,8 +104,9 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
             // The node has pruned the state of this epoch, so the history ends here.
             Err(error) if error.code == Code::NotFound && block < now.last_epoch_block => {
                 screen.line(format!(
-                    "the series begins after block {block}; `taonet up --archive` keeps all states"
+                    "the series begins after block {block}; `taonet up --archive` keeps all epochs"
                 ));
+                is_cut = true;
                 break;
             }
             Err(error) => return Err(error),
@@ -130,7 +132,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     market_note::print(note, session.output);
 
     let epochs: Vec<_> = rows.iter().map(json_object).collect();
-    let value = json!({ "netuid": netuid, "hotkey": hotkey, "epochs": epochs, "note": note });
+    let value =
+        json!({ "netuid": netuid, "hotkey": hotkey, "epochs": epochs, "note": note, "is_cut": is_cut });
     if wanted.csv {
         session.output.verbatim(&value, || csv(&rows));
     } else {

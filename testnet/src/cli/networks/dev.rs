@@ -26,6 +26,7 @@ use crate::{
         },
     },
     network::{
+        blocks::expired_weights,
         health::{
             Health,
             forecast::{will_depend, will_stop},
@@ -147,8 +148,16 @@ impl Dev {
             }
             Dev::Warp(warp) => {
                 let with_neurons = warp.with_neurons.then_some(record);
+                let start = time_control.client().control().await?.height;
                 let (mut value, mut text) =
                     mine(time_control, turn, warp.until(names), !warp.no_mint, with_neurons, screen).await?;
+
+                for warning in
+                    expired_weights::warnings(time_control.client(), start, |hotkey| names.of(hotkey)).await?
+                {
+                    screen.line(format!("warning: {warning}"));
+                }
+
                 if warp.length.until_halving {
                     let emission = time_control.client().economy().await?.block_emission;
                     let now = amount(emission);

@@ -103,7 +103,7 @@ pub(crate) struct Up {
     /// Start nodes only, without miners and validators
     #[arg(long, conflicts_with_all = ["preset", "until_epoch"])]
     bare: bool,
-    /// Keep all history [default: keep the last 12,000 blocks, and the states of the last 1,000; a localnet
+    /// Keep all history [default: keep recent blocks, and a day or more of calls and epochs; a localnet
     /// keeps all]
     #[arg(long)]
     archive: bool,

@@ -60,13 +60,12 @@ impl Faults {
     /// # Errors
     /// Fails if a file cannot be read.
     pub fn read(record: &NetworkRecord) -> io::Result<Faults> {
-        let genesis = taonet_node::config::load_genesis(&record.folder().genesis());
-        let genesis = genesis.map_err(io::Error::other)?;
+        let is_dev = record.genesis_summary()?.is_dev;
         let accounts = accounts(record)?;
 
         let mut faults = Faults::default();
         for (from, node) in record.nodes.iter().enumerate() {
-            let link_faults = links::load(&node.dir, &genesis).map_err(io::Error::other)?;
+            let link_faults = links::load_on(&node.dir, is_dev).map_err(io::Error::other)?;
             faults.seed = faults.seed.max(link_faults.seed);
             for (to, peer) in accounts.iter().enumerate() {
                 faults.set(from, to, link_faults.link(peer));

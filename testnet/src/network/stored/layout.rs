@@ -140,6 +140,11 @@ impl NetworkDir {
         self.0.join("genesis.toml")
     }
 
+    /// What commands need to know about the genesis.
+    pub(crate) fn genesis_summary(&self) -> PathBuf {
+        self.0.join("genesis.summary")
+    }
+
     /// The names of accounts. Each line has a name, a space, and the URI of the account's key.
     pub(crate) fn names(&self) -> PathBuf {
         self.0.join("names")

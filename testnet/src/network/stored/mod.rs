@@ -2,6 +2,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod folders;
+pub(crate) mod genesis_summary;
 pub(crate) mod layout;
 pub(crate) mod leftovers;
 pub(crate) mod longest_chain;

@@ -36,8 +36,8 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 use taonet_chain::{
-    AccountId, Genesis,
-    genesis::{DEV_NETUID, ParamTexts, extras::REVISION, runtime::read_toml},
+    AccountId,
+    genesis::{DEV_NETUID, extras::REVISION},
     params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{ApiError, Client, NetworkId, client::Access, config::NodeFile, files, pid_note};
@@ -278,41 +278,26 @@ impl NetworkRecord {
 
     /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
     pub fn runtime(&self) -> Option<&'static Runtime> {
-        Some(Runtime::of_params(&self.params()?))
+        Some(Runtime::of_params(&self.genesis_summary().ok()?.params))
     }
 
     /// The revision of the network's rules; `None` if its genesis cannot be read, or names an unknown one.
     pub(crate) fn revision(&self) -> Option<Revision> {
-        REVISION.read(&self.params()?, "params").ok()
+        REVISION.read(&self.genesis_summary().ok()?.params, "params").ok()
     }
 
     /// The subnet that a command means if it names none: the forked one, or else subnet 1, or else the first of the
     /// genesis.
     pub(crate) fn default_netuid(&self) -> u16 {
-        let of_genesis = |genesis: Genesis| {
-            let netuids = genesis.subnets.iter().map(|subnet| subnet.netuid);
-            genesis.forked_netuid().or(netuids.min_by_key(|netuid| *netuid != DEV_NETUID))
-        };
-        self.read_genesis().and_then(of_genesis).unwrap_or(DEV_NETUID)
+        self.genesis_summary()
+            .ok()
+            .and_then(|genesis| genesis.forked_netuid.or(genesis.first_netuid))
+            .unwrap_or(DEV_NETUID)
     }
 
     /// The subnet that was forked; `None` if the network is no fork.
     pub(crate) fn forked_netuid(&self) -> Option<u16> {
-        self.read_genesis()?.forked_netuid()
-    }
-
-    fn read_genesis(&self) -> Option<Genesis> {
-        Genesis::from_toml(&files::read_own(&self.folder().genesis()).ok()?).ok()
-    }
-
-    fn params(&self) -> Option<ParamTexts> {
-        #[derive(Deserialize)]
-        struct File {
-            #[serde(default)]
-            params: ParamTexts,
-        }
-        let text = fs::read_to_string(self.folder().genesis()).ok()?;
-        Some(read_toml::<File>(&text, &["params"]).ok()?.params)
+        self.genesis_summary().ok()?.forked_netuid
     }
 
     /// The name, process and log of each node, and then of each neuron.

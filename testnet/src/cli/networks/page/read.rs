@@ -39,7 +39,6 @@ use taonet_node::{
     ApiError, Client, ErrorName,
     cli::Global,
     client::BlockingClient,
-    config::load_genesis,
     health::{Problem, Verdict},
     proto,
 };
@@ -194,8 +193,7 @@ impl Live {
     }
 
     pub(super) fn is_dev(&self) -> bool {
-        let genesis = || load_genesis(&self.record().folder().genesis());
-        *self.is_dev.get_or_init(|| genesis().is_ok_and(|genesis| genesis.dev))
+        *self.is_dev.get_or_init(|| self.record().genesis_summary().is_ok_and(|genesis| genesis.is_dev))
     }
 
     /// Reads the state of the nodes, the links and the chain. This never fails: errors are reported in `problem`.
