@@ -76,7 +76,10 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
         run sdk-11 test_timelocks.py
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
-            test_calls.py test_fork_check.py test_dumps.py test_own_process.py ;;
+            test_calls.py test_fork_check.py test_dumps.py test_own_process.py
+        export NEWEST_SDK="$cache/sdk-11/sdk-11.3.11"
+        [ -d "$NEWEST_SDK" ] || pip_install "$cache/sdk-11" --no-deps --target "$NEWEST_SDK" bittensor==11.3.11
+        run sdk-11 test_newest_btcli.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

@@ -169,9 +169,6 @@ items! {
         MigrationInProgress[]: BoundedVec<u8> = None;
     }
     MevShield {
-        PendingKey[]: BoundedVec<u8> = None;
-        PendingKeyExpiresAt[]: u32 = None;
-        NextKeyExpiresAt[]: u32 = None;
         MaxPendingExtrinsicsLimit[]: u32 = Some(100);
         ExtrinsicLifetime[]: u32 = Some(10);
         OnInitializeWeight[]: u64 = Some(500_000_000_000);

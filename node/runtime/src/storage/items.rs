@@ -201,6 +201,10 @@ items! {
     MevShield {
         CurrentKey[] = None, |_, ()| public_key().map(BoundedVec);
         NextKey[] = None, |_, ()| public_key().map(BoundedVec);
+        PendingKey[] = None, |_, ()| public_key().map(BoundedVec);
+        // The key never changes here, but clients expect subtensor's schedule.
+        PendingKeyExpiresAt[] = None, |at, ()| Some(block_number(at.height + 2));
+        NextKeyExpiresAt[] = None, |at, ()| Some(block_number(at.height + 3));
     }
     Swap {
         AlphaSqrtPrice[T netuids] = Some(FixedU128 { bits: 0 }), sqrt_price;
