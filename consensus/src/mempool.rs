@@ -66,12 +66,10 @@ use taonet_chain::{
     calls::{can_have_entries, is_free},
     check_body,
     execute::Waiting,
-    fees,
     hooks::{self, Tag},
-    ledger::{accounts, neurons, params::settings},
+    ledger::{accounts, neurons},
     state::StateRead,
 };
-use taonet_subnets::amount::Tao;
 
 /// The maximum number of waiting transactions: enough to fill blocks for a few seconds.
 pub const MAX_TRANSACTIONS: usize = 20_000;
@@ -79,12 +77,11 @@ pub const MAX_TRANSACTIONS: usize = 20_000;
 /// The maximum number of bytes of waiting transactions: sixteen full blocks.
 pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 
-/// The maximum number of waiting transactions of one account: enough for a burst.
-pub const MAX_PER_ACCOUNT: usize = 64;
+/// The maximum number of waiting transactions of one account: enough for several calls on every subnet.
+pub const MAX_PER_ACCOUNT: usize = 1_024;
 
-/// The maximum number of accounts that a nearly full mempool checks again after a block. The value exceeds
-/// `MAX_TRANSACTIONS / MAX_PER_ACCOUNT`. If every account has `MAX_PER_ACCOUNT` transactions, one recheck therefore
-/// covers the whole pool.
+/// The maximum number of accounts that a nearly full mempool checks again after a block. That is the whole
+/// pool if each account has 64 transactions or more.
 const MAX_RECHECKED: usize = 320;
 
 /// The maximum number of waiting transactions that will fail for free (rule 12). Four blocks take them all.
@@ -219,6 +216,7 @@ impl Mempool {
         // The cheap checks come first, so that spam costs this node little.
         check_body(state, height, &entry.transaction).map_err(Error::Invalid)?;
         self.check_gap(state, &entry)?;
+        entry.price(state);
         let is_preempting = entry.lasts(height) && preempts(state, &entry);
         self.check_account(state, height, &entry, is_preempting)?;
         entry.classify(state, height);
@@ -479,16 +477,12 @@ impl Mempool {
         }
 
         // Add up the fees of all of the account's transactions that the same payer pays for.
-        let payer = taonet_chain::calls::payer(state, &entry.transaction.body);
-        let settings = settings(state);
-        let balance = accounts::balance(state, payer);
-        let others = queue.entries.values().filter(|other| other.nonce() != entry.nonce());
-        let others =
-            others.filter(|other| taonet_chain::calls::payer(state, &other.transaction.body) == payer);
-        let needed = others.chain([entry]).fold(Tao::ZERO, |sum, entry| {
-            let body = &entry.transaction.body;
-            sum.saturating_add(fees::fee_in_tao(&settings, body).min(fees::due(state, &settings, body)))
-        });
+        let balance = accounts::balance(state, &entry.payer);
+        let others = queue
+            .entries
+            .values()
+            .filter(|other| other.nonce() != entry.nonce() && other.payer == entry.payer);
+        let needed = others.fold(entry.fee, |sum, other| sum.saturating_add(other.fee));
         if needed > balance {
             return Err(Error::Invalid(InvalidTransaction::CannotPayFee { needed, balance }));
         }

@@ -9,10 +9,13 @@
 use std::{cmp::Reverse, collections::BTreeMap};
 use taonet_chain::{
     AccountId, Hash, Transaction,
+    calls::payer,
+    fees,
     hooks::{self, Tag},
     ledger::{neurons, params::settings},
     state::StateRead,
 };
+use taonet_subnets::amount::Tao;
 
 /// The maximum cost of a protected call (rule 8 of the mempool). This is enough to set weights for all neurons of a
 /// full subnet.
@@ -39,6 +42,9 @@ pub(super) struct Entry {
     pub(super) is_protected: bool,
     /// Whether the transaction is likely to enter a block and really pay its tip.
     pub(super) will_pay: bool,
+    /// Who pays for it, and the TAO that this takes. Both are kept, because each new transaction adds up its queue.
+    pub(super) payer: AccountId,
+    pub(super) fee: Tao,
     /// The height at which it arrived.
     pub(super) arrived: u64,
     /// What it uses up, such as a hotkey's next commit of weights. Two waiting transactions may not have the same tag.
@@ -53,6 +59,8 @@ impl Entry {
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
 
         Entry {
+            payer: transaction.body.signer,
+            fee: Tao::ZERO,
             transaction,
             id,
             size,
@@ -64,7 +72,16 @@ impl Entry {
         }
     }
 
-    /// Fills in what depends on the state, for an arrival at `height`.
+    /// Fills in the payer and the fee.
+    pub(super) fn price(&mut self, state: &dyn StateRead) {
+        let body = &self.transaction.body;
+        let settings = settings(state);
+
+        self.payer = *payer(state, body);
+        self.fee = fees::fee_in_tao(&settings, body).min(fees::due(state, &settings, body));
+    }
+
+    /// Fills in what else depends on the state, for an arrival at `height`.
     pub(super) fn classify(&mut self, state: &dyn StateRead, height: u64) {
         let body = &self.transaction.body;
         let settings = settings(state);
@@ -136,10 +153,19 @@ pub(super) struct Rank {
 impl Rank {
     /// The rank of an account with these waiting transactions and this next nonce; `None` if `waiting` is empty.
     pub(super) fn of<'a>(next: u64, waiting: impl Iterator<Item = &'a Entry> + Clone) -> Option<Rank> {
-        let last = waiting.clone().max_by_key(|entry| entry.nonce())?;
-        let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
-        let will_pay = waiting.clone().all(|entry| entry.will_pay);
-        let count = waiting.count();
+        let mut last = waiting.clone().next()?;
+        let mut tip_per_kib = u64::MAX;
+        let mut will_pay = true;
+        let mut count = 0;
+        for entry in waiting {
+            if entry.nonce() > last.nonce() {
+                last = entry;
+            }
+            tip_per_kib = tip_per_kib.min(entry.tip_per_kib);
+            will_pay &= entry.will_pay;
+            count += 1;
+        }
+
         let account = last.account();
         let last_nonce = last.nonce();
 

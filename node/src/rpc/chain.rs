@@ -28,8 +28,10 @@ use taonet_chain::{
     Code,
     ledger::{authorities, params},
 };
-use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use tokio::sync::oneshot;
+
+/// The maximum number of transactions in one request.
+const MAX_SUBMITTED: usize = 64;
 
 grpc_service! {
     impl Chain for Service;
@@ -123,8 +125,8 @@ grpc_service! {
     }
 
     async fn submit_transactions(service, request: SubmitTransactionsRequest) -> proto::SubmitTransactionsReply {
-        if request.transactions.len() > MAX_PER_ACCOUNT {
-            let sentence = format!("a request may have at most {MAX_PER_ACCOUNT} transactions");
+        if request.transactions.len() > MAX_SUBMITTED {
+            let sentence = format!("a request may have at most {MAX_SUBMITTED} transactions");
             return Err(ApiError::named(Code::LimitExceeded, ErrorName::TooLarge, sentence, "Send smaller batches."));
         }
 

@@ -47,6 +47,9 @@ use tokio::{
     time::{MissedTickBehavior, interval},
 };
 
+/// The most transactions that a node takes in one request.
+pub(crate) const MAX_PER_REQUEST: usize = 64;
+
 /// The TAO that each new account receives. It is enough for the fees of a hundred thousand transactions.
 const ALLOWANCE: Tao = Tao::whole(10);
 

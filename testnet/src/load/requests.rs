@@ -3,12 +3,12 @@
 //!
 //! Rules:
 //! 1. Each node gets one request at a time. Submissions that arrive in the meantime share the next request, up to the
-//!    node's limit of [`MAX_PER_ACCOUNT`] transactions.
+//!    node's limit of [`MAX_PER_REQUEST`] transactions.
 //! 2. No submission waits for others, so an idle node gets each submission at once.
 //! 3. An account gets the same refusals as if it had sent its own request.
 
+use super::MAX_PER_REQUEST;
 use taonet_chain::Transaction;
-use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_node::client::Client;
 use tokio::sync::{mpsc, oneshot};
 
@@ -39,7 +39,7 @@ impl<T: Send + 'static> Submitter<T> {
     /// Starts the task that calls `send` for each request. The task ends when all clones of the submitter are dropped.
     fn new<F: Future<Output = Refusals> + Send>(send: impl Fn(Vec<T>) -> F + Send + 'static) -> Submitter<T> {
         // A request has room for at most this many submissions.
-        let (submitter, mut queue) = mpsc::channel::<(Vec<T>, oneshot::Sender<_>)>(MAX_PER_ACCOUNT);
+        let (submitter, mut queue) = mpsc::channel::<(Vec<T>, oneshot::Sender<_>)>(MAX_PER_REQUEST);
 
         tokio::spawn(async move {
             // `next` is a submission that has left the queue, but is in no request yet.
@@ -51,7 +51,7 @@ impl<T: Send + 'static> Submitter<T> {
                 // Add the submissions that are waiting already, as long as they fit.
                 next = queue.try_recv().ok();
                 while let Some((more, account)) =
-                    next.take_if(|(more, _)| request.len() + more.len() <= MAX_PER_ACCOUNT)
+                    next.take_if(|(more, _)| request.len() + more.len() <= MAX_PER_REQUEST)
                 {
                     accounts.push((more.len(), account));
                     request.extend(more);

@@ -41,7 +41,6 @@ use std::{
     net::SocketAddr,
 };
 use taonet_chain::{AccountId, Call, roles::axon_info};
-use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
 use tokio::net::TcpListener;
 
@@ -196,9 +195,8 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
 
 /// Passes each new state of the subnet to the server, publishes the miner's address, and collects the miner's payments.
 async fn follow<C: Chain>(chain: &C, server: &Server) {
-    /// The maximum number of payments that are collected concurrently. Each collection needs a transaction. The limit
-    /// is half of the number of transactions that the mempool accepts from one account.
-    const MAX_COLLECTIONS: usize = MAX_PER_ACCOUNT / 2;
+    /// The maximum number of payments that are collected concurrently. Each collection needs a transaction.
+    const MAX_COLLECTIONS: usize = 32;
 
     let mut follower = HeadFollower::new(chain);
     // The customers whose payments are waiting to be collected.

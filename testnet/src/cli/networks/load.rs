@@ -20,12 +20,11 @@ use crate::{
         },
         output::{self, CliError, CommandResult, Output, failure_if, system},
     },
-    load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
+    load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
     screen::Screen,
 };
 use clap::Args;
 use serde_json::json;
-use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_node::{ApiError, Client, proto::Production};
 
 /// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
@@ -50,7 +49,7 @@ pub(crate) struct Load {
     accounts: u16,
     /// The number of pending transactions per account
     #[arg(long, value_name = "N", default_value_t = 16,
-        value_parser = clap::value_parser!(u16).range(1..=MAX_PER_ACCOUNT as i64))]
+        value_parser = clap::value_parser!(u16).range(1..=MAX_PER_REQUEST as i64))]
     depth: u16,
     /// The secret URI of an account that funds the senders; can be repeated [default: the ten development accounts]
     #[arg(long, value_name = "URI")]
@@ -149,7 +148,7 @@ impl Load {
 
     fn plan(&self, engine: &Engine) -> Plan {
         if let Some(count) = self.flood {
-            return Plan { depth: MAX_PER_ACCOUNT, rate: None, length: Length::Transactions(count) };
+            return Plan { depth: MAX_PER_REQUEST, rate: None, length: Length::Transactions(count) };
         }
 
         // The measurement counts blocks, so convert the duration, rounding up.
