@@ -146,8 +146,8 @@ pub struct TlsSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct StorageSettings {
-    /// The number of recent states that can be read; at least 1. The node keeps twelve times as many recent blocks. Older
-    /// epochs and transactions are limited by their size instead.
+    /// The number of recent states that can be read; at least 1. The node keeps twelve times as many recent blocks.
+    /// Older epochs and transactions are limited by their size instead, and a value below 1,000 lowers those limits.
     pub history: u64,
     /// Keeps all history, and ignores `history`. Once such a node has blocks, it never syncs from a snapshot. So if it
     /// falls far behind, it needs another archive node as a peer.

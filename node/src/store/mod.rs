@@ -34,6 +34,7 @@ mod cache;
 mod checkpoint;
 mod columns;
 mod empty;
+mod expiry;
 mod format2;
 mod kept;
 mod lock;
@@ -180,7 +181,7 @@ impl RocksStore {
         let store = RocksStore {
             database,
             history,
-            limits: ByteLimits::default(),
+            limits: ByteLimits::of(history),
             pruning: RefCell::default(),
             head,
             next,

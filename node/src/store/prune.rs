@@ -14,7 +14,7 @@
 //! 3. A deletion makes the next compaction rewrite its whole column. So the large columns are cut rarely.
 
 use super::{
-    BATCH_BYTES, BLOCKS_PER_UNDO, History, Results, RocksStore,
+    BATCH_BYTES, BLOCKS_PER_UNDO, DEFAULT_HISTORY, History, Results, RocksStore,
     columns::{Column, Database, encode, meta, old_block_key, state_mark},
     kept::Kept,
     old_blocks::OldBlock,
@@ -42,9 +42,17 @@ pub(super) struct ByteLimits {
     pub(super) epochs: u64,
 }
 
-impl Default for ByteLimits {
-    fn default() -> ByteLimits {
-        ByteLimits { old_blocks: MAX_OLD_BLOCK_BYTES, epochs: MAX_EPOCH_BYTES }
+impl ByteLimits {
+    /// Whoever shortens the history wants to save space, so these limits shrink with it.
+    pub(super) fn of(history: History) -> ByteLimits {
+        let blocks = match history {
+            History::Blocks(count) => count.min(DEFAULT_HISTORY),
+            History::Archive => DEFAULT_HISTORY,
+        };
+        ByteLimits {
+            old_blocks: MAX_OLD_BLOCK_BYTES * blocks / DEFAULT_HISTORY,
+            epochs: MAX_EPOCH_BYTES * blocks / DEFAULT_HISTORY,
+        }
     }
 }
 

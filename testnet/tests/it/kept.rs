@@ -214,8 +214,8 @@ fn the_first_state_file_opens_and_a_damaged_one_does_not() {
         fs::write(&file, bytes).expect("written");
         refused(&home, &format!("up -d --state {file}"), says);
     }
-    fs::File::create(&file).and_then(|file| file.set_len(513 << 20)).expect("a sparse file");
-    refused(&home, &format!("up -d --state {file}"), "the limit is 512 MiB");
+    fs::File::create(&file).and_then(|file| file.set_len(1025 << 20)).expect("a sparse file");
+    refused(&home, &format!("up -d --state {file}"), "the limit is 1");
     for (fixture, says) in
         [("state-path.taonet", "invalid name `../m`"), ("state-newer.taonet", "a newer version")]
     {

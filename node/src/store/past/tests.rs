@@ -20,6 +20,7 @@ use taonet_consensus::{SnapshotManifest, Store};
 
 /// The first byte of the keys that the tests add to the state. No table has it.
 const TABLE: u8 = 250;
+const AMPLE: ByteLimits = ByteLimits { old_blocks: u64::MAX, epochs: u64::MAX };
 
 /// A xorshift generator.
 struct Random(u64);
@@ -273,8 +274,7 @@ fn the_past_equals_a_replay_across_reverts_pruning_snapshots_and_restarts() {
     for seed in 0..8 {
         println!("seed {seed}");
         let is_tight = seed >= 5;
-        let limits =
-            if is_tight { ByteLimits { old_blocks: 8_000, epochs: 30_000 } } else { ByteLimits::default() };
+        let limits = if is_tight { ByteLimits { old_blocks: 8_000, epochs: 30_000 } } else { AMPLE };
         let mut world = World::new(seed, histories[seed as usize % 4], limits);
 
         for _ in 0..40 {
@@ -316,13 +316,13 @@ fn only_an_archive_keeps_all_and_the_rest_is_limited_by_bytes() {
         world.read(|world, view| Ok((world.check_states(view, 5)?, world.check_blocks(view)?)))
     };
 
-    assert_eq!(count(History::Archive, ByteLimits::default()), (601, 600));
+    assert_eq!(count(History::Archive, AMPLE), (601, 600));
     assert_eq!(
         count(History::Blocks(30), ByteLimits { old_blocks: 0, epochs: 0 }),
         (31, 30 * BLOCKS_PER_UNDO)
     );
 
-    let (states, blocks) = count(History::Blocks(30), ByteLimits::default());
+    let (states, blocks) = count(History::Blocks(30), AMPLE);
     let (fewer_states, fewer_blocks) =
         count(History::Blocks(30), ByteLimits { old_blocks: 9_000, epochs: 30_000 });
     assert!(states < 300 && (32..states).contains(&fewer_states), "{states}, {fewer_states}");
@@ -343,7 +343,7 @@ fn a_slow_read_keeps_the_states_that_expire_meanwhile() {
 
 #[test]
 fn a_migration_from_format_4_continues_wherever_it_was_cut_off() {
-    let mut world = World::new(2, History::Archive, ByteLimits::default());
+    let mut world = World::new(2, History::Archive, AMPLE);
     world.grow(2_500);
     let dir = world.store().dir().to_owned();
 

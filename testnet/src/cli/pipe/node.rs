@@ -272,8 +272,13 @@ impl Chain for BlockingClient {
             _ => error,
         })?;
 
+        let (complete_from, _) = self.ask(|client| client.past_events(last, &[]))?;
         for height in first + 1..=last {
-            let block = record(self, height)?;
+            // Blocks that were deleted because they were empty add nothing.
+            let block = match record(self, height) {
+                Err(error) if error.code == Code::NotFound && height >= complete_from => continue,
+                block => block?,
+            };
             let has_epoch = block
                 .events
                 .iter()
