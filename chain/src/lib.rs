@@ -122,8 +122,8 @@ error::errors! {
             "{call} cannot be called on this network: it is not modelled, although subtensor has this call";
         StorageKey(start: String)
             "System.set_storage cannot write the item with the key 0x{start}. Here it writes parameters, SubnetOwner, \
-             SubnetMovingPrice and Drand; change other state with its call, or with `taonet dev`. Only taonet \
-             refuses this; subtensor would accept any key";
+             SubnetMovingPrice, NetworkLastLockCost and Drand; change other state with its call, or with \
+             `taonet dev`. Only taonet refuses this; subtensor would accept any key";
         StorageValue(item: &'static str)
             "System.set_storage cannot write this {item}: the key or the value has another type, or the value is \
              out of range. The book's page Parameters has the ranges; subtensor would accept any value";

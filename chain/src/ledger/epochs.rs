@@ -168,6 +168,12 @@ pub fn last_update(state: &dyn StateRead, index: u16) -> Vec<u64> {
     LAST_UPDATE.read(state, &index)
 }
 
+/// The key of the only entry that [`last_update`] reads, for a client that fetches it from a node.
+#[doc(hidden)]
+pub fn last_update_key(index: u16) -> Vec<u8> {
+    LAST_UPDATE.raw_key(&index)
+}
+
 /// The shares of the miners in a mechanism's last epoch, by UID, in 65,535ths.
 pub fn incentive(state: &dyn StateRead, index: u16) -> Vec<u16> {
     INCENTIVE.read(state, &index)

@@ -37,8 +37,8 @@ use taonet_chain::{
         Form, calls,
         codec::Encode,
         scale_info::{
-            Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
-            TypeInfo, Variant, form::PortableForm, meta_type,
+            Field, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant, TypeInfo,
+            Variant, form::PortableForm, meta_type,
         },
         wraps_balances,
     },
@@ -296,7 +296,7 @@ mod tests {
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "43ac33e85ed405a5 8885b0f168dc4ed5", "{help}");
+        assert_eq!(hash.join(" "), "46213da5841eff4a 4582d1bcababb8f0", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -52,7 +52,7 @@ pub use scale_info;
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes. A network whose extrinsics have the signed
 /// extension `CheckMetadataHash` has other metadata, and reports this number plus 100.
-pub const SPEC_VERSION: u32 = 10;
+pub const SPEC_VERSION: u32 = 11;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
@@ -65,6 +65,7 @@ const METADATA_HASHES: &[(u32, &str)] = &[
     (108, "31b483d8320a123982757c3f6fb9c5d516e00cc4ae1c65a0a9c94fa69f914694"),
     (109, "125f4213cb243412ff93d4d2e103fe1c39780d3f950fdaa34492d84469127b51"),
     (110, "ca5f2c1557abc50e42749573587b1aaf75a564ca47f2aeeca6d401b72254d9ee"),
+    (111, "0c83de43abe3353b23a10db8e72d709d44a91f8278c429fdfbdd5eacfe132dc8"),
 ];
 
 /// The version of the format that signatures cover.

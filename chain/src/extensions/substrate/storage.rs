@@ -28,6 +28,11 @@ pub(crate) fn set_storage(
         let result = match write {
             Write::Param(netuid, setting) => write_param(state, block, netuid, setting),
             Write::Split(netuid, parts) => write_split(state, netuid, parts),
+            Write::LastLockCost(last_lock) => {
+                let creation = subnets::Creation { last_lock, ..subnets::creation(state) };
+                subnets::set_creation(state, &creation);
+                Ok(Vec::new())
+            }
             Write::Call(call) => dispatch(state, &call),
         };
         events.extend(result?);

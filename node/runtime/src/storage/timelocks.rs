@@ -1,13 +1,15 @@
 //! Reads the storage items of timelocks, and of the beacon that opens them.
 //!
-//! Deviation: every round has the signature of drand's round 1. It decrypts everything that is encrypted for taonet.
+//! Deviation: a round's signature is a hash of its number, so it cannot be verified. As with drand, the randomness is
+//! the SHA-256 of the signature. The shim recognizes such a signature if a program decrypts with it.
 
 use super::types::block_number;
 use crate::BlockState;
+use sha2::{Digest, Sha256, Sha384};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId,
-    drand::{self, Due},
+    drand::Due,
     extrinsic::types::{BoundedVec, public::Pulse},
     ledger::{blocks::KNOWN_BLOCKS, identities, keys, timelocks},
 };
@@ -19,10 +21,12 @@ pub(super) fn recent_rounds(at: &BlockState<'_>, (): ()) -> Vec<u64> {
 
 /// The beacon's pulse of a round; `None` if that round has not come yet.
 pub(super) fn pulse(at: &BlockState<'_>, round: u64) -> Option<Pulse> {
+    let signature = Sha384::digest(format!("taonet round {round}"));
+
     (round > 0 && Due::of(round, at.height).has_come(at.height, at.timestamp_ms)).then(|| Pulse {
         round,
-        randomness: BoundedVec(drand::randomness().to_vec()),
-        signature: BoundedVec(drand::SIGNATURE.to_vec()),
+        randomness: BoundedVec(Sha256::digest(signature).to_vec()),
+        signature: BoundedVec(signature.to_vec()),
     })
 }
 

@@ -91,6 +91,11 @@ pub(super) fn address(value: &Value) -> Answer<Address> {
 }
 
 pub(super) fn hash(value: &Value) -> Answer<Hash> {
+    // web3.py 7 leaves out the `0x`. Only a whole hash is unambiguous without it.
+    if let Ok(bytes) = decoded(value, "") {
+        return Ok(Hash(bytes));
+    }
+
     let hash = slot(value)
         .map_err(|_| RpcError::params("a hash, a topic or a word must be 0x and 64 hex digits"))?;
     if digits(value).is_some_and(|digits| digits.len() < 64) {

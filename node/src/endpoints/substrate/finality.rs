@@ -11,15 +11,16 @@
 use axum::http::HeaderMap;
 use std::time::Duration;
 
-/// The time between `inBlock` and `finalized` for clients that may need it. It is shorter than a fast slot, so a client
-/// that waits for finality can still send an extrinsic in every block.
-const FINALITY_PAUSE: Duration = Duration::from_millis(150);
+/// The bounds of the time between `inBlock` and `finalized`, for clients that may need it. Within them it is three
+/// fifths of a slot, so a client that waits for finality can still send an extrinsic in every block.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(150);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 /// The pause for the extrinsics of a WebSocket that was opened with these headers.
-pub(super) fn pause(headers: &HeaderMap) -> Duration {
+pub(super) fn pause(headers: &HeaderMap, slot_ms: u64) -> Duration {
     match headers.get("taonet-shim") {
         Some(client) if client == "reads-every-notice" => Duration::ZERO,
-        _ => FINALITY_PAUSE,
+        _ => Duration::from_millis(slot_ms / 5 * 3).clamp(SHORTEST_PAUSE, LONGEST_PAUSE),
     }
 }
 
@@ -31,11 +32,17 @@ mod tests {
     fn only_clients_that_read_every_notice_get_no_pause() {
         for (name, value, expected) in [
             ("Taonet-Shim", "reads-every-notice", Duration::ZERO),
-            ("Taonet-Shim", "other", FINALITY_PAUSE),
-            ("User-Agent", "Python/3.11 websockets/16.1.1", FINALITY_PAUSE),
+            ("Taonet-Shim", "other", SHORTEST_PAUSE),
+            ("User-Agent", "Python/3.11 websockets/16.1.1", SHORTEST_PAUSE),
         ] {
             let header = (name.parse().expect("a name"), value.parse().expect("a value"));
-            assert_eq!(pause(&HeaderMap::from_iter([header])), expected, "{name}: {value}");
+            assert_eq!(pause(&HeaderMap::from_iter([header]), 250), expected, "{name}: {value}");
         }
+    }
+
+    #[test]
+    fn the_pause_grows_with_the_time_between_blocks() {
+        let pauses = [1, 250, 1_000, 12_000].map(|slot_ms| pause(&HeaderMap::new(), slot_ms).as_millis());
+        assert_eq!(pauses, [150, 150, 600, 2_000]);
     }
 }

@@ -27,6 +27,7 @@ mod methods;
 mod pace;
 mod params;
 mod reader;
+mod removed_storage;
 mod server;
 mod session;
 mod shield;

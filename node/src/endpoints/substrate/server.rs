@@ -165,7 +165,8 @@ fn upgrade(session: Session, request: Request) -> Response {
         .max_message_size(Some(MAX_MESSAGE_BYTES))
         .max_frame_size(Some(MAX_MESSAGE_BYTES));
 
-    let finality_pause = finality::pause(request.headers());
+    let finality_pause =
+        finality::pause(request.headers(), session.endpoint.context.genesis.timing().slot_ms);
     let upgraded = hyper::upgrade::on(request);
     tokio::spawn(CLIENT.scope(session.connection.address, async move {
         let served = async {

@@ -15,6 +15,7 @@ use super::{
     errors, faults, hex_text,
     listings::Page,
     params::{Params, as_hash, as_number},
+    removed_storage,
 };
 use crate::{
     endpoints::json_rpc::{Answer, RpcError},
@@ -291,6 +292,8 @@ impl Endpoint {
 /// The value of a key. `polkadot-api` tells metadata apart by the hash of `:code`, where Substrate stores the runtime's
 /// program. Here that key has what the metadata depends on: the version and the time between blocks.
 fn value(runtime: &dyn Runtime, at: &At<'_>, key: &[u8]) -> Option<Vec<u8>> {
+    removed_storage::note_read(key);
+
     if key == b":code" {
         Some((Form::of(at.state.state).spec_version(), at.slot_ms).encode())
     } else {
@@ -307,6 +310,7 @@ fn list_keys(
     limit: usize,
 ) -> Answer<Vec<Vec<u8>>> {
     runtime.check_key(at, prefix)?;
+    removed_storage::note_read(prefix);
     Ok(runtime.keys(at, prefix, after, limit))
 }
 

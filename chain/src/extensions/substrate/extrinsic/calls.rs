@@ -27,7 +27,7 @@ pub(crate) mod stored;
 
 use super::types::{
     BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
-    public::{ConsensusMode, EmissionSlot, EpochConsensus, H160, RecycleOrBurnEnum},
+    public::{ConsensusMode, EmissionSlot, EpochConsensus, H160, PrecompileEnum, RecycleOrBurnEnum},
 };
 use crate::{
     Error::{self, NotText, Unavailable},
@@ -38,7 +38,7 @@ use crate::{
     extensions::evm::ethereum::Address,
     params::ParamId,
 };
-use arguments::{Calls, MultiAddress};
+use arguments::{Calls, MultiAddress, Weight};
 use parity_scale_codec::{Compact, Decode, DecodeLimit, Input};
 use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
@@ -168,6 +168,8 @@ pallets! {
     5 Balances {
         0 transfer_allow_death { dest: MultiAddress, value: Compact<u64> }
             => Call::Transfer { to: dest.0?, amount: Tao::new(value.0) };
+        2 force_transfer { source: MultiAddress, dest: MultiAddress, value: Compact<u64> }
+            => impersonated(source.0?, Call::Transfer { to: dest.0?, amount: Tao::new(value.0) })?;
         3 transfer_keep_alive { dest: MultiAddress, value: Compact<u64> }
             => Call::TransferKeepAlive { to: dest.0?, amount: Tao::new(value.0) };
         4 transfer_all { dest: MultiAddress, keep_alive: bool }
@@ -389,6 +391,8 @@ pallets! {
     /// Calls of governance.
     12 Sudo {
         0 sudo { call: Box<RuntimeCall> } => call.0?;
+        1 sudo_unchecked_weight { call: Box<RuntimeCall>, weight: Weight } => call.0?;
+        3 sudo_as { who: MultiAddress, call: Box<RuntimeCall> } => impersonated(who.0?, call.0?)?;
     }
 
     /// Calls in the name of another account.
@@ -472,6 +476,8 @@ pallets! {
         58 sudo_set_evm_chain_id { chain_id: u64 } sets evm_chain_id;
         60 sudo_set_bonds_penalty { netuid: u16, bonds_penalty: u16 } sets bonds_penalty;
         61 sudo_set_toggle_transfer { netuid: u16, toggle: bool } sets transfers_enabled;
+        62 sudo_toggle_evm_precompile { precompile_id: PrecompileEnum, enabled: bool }
+            => enabled.then_some(NO_CHANGE).ok_or(Unavailable("sudo_toggle_evm_precompile with false"))?;
         63 sudo_set_subnet_moving_alpha { alpha: FixedI128 }
             => of_network(ParamId::subnet_moving_alpha, alpha.bits);
         64 sudo_set_subnet_owner_hotkey { netuid: u16, hotkey: AccountId } => Call::SetOwnerHotkey { netuid, hotkey };
@@ -481,6 +487,10 @@ pallets! {
         68 sudo_set_alpha_sigmoid_steepness { netuid: u16, steepness: i16 } sets alpha_sigmoid_steepness;
         69 sudo_set_yuma3_enabled { netuid: u16, enabled: bool } sets yuma3_enabled;
         70 sudo_set_bonds_reset_enabled { netuid: u16, enabled: bool } sets bonds_reset_enabled;
+        71 sudo_set_commit_reveal_version { version: u16 } => match version {
+            4 => NO_CHANGE,
+            _ => return Err(Unavailable("sudo_set_commit_reveal_version with another version than 4")),
+        };
         72 sudo_set_owner_immune_neuron_limit { netuid: u16, immune_neurons: u16 } sets immune_owner_uids_limit;
         73 sudo_set_ck_burn { burn: u64 } sets ck_burn;
         74 sudo_set_admin_freeze_window { window: u16 } sets admin_freeze_window;
@@ -552,12 +562,40 @@ pallets! {
     }
 
     22 EVM {
+        // Anybody may deploy, so these accounts may too.
+        4 set_whitelist { new: Vec<H160> } => NO_CHANGE;
         5 disable_whitelist { disabled: bool } sets evm_whitelist_disabled;
     }
 
+    25 BaseFee {
+        // Gas has a constant price.
+        1 set_elasticity { elasticity: u32 }
+            => (elasticity == 0).then_some(NO_CHANGE).ok_or(Unavailable("BaseFee.set_elasticity above 0"))?;
+    }
+
     // No call of these pallets is modelled.
-    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 21 Ethereum {} 25 BaseFee {}
+    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 21 Ethereum {}
     26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {} #[doc(hidden)] 200 Taonet {}
+}
+
+/// What a call of root becomes if it asks for something that always holds here. This parameter has only one value.
+const NO_CHANGE: Call = Call::SetParam { netuid: None, param: ParamId::evm_whitelist_disabled, value: 1 };
+
+/// The calls of root that only an extrinsic can make. The proxy precompile has never decoded them, and stored blocks
+/// must keep their results.
+pub(super) const ONLY_IN_EXTRINSICS: [[u8; 2]; 7] = [
+    Balances::force_transfer,
+    Sudo::sudo_unchecked_weight,
+    Sudo::sudo_as,
+    AdminUtils::sudo_toggle_evm_precompile,
+    AdminUtils::sudo_set_commit_reveal_version,
+    EVM::set_whitelist,
+    BaseFee::set_elasticity,
+];
+
+/// The call with which root acts for an account.
+fn impersonated(account: AccountId, call: Call) -> Result<Call, Error> {
+    Ok(Call::DevImpersonate { account, call: Inner::nested(call).ok_or(Error::NestedBatch)? })
 }
 
 /// Unwraps a list of compact numbers.

@@ -13,7 +13,8 @@
 
 use super::{
     Extrinsic, MAX_DEPTH, blake2_256,
-    calls::{RuntimeCall, SUDO},
+    calls::{ONLY_IN_EXTRINSICS, RuntimeCall, SUDO},
+    types::public::Weight,
 };
 use crate::{
     call::{BatchMode, Call, Inner},
@@ -28,6 +29,9 @@ const FIRST_WITH_ORIGINS: u32 = 6;
 // The numbers of pallets.
 const SYSTEM: u8 = 0;
 const UTILITY: u8 = 11;
+
+const SUDO_UNCHECKED_WEIGHT: [u8; 2] = [SUDO, 1];
+const SUDO_AS: [u8; 2] = [SUDO, 3];
 
 // The numbers of pallet and call of `SubtensorModule.set_tempo` and `AdminUtils.sudo_set_tempo`.
 const SET_TEMPO: [u8; 2] = [7, 139];
@@ -66,7 +70,7 @@ impl Extrinsic {
         }
 
         let parts = self.parts().ok()?;
-        Request::decode(parts.call, None)
+        Request::read(&mut &*parts.call, MAX_DEPTH, &[])
     }
 
     /// Whether the request is a `Sudo.sudo`.
@@ -85,24 +89,31 @@ impl Extrinsic {
 }
 
 impl Request {
-    /// Decodes a call of mainnet; `None` if it is invalid, not modelled, or contains the call `unknown`. Only the proxy
-    /// precompile passes an `unknown`, for a call that it could not decode under an old revision of the rules.
+    /// Decodes a call for the proxy precompile; `None` if it is invalid, not modelled, or contains the call `unknown`,
+    /// which the precompile could not decode under an old revision of the rules.
     pub(crate) fn decode(mut bytes: &[u8], unknown: Option<[u8; 2]>) -> Option<Request> {
-        Request::read(&mut bytes, MAX_DEPTH, unknown)
+        let unknown = Vec::from_iter(ONLY_IN_EXTRINSICS.into_iter().chain(unknown));
+        Request::read(&mut bytes, MAX_DEPTH, &unknown)
     }
 
     /// Takes one call off the front of `input`. `depth` is how many more levels calls may be nested.
-    fn read(input: &mut &[u8], depth: u32, unknown: Option<[u8; 2]>) -> Option<Request> {
+    fn read(input: &mut &[u8], depth: u32, unknown: &[[u8; 2]]) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
-        if unknown == Some(numbers) {
+        if unknown.contains(&numbers) {
             return None;
         }
 
         let mode = match numbers {
-            [SUDO, 0] => {
+            [SUDO, 0] | SUDO_UNCHECKED_WEIGHT => {
                 *input = arguments;
                 let inner = Request::read(input, depth.checked_sub(1)?, unknown)?;
+                if numbers == SUDO_UNCHECKED_WEIGHT && !input.is_empty() {
+                    Weight::decode(input).ok()?;
+                }
                 return Some(Request::Sudo(Box::new(inner)));
+            }
+            SUDO_AS => {
+                return Some(Request::Sudo(Box::new(Request::read_call_or_proxy(input, depth, unknown)?)));
             }
             [UTILITY, 0] => BatchMode::Stop,
             [UTILITY, 2] => BatchMode::All,
@@ -119,7 +130,7 @@ impl Request {
     }
 
     /// Like `read`, for any call that is neither a batch nor `Sudo.sudo`.
-    fn read_call_or_proxy(input: &mut &[u8], depth: u32, unknown: Option<[u8; 2]>) -> Option<Request> {
+    fn read_call_or_proxy(input: &mut &[u8], depth: u32, unknown: &[[u8; 2]]) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
         let call = RuntimeCall::decode_with_depth_limit(depth, input).ok()?.0.ok()?;
 

@@ -7,7 +7,8 @@ use crate::{
     crypto::AccountId,
     extensions::substrate::extrinsic::types,
 };
-use parity_scale_codec::{self as codec, Compact, Decode, Input};
+use parity_scale_codec as codec;
+use parity_scale_codec::{Compact, Decode, Input};
 use scale_info::{Type, TypeInfo};
 
 /// An account, unless it is given in another form of address.
@@ -50,6 +51,18 @@ impl Decode for Calls {
     }
 }
 
+/// The weight that follows a call. It means nothing here, and a refused call leaves no bytes for it.
+pub(super) struct Weight;
+
+impl Decode for Weight {
+    fn decode<I: Input>(input: &mut I) -> Result<Weight, codec::Error> {
+        if input.remaining_len()? != Some(0) {
+            types::public::Weight::decode(input)?;
+        }
+        Ok(Weight)
+    }
+}
+
 /// Gives each type on the left the metadata of the type on the right.
 macro_rules! described_as {
     ($($name:ident = $public:ty;)*) => {$(
@@ -67,4 +80,5 @@ macro_rules! described_as {
 described_as! {
     MultiAddress = types::MultiAddress;
     Calls = Vec<RuntimeCall>;
+    Weight = types::public::Weight;
 }

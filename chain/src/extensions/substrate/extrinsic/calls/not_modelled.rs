@@ -18,8 +18,8 @@ use crate::{
         BoundedVec, CommitmentInfo, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
         public::{
             AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism, H160,
-            OriginCaller, PrecompileEnum, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256,
-            VersionedOrder, Weight,
+            OriginCaller, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder,
+            Weight,
         },
     },
     field_infos,
@@ -74,7 +74,6 @@ not_modelled! {
         2 note_stalled { delay: u32, best_finalized_block_number: u32 };
     }
     5 Balances {
-        2 force_transfer { source: MultiAddress, dest: MultiAddress, value: Compact<u64> };
         5 force_unreserve { who: MultiAddress, amount: u64 };
         6 upgrade_accounts { who: Vec<AccountId> };
         9 force_adjust_total_issuance { direction: AdjustmentDirection, delta: Compact<u64> };
@@ -137,9 +136,7 @@ not_modelled! {
         7 dispatch_as_fallible { as_origin: OriginCaller, call: RuntimeCall };
     }
     12 Sudo {
-        1 sudo_unchecked_weight { call: RuntimeCall, weight: Weight };
         2 set_key { new: MultiAddress };
-        3 sudo_as { who: MultiAddress, call: RuntimeCall };
         4 remove_key {};
     }
     13 Multisig {
@@ -192,8 +189,6 @@ not_modelled! {
         39 sudo_set_rao_recycled { netuid: u16, rao_recycled: u64 };
         55 sudo_set_dissolve_network_schedule_duration { duration: u32 };
         59 schedule_grandpa_change { next_authorities: Vec<(Public, u64)>, in_blocks: u32, forced: Option<u32> };
-        62 sudo_toggle_evm_precompile { precompile_id: PrecompileEnum, enabled: bool };
-        71 sudo_set_commit_reveal_version { version: u16 };
         105 sudo_set_basket_concentration_cap { cap: u16 };
         106 sudo_set_basket_trading_enabled { enabled: bool };
         107 sudo_set_basket_trading_frozen { hotkey: AccountId, frozen: bool };
@@ -241,11 +236,9 @@ not_modelled! {
             max_priority_fee_per_gas: Option<U256>, nonce: Option<U256>, access_list: Vec<(H160, Vec<Hash>)>,
             authorization_list: Vec<AuthorizationListItem>
         };
-        4 set_whitelist { new: Vec<H160> };
     }
     25 BaseFee {
         0 set_base_fee_per_gas { fee: U256 };
-        1 set_elasticity { elasticity: u32 };
     }
     26 Drand {
         0 write_pulse { pulses_payload: PulsesPayload, signature: Option<MultiSignature> };

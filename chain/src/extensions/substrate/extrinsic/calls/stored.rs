@@ -6,7 +6,7 @@
 //! pallet's name, the hash of an item's name, and for an item of a subnet its netuid. A value is encoded in SCALE.
 //!
 //! Rules:
-//! 1. The call can write the items that hold parameters, and the owner and the moving price of a subnet.
+//! 1. The call can write the items that hold parameters, a subnet's owner and moving price, and the last lock cost.
 //! 2. A write to the pallet `Drand` does nothing, because this chain is its own beacon.
 //! 3. Any other key refuses the whole call, and so does a value that is too short or outside its parameter's range.
 //!    Bytes after the end of a value are ignored, as they are by subtensor.
@@ -18,6 +18,7 @@ use crate::{
 };
 use parity_scale_codec::Decode;
 use std::{collections::BTreeMap, sync::LazyLock};
+use taonet_subnets::amount::Tao;
 use twox_hash::XxHash64;
 
 /// What an item of the call changes.
@@ -26,6 +27,8 @@ pub(crate) enum Write {
     Param(Option<u16>, Setting),
     /// The five parts of a subnet's split.
     Split(u16, [u64; 5]),
+    /// What the last subnet has cost, from which the price of the next one follows.
+    LastLockCost(Tao),
     /// What another development call changes.
     Call(Call),
 }
@@ -39,10 +42,11 @@ enum Content {
     Split,
     MovingPrice,
     Owner,
+    LastLockCost,
 }
 
 /// The items that no row of the table of parameters names.
-const OTHERS: [(&str, Content); 7] = [
+const OTHERS: [(&str, Content); 8] = [
     ("EVMChainId.ChainId", Content::Param(ParamId::evm_chain_id)),
     ("EVM.DisableWhitelistCheck", Content::Param(ParamId::evm_whitelist_disabled)),
     ("AlphaValues", Content::AlphaValues),
@@ -50,6 +54,7 @@ const OTHERS: [(&str, Content); 7] = [
     ("SubnetEmissionWeights", Content::Split),
     ("SubnetMovingPrice", Content::MovingPrice),
     ("SubnetOwner", Content::Owner),
+    ("NetworkLastLockCost", Content::LastLockCost),
 ];
 
 /// The items that can be written, by the first 32 bytes of their keys.
@@ -123,6 +128,9 @@ impl Content {
             Content::Split => Write::Split(netuid?, Vec::<u64>::decode(input).ok()?.try_into().ok()?),
             Content::MovingPrice => {
                 Write::Call(Call::DevSetMovingPrice { netuid: netuid?, price: Decode::decode(input).ok()? })
+            }
+            Content::LastLockCost => {
+                Write::LastLockCost(Tao::new(u64::decode(input).ok().filter(|_| netuid.is_none())?))
             }
             Content::Owner => {
                 Write::Call(Call::DevSetSubnetOwner { netuid: netuid?, owner: Decode::decode(input).ok()? })
