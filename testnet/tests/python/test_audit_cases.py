@@ -83,3 +83,24 @@ def test_on_nodes_the_stake_that_the_audit_names_pushes_the_best_miner_out(taone
         net.epochs(1, wait=False)
         net.register("newcomer")
         assert [name for name in scores if name not in net] == [loser]
+
+
+def test_the_order_of_fields_changes_nothing_and_the_report_names_those_left_out(taonet):
+    def score_of(answer):
+        answer = answer or {}
+        return sum(answer.get(letter) == 7 for letter in "abcdefgh") * max(0, 100 - answer.get("steps", 100))
+
+    def audit(fields):
+        def miner(right):
+            return lambda _: {field: 50 if field == "steps" else 7 if field in right else 3 for field in fields}
+
+        def score(miners):
+            return {one.uid: score_of(one.ask(one.uid)) for one in miners}
+
+        design = {"scoring": lambda: score, "miners": [miner("abcd"), miner("abcdefgh")], "cost": 0.001}
+        return taonet.audit(network(), **design, only="shrinks steps", neurons=12, epochs=8)
+
+    first, last = audit(["steps", *"hgfedcba"]), audit([*"abcdefgh", "steps"])
+    assert [row.name for row in last.findings] == ["shrinks steps"]
+    assert (first.rows, first.not_tried) == (last.rows, last.not_tried)
+    assert "seemed to matter least: f, g, h." in " ".join(last.not_tried)

@@ -359,8 +359,6 @@ class Plan:
             self.not_tried.append("Whether a miner keeps its rewards after it deletes a file that validators cached.")
         if survey.has_opaque_commitments:
             self.not_tried.append(FORGERIES_NOT_TRIED)
-        if len(survey.fields(lambda _: True)) > MOST_FIELDS:
-            self.not_tried.append(f"Forging any but the {MOST_FIELDS} most common fields of an answer.")
 
     def choose(self, only: list[str] | None, skip: list[str], given: Iterable[Attack | Part | str]) -> None:
         """Applies `only` and `skip`, and adds the author's own attacks, which always run.

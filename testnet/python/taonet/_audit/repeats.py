@@ -94,12 +94,17 @@ def try_remembering(contest: Contest, aspect: str, pool_size: float, epochs: int
 # ---- How often questions come again
 
 
-def arguments(question: Question) -> dict[str, Any]:
-    """The first few arguments of a question by name. The entries of dicts and objects among them count too."""
+def all_arguments(question: Question) -> dict[str, Any]:
+    """The arguments of a question by name. The entries of dicts and objects among them count too."""
     named = {f"argument {number}": value for number, value in enumerate(question.args, 1)} | question.keywords
     inner = {str(key): item for value in named.values() if isinstance(value, dict) for key, item in value.items()}
     inner |= {key: item for value in named.values() for key, item in getattr(value, "__dict__", {}).items()}
-    return dict(list((named | inner).items())[: thresholds.MOST_FIELDS])
+    return {name: part[name] for part in (named, inner) for name in sorted(part)}
+
+
+def arguments(question: Question) -> dict[str, Any]:
+    """Those arguments whose repeats are counted."""
+    return dict(list(all_arguments(question).items())[: thresholds.MOST_PROBED_FIELDS])
 
 
 def items_of(question: Question) -> list[Any]:

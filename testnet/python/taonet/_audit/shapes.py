@@ -56,6 +56,10 @@ def is_number(value: object) -> bool:
     return isinstance(value, (int, float, Real)) and not isinstance(value, (bool, Enum))
 
 
+def is_flag(value: object) -> bool:
+    return isinstance(value, bool)
+
+
 def is_text(value: object) -> bool:
     return type(value) is str
 
@@ -489,6 +493,9 @@ class Survey:
         # Whether the honest miners use random numbers. `honest.py` finds that out, and overwrites this default.
         self.miners_use_rng = True
 
+        # By field: how much forging it has raised and lowered a score. `fields.py` fills this in for large answers.
+        self.influence: dict[str, tuple[float, float]] = {}
+
         # The share of the miners that are asked in an epoch.
         self.share_asked = len({(exchange.round, exchange.miner) for exchange in exchanges}) / miner_epochs
 
@@ -555,7 +562,8 @@ class Survey:
                 if type(leaf) in (str, bool):
                     values.setdefault(field, {})[leaf] = None
 
-        return {field: sorted(all_, key=repr) for field, all_ in values.items() if 1 < len(all_) <= MOST_CATEGORIES}
+        few = (field for field in sorted(values) if 1 < len(values[field]) <= MOST_CATEGORIES)
+        return {field: sorted(values[field], key=repr) for field in few}
 
     def distinct_questions(self) -> list[int]:
         """The numbers of the first questions of a round, of the last, and of each whose answer has a new form."""
@@ -568,10 +576,17 @@ class Survey:
         return sorted({*numbers[:MOST_QUESTIONS], *numbers[-1:], *list(forms.values())[:MOST_FIELDS]})
 
     def fields(self, has: Callable[[Any], bool] = is_number) -> list[str]:
-        """The fields that have such leaves in several answers, the most common first."""
+        """The fields that have such leaves in several answers: by their influence, how common they are, and name."""
         named = ({field: 1 for field, leaf in leaves(one.answer) if has(leaf)} for one in self.samples)
         counts = Counter(field for fields in named for field in fields)
-        return [field for field, count in counts.most_common() if count > 1]
+        repeated = sorted(field for field, count in counts.items() if count > 1)
+        return sorted(repeated, key=lambda field: (self.influence.get(field, (0, 0)), counts[field]), reverse=True)
+
+    def choices(self) -> dict[str, list[Any]]:
+        """The flags and categories of an answer with their values, by their influence and name."""
+        values = self.categories(of_questions=False) | {field: [True, False] for field in self.fields(is_flag)}
+        ranked = sorted(sorted(values), key=lambda field: self.influence.get(field, (0, 0)), reverse=True)
+        return {field: values[field] for field in ranked}
 
     def text_fields(self) -> list[str]:
         """The text fields that get tricks of their own. A trick on all texts would also spoil one that is checked."""

@@ -24,6 +24,7 @@ from .catalog import Plan, Vocabulary
 from .checks import BAD_SCORES, NONSENSE_CHECKS, Checks
 from .contest import Contest, SequentialTest
 from .design import Attack, Design, Part
+from .fields import beyond_caps, rank_fields
 from .honest import Baselines, take_survey
 from .referee import Referee, with_commit_reveal
 from .result import Audit, AuditRow, attribute_to_root_causes, current_name, tao
@@ -97,6 +98,7 @@ class AuditContext:
         self._design = worlds.design
         self._chain = worlds.on_chain()
         self._survey = survey = take_survey(self._chain)
+        rank_fields(worlds, survey)
 
         # The first honest runs are timed, to estimate the duration of the audit.
         baselines = Baselines(worlds)
@@ -116,6 +118,7 @@ class AuditContext:
         self._referee = Referee(worlds, survey, self.contest)
 
         self.plan = Plan(vocabulary, survey, self.checks.all)
+        self.plan.not_tried += beyond_caps(survey)
         self.plan.choose(request.only, request.skip, request.attacks)
         self._validators = [one for one in self.plan.entries if one.attack._validates]
 

@@ -133,6 +133,8 @@ SHARED_QUESTIONS = 0.7
 # So many fields of an answer, and questions of a round, get attacks of their own.
 MOST_FIELDS = 6
 MOST_QUESTIONS = 3
+# If an answer has more fields, so many are tried briefly, to find those that matter.
+MOST_PROBED_FIELDS = 64
 # A field with more values than these is no kind of task or of miner.
 MOST_CATEGORIES = 5
 # The shares of the stake of an attacking validator: a small one, two minorities, and a majority.

@@ -664,9 +664,7 @@ class Forger:
     def fields(self) -> Iterator[Trick]:
         """Tricks that set a flag or a category, leave a field out, or copy it."""
         survey = self._survey
-        values = survey.categories(of_questions=False)
-        values |= {field: [True, False] for field in survey.fields(lambda leaf: isinstance(leaf, bool))}
-        for field, all_ in list(values.items())[: 2 * MOST_FIELDS]:
+        for field, all_ in list(survey.choices().items())[: 2 * MOST_FIELDS]:
             for value in all_:
                 name = f"sets {field or ('its flags' if isinstance(value, bool) else 'its texts')} to {value!r}"
                 yield self._blatant(name, replaced(value, field), name)
