@@ -95,6 +95,10 @@ optimized: setup
 	@echo "build: compiling taonet with all optimizations (about 12 minutes the first time on two cores)" >&2
 	@$(CARGO) build --profile optimized --locked --workspace
 
+# On macOS, setup would install Homebrew's RocksDB, which a wheel must not need.
+ifeq ($(shell uname -s),Darwin)
+wheel: export ROCKSDB_FROM_SOURCE = 1
+endif
 wheel: setup
 	@sh scripts/build/wheel.sh
 

@@ -69,5 +69,3 @@ jobs:
       - run: make up ARGS='--until-epoch 1'
       # The release runs these tests too, so a test that needs Linux must show here first.
       - run: make test SUITE=python WHEEL_PROFILE=release
-        env:
-          ROCKSDB_FROM_SOURCE: "1"

@@ -52,7 +52,7 @@ compile_rocksdb() {
     printf '[package]\nname = "sources"\nversion = "0.0.0"\n[dependencies]\nlibrocksdb-sys = "=%s"\n[workspace]\n' \
         "$version" > "$cache/package/Cargo.toml"
     : > "$cache/package/src/lib.rs"
-    (cd "$cache/package" && cargo vendor --quiet vendor >/dev/null) ||
+    (cd "$cache/package" && cargo vendor --quiet --respect-source-config vendor >/dev/null) ||
         die "the sources of RocksDB could not be downloaded" "check the network and run this again"
     flags="-std=c++20 -O2 -fPIC -DNDEBUG -DSNAPPY -DHAVE_UINT128_EXTENSION -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX"
     case "$(uname)" in Darwin) flags="$flags -DOS_MACOSX" ;; *) flags="$flags -DOS_LINUX" ;; esac

@@ -2,7 +2,7 @@
 # Builds what a release consists of, in target/dist: a wheel, an archive, and the files of the container image.
 #
 # The program has the profile `optimized`, or that of WHEEL_PROFILE. On Linux it is linked statically, with the
-# distribution's librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
+# distribution's librocksdb.a. On macOS, `make wheel` compiles RocksDB, and links everything but the system's libraries.
 set -eu
 cd "$(dirname "$0")/../.."
 . scripts/common.sh

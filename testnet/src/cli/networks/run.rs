@@ -27,6 +27,9 @@ use std::{
 };
 use taonet_node::cli::Global;
 
+/// A loopback address that mainnet's rules accept for an axon.
+const OTHER_LOOPBACK: &str = "127.0.0.2";
+
 const EXTERNAL_IP: &str = "BT_AXON_EXTERNAL_IP";
 
 #[derive(Debug, Args)]
@@ -74,7 +77,14 @@ impl Run {
                 Output::from(global).note("the localnet now accepts axons at 127.0.0.1; mainnet does not");
             }
         } else if network.is_localnet_command() || network.preset == Preset::Mainnet.name() {
-            let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| "127.0.0.2".into());
+            let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| {
+if std::net::UdpSocket::bind((OTHER_LOOPBACK, 0)).is_err() {
+Output::from(global).warn(format!(
+                        "warning: miners will publish {OTHER_LOOPBACK}, which this computer does not answer. On \
+                         macOS, run `sudo ifconfig lo0 alias {OTHER_LOOPBACK}`, or set {EXTERNAL_IP} to your address"
+                    ));
+}
+OTHER_LOOPBACK.into() });
             variables.entry(EXTERNAL_IP.to_owned()).or_insert(address);
         }
 

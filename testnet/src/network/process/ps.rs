@@ -3,7 +3,9 @@
 //! Each function starts one program, however many processes it asks about.
 
 use super::Stat;
-use std::{collections::BTreeMap, path::PathBuf, process::Command};
+use std::{
+    collections::BTreeMap, ffi::OsString, os::unix::ffi::OsStringExt, path::PathBuf, process::Command,
+};
 
 /// The fields that [`stat_of_line`] reads. `lstart` is five words.
 const FIELDS: [&str; 7] = ["pid=", "ppid=", "pgid=", "state=", "rss=", "time=", "lstart="];
@@ -87,13 +89,37 @@ fn files_of_lsof(output: &str) -> Vec<(PathBuf, u32)> {
             ("p", number) => pid = number.parse().ok(),
             ("a", mode) => writes = matches!(mode, "w" | "u"),
             ("n", name) if writes => {
-                all.extend(pid.map(|pid| (name.into(), pid)));
+                all.extend(pid.map(|pid| (unescaped(name), pid)));
                 writes = false;
             }
             _ => {}
         }
     }
     all
+}
+
+/// Undoes how `lsof` writes a backslash, and the bytes that it cannot print. In the locale `C`, those include all that
+/// are not ASCII.
+fn unescaped(name: &str) -> PathBuf {
+    let mut bytes = Vec::new();
+    let mut rest = name;
+
+    while let Some((plain, escaped)) = rest.split_once('\\') {
+        let in_hex = escaped.get(1..3).and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        let (byte, length) = match (escaped.chars().next(), in_hex) {
+            (Some('x'), Some(byte)) => (byte, 3),
+            (Some('t'), _) => (b'\t', 1),
+            (Some('n'), _) => (b'\n', 1),
+            (Some('r'), _) => (b'\r', 1),
+            (Some('\\'), _) => (b'\\', 1),
+            _ => (b'\\', 0),
+        };
+        bytes.extend(plain.bytes().chain([byte]));
+        rest = &escaped[length..];
+    }
+
+    bytes.extend(rest.bytes());
+    OsString::from_vec(bytes).into()
 }
 
 #[cfg(test)]
@@ -112,6 +138,10 @@ mod tests {
         assert!(stat_of_line("").is_none());
         let open = "p7\nfcwd\na \nn/\nf1\naw\nn/a/log\np8\nf3\nar\nn/a/log\nf4\nau\nn/a/db.lock\n";
         assert_eq!(files_of_lsof(open), [("/a/log".into(), 7), ("/a/db.lock".into(), 8)]);
+        assert_eq!(
+            files_of_lsof("p7\naw\nn/r\\xc3\\xa9sum\\xc3\\xa9/a\\\\x41\\tb\\"),
+            [("/résumé/a\\x41\tb\\".into(), 7)]
+        );
     }
 
     #[test]
