@@ -28,7 +28,14 @@ impl Storm<'_> {
             self.must("kill n0")?;
         }
         self.must(&format!("up -d --name {NAME} --no-sync --blocks manual"))?;
-        self.of_neighbour("dev mine 3")?;
+
+        // A copy lacks the original's guests. If it needs their votes, it rightly refuses to mine.
+        let mining = self.start(&format!("taonet --json -n {NAME} dev mine 3"), Fate::Awaited);
+        let mined = self.finish(mining)?;
+        if !mined.succeeded && mined.result["error"]["name"] != "CannotMine" {
+            return Err(format!("`{}` fails", mined.line));
+        }
+
         let before = self.neighbours_heads()?;
 
         for _ in 0..4 {
