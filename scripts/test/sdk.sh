@@ -4,6 +4,7 @@
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
+# With `unpinned`, some tests run with the newest SDK that pip installs.
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -53,6 +54,17 @@ if [ "$only" = compare ]; then
     exit
 fi
 
+# What must also work with an SDK that is newer than the pinned one.
+for_newest="test_newest_btcli.py test_reverts.py test_own_process.py"
+
+if [ "$only" = unpinned ]; then
+    pip_install "$cache/unpinned" --upgrade bittensor pytest
+    "$cache/unpinned/bin/pip" freeze | grep bittensor >&2
+    # shellcheck disable=SC2086
+    run unpinned $for_newest test_timelocks.py test_in_a_test.py
+    exit
+fi
+
 for tool in 9 10 11 btcli turbobt older subxt javascript; do
     [ "${only:-$tool}" = "$tool" ] || continue
     case $tool in
@@ -60,6 +72,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install sdk-9 bittensor==9.12.2 async-substrate-interface==1.6.4 bittensor-wallet==4.1.1 bt-decode==0.8.0 \
             scalecodec==1.2.12 websockets==17.4 pytest==8.3.5
         run sdk-9 test_sdk_9_10.py test_proxies.py test_in_a_test.py test_calls.py test_dumps.py test_own_process.py
+        run sdk-9 test_reverts.py
         run sdk-9 test_faults.py -k "knows or old_states or next_call or runtime"
         run sdk-9 test_timelocks.py -k "_open or without or leaves" ;;
     10)
@@ -69,7 +82,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
             test_subnet.py test_faults.py test_old_blocks.py
         run sdk-10 test_timelocks.py
         run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py \
-            test_own_process.py ;;
+            test_own_process.py test_reverts.py test_scripts_10.py ;;
     11)
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
@@ -77,9 +90,11 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         run sdk-11 test_timelocks.py
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
             test_calls.py test_fork_check.py test_dumps.py test_own_process.py
+        run sdk-11 test_reverts.py test_unlike_the_template.py
         export NEWEST_SDK="$cache/sdk-11/sdk-11.3.11"
         [ -d "$NEWEST_SDK" ] || pip_install "$cache/sdk-11" --no-deps --target "$NEWEST_SDK" bittensor==11.3.11
-        run sdk-11 test_newest_btcli.py ;;
+        # shellcheck disable=SC2086
+        run sdk-11 -p newest_sdk $for_newest ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

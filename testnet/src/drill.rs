@@ -33,7 +33,11 @@ pub(crate) use long_sleep::LongSleep;
 pub(crate) use trial::{Progress, Subject};
 pub(crate) use verdict::{Finding, Verdict};
 
-use crate::network::{node::system_failure, programs::isolation, waits::outdated_sdk};
+use crate::network::{
+    node::system_failure,
+    programs::isolation,
+    waits::{outdated_sdk, program_warnings},
+};
 use std::{
     num::NonZero,
     rc::Rc,
@@ -172,8 +176,10 @@ impl<F: Fn(Event) + Sync> Drill<F> {
         drop(turn);
 
         let mut trial = trial?;
+        let record = trial.record();
         for warning in
-            outdated_sdk::warnings(trial.record()).into_iter().chain(isolation::warnings(trial.record())?)
+            [outdated_sdk::warnings(record), program_warnings::of(record).await, isolation::warnings(record)?]
+                .concat()
         {
             (self.show)(Event::Warning(warning));
         }

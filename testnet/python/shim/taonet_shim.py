@@ -19,6 +19,8 @@ import taonet_durations
 import taonet_external_ip
 import taonet_finality
 import taonet_pacing
+import taonet_removed
+import taonet_reverts
 import taonet_timelocks
 import taonet_websockets
 from taonet_chains import CHAINS, ShimError
@@ -37,12 +39,15 @@ def patch_clients() -> None:
         CHAINS.note_request(connection, url, request)
         guard.check(url, request)
         taonet_pacing.announce_extrinsics(request)
+        if CHAINS.is_active():
+            taonet_removed.check(request)
 
     apply_patches(taonet_websockets.patches(inspect))
     apply_patches(taonet_timelocks.patches(guard))
     apply_patches(taonet_durations.PATCHES)
     apply_patches(taonet_pacing.PATCHES)
     apply_patches(taonet_finality.PATCHES)
+    apply_patches(taonet_reverts.PATCHES)
     apply_patches(taonet_external_ip.PATCHES)
 
 

@@ -148,6 +148,15 @@ class Timelocks:
                 return None
             raise
 
+    def decrypt_with_signature(self, encrypted_data: bytes, signature_hex: str) -> Any:
+        """Also takes the signature in `Drand.Pulses`, which on taonet is only a hash of the round."""
+        from hashlib import sha384
+
+        served = sha384(b"taonet round %d" % int.from_bytes(encrypted_data[-8:], "little")).hexdigest()
+        return self.real["decrypt_with_signature"](
+            encrypted_data, SIGNATURE if signature_hex == served else signature_hex
+        )
+
     def encrypt_mlkem768(self, pk_bytes: bytes, plaintext: bytes, *values: Any, **named: Any) -> Any:
         """Encrypts for the MEV shield as usual, and remembers the result if one of our ciphertexts is inside.
 
@@ -164,7 +173,6 @@ def patch_timelocks(guard: LeakGuard, module: ModuleType, prefix: str = "") -> N
 
     timelocks = Timelocks(real, guard)
     for name, function in real.items():
-        # `decrypt_with_signature` has no replacement. It is listed so that `Timelocks.decrypt` can call it.
         setattr(module, prefix + name, while_active(getattr(timelocks, name, function), function))
 
 

@@ -261,7 +261,7 @@ class AnyNetwork(ABC):
         return [Payment(**row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:
-        """What each coldkey has paid and earned, by name. After 1,000 blocks, a `Network` needs `--archive`."""
+        """What each coldkey has paid and earned, by name. After a day or so, a `Network` needs `--archive`."""
         rows = (Result(**row) for row in self._pipe.ask("get.results", netuid=self._netuid(netuid)))
         return sorted(rows, key=lambda row: row.name)
 

@@ -396,7 +396,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         # A revert needs all nodes, and only those. A neuron that starts must find the reverted chain.
         bring_back([name for name in lost if name in self._nodes])
         self.remove(*(name for name in now if name not in saved.states))
-        # The SDK remembers nonces and the hashes of blocks, which the revert takes back.
+        # A program for mainnet does not expect the chain to go back, and would keep the scores of the last test.
         dead = self.crashed()
         running = (name for name, state in saved.states.items() if state == "running" and name in saved.neurons)
         stale = [name for name in running if name in dead or saved.neurons[name].get("sdk")]

@@ -15,6 +15,8 @@ def shim_for(environment: Mapping[str, str]) -> Iterator[None]:
     # taonet writes the shim's files into the network's folder, and puts them first on the path of its programs.
     folder = environment["PYTHONPATH"].split(os.pathsep)[0]
     sys.path.append(folder)
+    watched = import_module("taonet_reverts").SHIMS
+    watched.append(folder)
 
     try:
         slot_ms = environment.get("TAONET_TIMELOCK_SLOT_MS")
@@ -22,6 +24,7 @@ def shim_for(environment: Mapping[str, str]) -> Iterator[None]:
         with import_module("taonet_shim").installed(environment["TAONET_SDK_URL"]):
             yield
     finally:
+        watched.remove(folder)
         # The test may have replaced the search path.
         with suppress(ValueError):
             sys.path.remove(folder)

@@ -9,7 +9,7 @@
 //! 2. The weights are *ruined* if a UID has caught up with the best miner that answers, although it was behind before,
 //!    and has no program or misbehaves. One set of sound weights is enough.
 //! 3. At the end of a check, fake miners take the places of the real ones, and must be asked. If they are not, the
-//!    validator is restarted, which shows whether it normally keeps asking miners.
+//!    validator is restarted, which shows whether it normally keeps asking miners. If not, later checks skip this.
 
 use super::{
     fake_miner::{Behavior, FakeMiner},
@@ -200,6 +200,11 @@ pub(super) fn end_others(trial: &Trial<'_>, name: Option<&str>) -> Result<(), Ap
 /// Checks that the validator still asks its miners, by replacing them with fakes that count requests. The real miners
 /// are not started again, so this must be the last step of a check.
 pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    let polls = &trial.subject.polls;
+    if polls.get() == Some(&false) {
+        return Ok(());
+    }
+
     // A miner whose axon is not on this computer cannot be replaced.
     let mut servers = Vec::new();
     for miner in Subnet::of(trial).await?.answering() {
@@ -214,12 +219,16 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
 
     let asked = || servers.iter().map(FakeMiner::asked).sum::<usize>();
     let asks_more_than = async |trial: &mut Trial<'_>, times| {
-        let more = async |_: &Trial| Ok((asked() > times).then_some(()));
+        let more = async |_: &Trial| Ok((asked() > times || polls.get() == Some(&false)).then_some(()));
         trial.expect("a request to a miner", "it sends weights, but has queried no miner", more).await
     };
     let lack = match asks_more_than(trial, 0).await {
         Err(Stop::Failed(lack)) if trial.validator().is_running() => lack,
-        other => return other,
+        other => {
+            return other.inspect(|()| {
+                polls.get_or_init(|| true);
+            });
+        }
     };
 
     // It has asked nobody. That is only a failure if it normally does, which a restart shows.
@@ -243,7 +252,14 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         }
     };
 
-    match asks_again_and_again.await {
+    let found = asks_again_and_again.await;
+    if let Ok(regularly) = found
+        && !*polls.get_or_init(|| regularly)
+    {
+        return Ok(());
+    }
+
+    match found {
         Ok(false) => Ok(()),
         Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it queries them regularly"))),
         Err(Stop::Failed(why)) => {

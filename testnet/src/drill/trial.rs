@@ -69,6 +69,8 @@ pub(crate) struct Subject {
     pub(crate) timeout: Duration,
     /// How many miners of its subnet have an axon, once a network has shown that.
     pub(crate) axons: OnceLock<usize>,
+    /// Whether it queries its miners regularly, once a check has shown that.
+    pub(crate) polls: OnceLock<bool>,
 }
 
 /// What a running check tells the user.
@@ -379,9 +381,16 @@ impl<'d> Trial<'d> {
         Ok(all)
     }
 
-    /// Those of its weights after `height` that the chain has stored, oldest first.
+    /// Those of its weights after `height` that the chain has stored, oldest first. Only the mechanism of the baseline
+    /// counts, because the weights of another cannot be compared with it.
     pub(super) async fn counted(&self, height: u64) -> Result<Vec<Sent>, ApiError> {
-        Ok(self.weight_calls(height).await?.into_iter().filter(|call| call.counted_in.is_some()).collect())
+        let is_comparable = |call: &Sent| {
+            self.baseline_weights.as_ref().is_none_or(|first| first.mechanism() == call.mechanism())
+        };
+
+        let mut calls = self.weight_calls(height).await?;
+        calls.retain(|call| call.counted_in.is_some() && is_comparable(call));
+        Ok(calls)
     }
 
     /// Mines blocks at once. Afterwards no transaction waits that was sent before.

@@ -215,6 +215,11 @@ impl Row {
         Call::is_about_weights(&self.call)
     }
 
+    /// The mechanism of its weights. An opened commit has subtensor's name for it.
+    pub(crate) fn mechanism(&self) -> u64 {
+        self.arguments["mechanism"].as_u64().or(self.arguments["mecid"].as_u64()).unwrap_or(0)
+    }
+
     pub(crate) fn is_in_block(&self) -> bool {
         ![CallOutcome::Refused, CallOutcome::Dropped, CallOutcome::Waiting].contains(&self.result)
     }

@@ -20,6 +20,7 @@ pub(crate) mod block_barrier;
 pub(crate) mod neuron_facts;
 pub(crate) mod on_chain;
 pub(crate) mod outdated_sdk;
+pub(crate) mod program_warnings;
 pub(crate) mod readiness;
 pub(crate) mod refused_weights;
 pub(crate) mod start_order;
@@ -34,7 +35,7 @@ use super::{
     node::request_failure,
     programs::{
         crashes::first_crash,
-        failure::{Diagnosis, of_program},
+        failure::{Diagnosis, last_words, of_program},
         watchdog::{self, Kind},
     },
     stored::record::{NetworkRecord, NeuronRecord},
@@ -300,7 +301,9 @@ impl Wait<'_> {
             (_, true) => (EPOCHS_TO_WEIGHTS * tempo, lack(neuron)),
             (_, false) => (BLOCKS_TO_SERVE, lack(neuron)),
         };
-        self.lacking.get_or_insert_with(|| format!(" waiting for {}, which has {lack}", neuron.name));
+        self.lacking.get_or_insert_with(|| {
+            format!(" waiting for {}, which has {lack}{}", neuron.name, last_words(neuron))
+        });
 
         let limit = self.limit.saturating_add(Duration::from_millis(blocks.saturating_mul(self.slot_ms)));
         let used = self.began.elapsed();

@@ -1,7 +1,7 @@
-"""Runs the btcli of SDK 11.3.11, which `scripts/test/sdk.sh` downloads into the folder that `NEWEST_SDK` names.
+"""Loads SDK 11.3.11, which `scripts/test/sdk.sh` downloads into the folder that `NEWEST_SDK` names.
 
 That release needs a `bittensor-core` that is not published. So its Python code runs on the pinned one, with
-placeholders for the types of keys that the pinned one lacks.
+placeholders for the types of keys that the pinned one lacks. This is a plugin for pytest. As a script, it runs btcli.
 """
 
 import os
@@ -19,6 +19,7 @@ vars(core).update(dict.fromkeys(FUNCTIONS.split()), verify_strict=core.verify)
 vars(core).update(ECDSA_PUBLIC_KEY_LEN=33, ECDSA_SIGNATURE_LEN=65, ED25519_SIGNATURE_LEN=64, SR25519_SIGNATURE_LEN=64)
 
 sys.path.insert(0, os.environ["NEWEST_SDK"])
-btcli = import_module("bittensor.cli.main")
-assert str(btcli.__file__).startswith(sys.path[0])
-sys.exit(btcli.main())
+assert str(import_module("bittensor").__file__).startswith(sys.path[0])
+
+if __name__ == "__main__":
+    sys.exit(import_module("bittensor.cli.main").main())

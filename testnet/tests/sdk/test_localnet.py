@@ -16,6 +16,10 @@ WALLET = "5CiPPseXPECbkjWCa6MnjNokrgYjMqmKndv2rSnekmSK2DjL"
 
 @pytest.fixture
 def port():
+    return free_ports()
+
+
+def free_ports():
     """A free port whose two successors are free too."""
     while True:
         with socket.socket() as first, contextlib.suppress(OSError, OverflowError):

@@ -19,9 +19,9 @@ use crate::{
 };
 use clap::Args;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AccountId, CallError, Code, stricter};
-use taonet_node::{ApiError, Client, find_call};
+use taonet_node::{ApiError, Client, find_call, proto::Production};
 
 /// How many of the newest failed calls get advice of their own. Each costs a few requests to the node.
 const MAX_ADVISED: usize = 20;
@@ -64,7 +64,10 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
         }
     }
 
+    let waiting = why_waiting(session, &calls).await?;
+
     let mut value = json!(calls);
+    value["waiting"] = json!(waiting);
     value["accounts"] = json!(accounts);
     let addresses = calls.calls.iter().flat_map(|row| [&row.account, &row.signer]);
     value["names"] =
@@ -74,9 +77,42 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
 
     let about = |traffic: &Traffic| format!("\nThe program of {}: {traffic}", traffic.name);
     session.output.result(&value, || {
-        text(&calls, &accounts, since, names) + &connection.as_ref().map(about).unwrap_or_default()
+        [vec![text(&calls, &accounts, since, names)], waiting].concat().join("\n")
+            + &connection.as_ref().map(about).unwrap_or_default()
     });
     Ok(())
+}
+
+/// A sentence for each signer whose transactions are waiting.
+async fn why_waiting(session: &Session, calls: &Calls) -> Result<Vec<String>, ApiError> {
+    let client = &session.client;
+    let mut by_signer = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for row in calls.calls.iter().filter(|row| row.result == CallOutcome::Waiting) {
+        by_signer.entry(&row.signer).or_default().insert(&row.transaction);
+    }
+
+    let mut sentences = Vec::new();
+    for (signer, transactions) in by_signer {
+        let account = session.names.account(signer)?;
+        let height = calls.height.min(client.status().await?.height);
+
+        // The nonce from `prepare` comes after all transactions that can run without a gap.
+        let missing = client.prepare(&account).await?.nonce;
+        let ready = missing.saturating_sub(client.at(height).account(&account).await?.nonce);
+
+        let reason = if transactions.len() as u64 > ready {
+            format!(
+                "one with the nonce {missing}, which this node lacks. After a revert, restart a client that counts \
+                 nonces itself"
+            )
+        } else if client.control().await.is_ok_and(|control| control.production() == Production::Manual) {
+            "the next block: taonet dev mine 1".to_owned()
+        } else {
+            "the next block".to_owned()
+        };
+        sentences.push(format!("A transaction of {} waits for {reason}.", session.names.show(&account)));
+    }
+    Ok(sentences)
 }
 
 /// For a call that has failed in its block, says which rate limit has refused it and when it is allowed, or that

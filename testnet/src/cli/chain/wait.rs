@@ -31,7 +31,7 @@ use crate::{
         record::{NetworkRecord, NeuronRecord},
         waits::{
             is_lost,
-            on_chain::open_axon,
+            on_chain::{across_mechanisms, open_axon},
             refused_weights,
             state::{Facts, OnChain},
             wait_report::Awaited,
@@ -264,7 +264,7 @@ impl Goal {
         hotkey: &str,
     ) -> Result<Option<(Value, String)>, ApiError> {
         let on_chain = async || {
-            let metagraph = client.metagraph(netuid).await?;
+            let metagraph = across_mechanisms(client, netuid).await?;
             let neuron = metagraph.neurons.into_iter().find(|neuron| neuron.hotkey == hotkey);
             Ok::<_, ApiError>((metagraph.subnet.unwrap_or_default(), neuron.unwrap_or_default()))
         };

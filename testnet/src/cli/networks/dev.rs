@@ -34,12 +34,18 @@ use crate::{
         record::{Home, NetworkRecord, NodeRecord},
         stored::turn::Turn,
         time::{TimeControl, mode_name, next_epoch},
+        waits::program_warnings,
     },
     screen::Screen,
 };
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use std::{process::ExitCode, sync::Arc, time::Instant};
+use std::{
+    io::{self, IsTerminal},
+    process::ExitCode,
+    sync::Arc,
+    time::Instant,
+};
 use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{
     ApiError,
@@ -357,6 +363,12 @@ async fn mine(
     let MiningRun { mined, minted, mined_s, all_s } =
         while_paused(time_control, async |signals| or_signal(signals, work).await).await?;
 
+    // Only the user at a terminal is told here, because a test mines many times, and is told at its end.
+    if let Some(record) = with_neurons.filter(|_| io::stderr().is_terminal()) {
+        for warning in program_warnings::of(record).await {
+            screen.line(format!("warning: {warning}"));
+        }
+    }
     for absent in time_control.absent() {
         screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
     }

@@ -176,7 +176,7 @@ impl DrillCommand {
             .any(|neuron| neuron.role != VALIDATOR && neuron.netuid == netuid && !neuron.is_idle());
         let axons = if has_miners { OnceLock::new() } else { OnceLock::from(0) };
 
-        Ok(Subject { name, netuid, timeout: self.timeout, options, axons })
+        Ok(Subject { name, netuid, timeout: self.timeout, options, axons, polls: OnceLock::new() })
     }
 
     /// Runs the checks, and passes their events to the monitor.

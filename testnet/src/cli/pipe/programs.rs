@@ -12,7 +12,7 @@ use crate::{
             isolation::{self, file_kinds::CACHE},
         },
         record::NetworkRecord,
-        waits::{IF_IT_SLEEPS, refused_weights, wait_report::Awaited},
+        waits::{IF_IT_SLEEPS, program_warnings, refused_weights, wait_report::Awaited},
     },
 };
 use serde::Deserialize;
@@ -53,7 +53,10 @@ impl Ask {
                     })?;
                     follower.next_block(&record).await?.into()
                 }
-                Ask::Awaited => Awaited::of(&record).await.summary().into(),
+                Ask::Awaited => {
+                    let awaited = Awaited::of(&record).await;
+                    awaited.summary().map(|summary| summary + &awaited.last_words()).into()
+                }
                 Ask::Refused => refused_weights::sentences(&record).await.into(),
                 Ask::Timeout => {
                     let awaited = Awaited::of(&record).await;
@@ -69,7 +72,7 @@ impl Ask {
                     let programs = record.neurons.iter().filter(|neuron| isolation::runs_program(neuron));
                     // `taonet down` follows, and reports a process that does not end.
                     stop_all(&Vec::from_iter(programs.filter_map(|neuron| neuron.process)));
-                    isolation::warnings(&record)?.into()
+                    [isolation::warnings(&record)?, program_warnings::of(&record).await].concat().into()
                 }
             })
         });

@@ -29,7 +29,7 @@ use crate::{
         node::{self, Node},
         plan,
         stored::record::{AccountRecord, NetworkRecord, NeuronRecord},
-        waits::{EPOCHS_TO_WEIGHTS, refused_weights},
+        waits::{EPOCHS_TO_WEIGHTS, program_warnings, refused_weights},
     },
     screen::Screen,
 };
@@ -168,6 +168,8 @@ pub async fn until(
         height = height.max(epoch_height);
     }
 
+    program_warnings::print_new(record, screen).await;
+
     let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
     screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
 
@@ -242,7 +244,7 @@ async fn follow(
 
                 let pays_differently = async || {
                     let neurons = node.client.metagraph(subnet.netuid as u16).await?.neurons;
-                    let paid = neurons.iter().map(|neuron| neuron.incentive).filter(|share| *share > 0);
+                    let paid = neurons.iter().map(best_incentive).filter(|share| *share > 0);
                     Ok(paid.collect::<BTreeSet<_>>().len() > 1)
                 };
                 if epochs_run >= *epochs.end()
@@ -260,6 +262,19 @@ async fn follow(
     Err(node.record.failure("epoch numbers start at 1"))
 }
 
+/// A neuron's incentive in each mechanism.
+fn incentives(neuron: &Neuron) -> &[u32] {
+    if neuron.mechanism_incentives.is_empty() {
+        std::slice::from_ref(&neuron.incentive)
+    } else {
+        &neuron.mechanism_incentives
+    }
+}
+
+fn best_incentive(neuron: &Neuron) -> u32 {
+    incentives(neuron).iter().copied().max().unwrap_or(0)
+}
+
 /// Lists the conditions of a healthy economy that the subnet fails. The module comment describes them.
 fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
     let miners: BTreeMap<&str, &NeuronRecord> = record
@@ -269,7 +284,7 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
         .map(|known| (known.hotkey.as_str(), known))
         .collect();
     let is_miner = |neuron: &&Neuron| miners.contains_key(neuron.hotkey.as_str());
-    let paid = subnet.metagraph.iter().filter(is_miner).map(|neuron| neuron.incentive);
+    let paid = subnet.metagraph.iter().filter(is_miner).map(best_incentive);
     let distinct_incentives: BTreeSet<u32> = paid.filter(|&incentive| incentive > 0).collect();
 
     let mut problems = Vec::new();
@@ -286,7 +301,7 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
     }
 
     // Every custom miner that is meant to work must have earned something.
-    for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
+    for neuron in subnet.metagraph.iter().filter(|neuron| best_incentive(neuron) == 0) {
         if let Some(miner) = miners.get(neuron.hotkey.as_str())
             && miner.program.is_some()
             && !miner.is_idle()
@@ -328,15 +343,17 @@ impl fmt::Display for Report {
             writeln!(f, "subnet {}: price {before:.4} → {after:.4} τ per α", subnet.netuid)?;
 
             let matters = |neuron: &&Neuron| {
-                self.names.contains_key(&neuron.hotkey) || neuron.incentive + neuron.dividends > 0
+                self.names.contains_key(&neuron.hotkey) || best_incentive(neuron) + neuron.dividends > 0
             };
             for neuron in subnet.metagraph.iter().filter(matters) {
                 // The chain stores these shares as fractions of `u16::MAX`.
-                let incentive = f64::from(neuron.incentive) / 65_535.0;
+                let incentive =
+                    incentives(neuron).iter().map(|share| format!("{:.4}", f64::from(*share) / 65_535.0));
+                let incentive = Vec::from_iter(incentive).join(", ");
                 let dividends = f64::from(neuron.dividends) / 65_535.0;
                 let uid = neuron.uid;
                 let name = self.names.get(&neuron.hotkey).unwrap_or(&neuron.hotkey);
-                writeln!(f, "  uid {uid}  incentive {incentive:.4}  dividends {dividends:.4}  {name}")?;
+                writeln!(f, "  uid {uid}  incentive {incentive}  dividends {dividends:.4}  {name}")?;
             }
         }
         Ok(())

@@ -11,7 +11,8 @@ use taonet_node::ApiError;
 impl NetworkRecord {
     /// Whether `taonet localnet` has made this network, which it names after its preset.
     pub(crate) fn is_localnet_command(&self) -> bool {
-        self.preset == Preset::Localnet.name() && self.id == self.preset
+        self.preset == Preset::Localnet.name()
+            && (self.id == self.preset || self.folder().further_localnet().is_set())
     }
 
     /// Lets the network accept loopback addresses from now on. Returns whether it has refused them so far.

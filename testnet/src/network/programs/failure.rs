@@ -97,6 +97,16 @@ pub(crate) fn output(neuron: &NeuronRecord, lines: usize) -> Vec<String> {
     tail(&neuron.log, lines).iter().map(|line| without_colors(line)).collect()
 }
 
+/// The last line that a user's program has logged, as a clause for a line about a wait. It is empty if there is none.
+pub(crate) fn last_words(neuron: &NeuronRecord) -> String {
+    const SEARCHED_LINES: usize = 5;
+
+    let log = if neuron.program.is_some() { output(neuron, SEARCHED_LINES) } else { Vec::new() };
+    let line = latest_run(&log).iter().rfind(|line| !line.trim().is_empty());
+    let line = line.map(|line| line.trim().replace(char::is_control, " "));
+    line.map(|line| format!(" · {}: {line:.200}", neuron.name)).unwrap_or_default()
+}
+
 /// Removes ANSI color codes (`ESC [ numbers m`). The SDK colors its log even in a file.
 pub(crate) fn without_colors(line: &str) -> String {
     let mut parts = line.split("\x1b[");

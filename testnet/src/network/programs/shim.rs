@@ -11,7 +11,7 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 16] = [
+const FILES: [(&str, &str); 18] = [
     ("taonet_stacks.py", include_str!("../../../python/shim/taonet_stacks.py")),
     ("taonet_patches.py", include_str!("../../../python/shim/taonet_patches.py")),
     ("taonet_websockets.py", include_str!("../../../python/shim/taonet_websockets.py")),
@@ -22,6 +22,8 @@ const FILES: [(&str, &str); 16] = [
     ("taonet_durations.py", include_str!("../../../python/shim/taonet_durations.py")),
     ("taonet_finality.py", include_str!("../../../python/shim/taonet_finality.py")),
     ("taonet_external_ip.py", include_str!("../../../python/shim/taonet_external_ip.py")),
+    ("taonet_reverts.py", include_str!("../../../python/shim/taonet_reverts.py")),
+    ("taonet_removed.py", include_str!("../../../python/shim/taonet_removed.py")),
     ("taonet_shim.py", include_str!("../../../python/shim/taonet_shim.py")),
     ("taonet_failures.py", include_str!("../../../python/shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../python/shim/taonet_sleeps.py")),

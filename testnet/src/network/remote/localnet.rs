@@ -7,6 +7,7 @@
 //!
 //! Rules:
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
+//!    Only if it is running on other ports, a second one starts beside it, and is named after its port.
 //! 2. If one of the first two ports is taken, the start fails, because the clients know no other. The third port is
 //!    served if it is free.
 //! 3. Like the image, a start replaces the last chain unless it continues it. That chain goes to the trash. A network
@@ -66,21 +67,34 @@ pub(crate) struct Started {
 
 /// Starts the node, and waits until it answers. The folder stays when the network stops.
 pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
-    let refuse = |sentence, remedy| {
+    let refuse = |sentence: &str, remedy: &str| {
         Err(ApiError::named(Code::InvalidArgument, ErrorName::CommandFailed, sentence, remedy))
     };
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
 
+    // Jobs that start together must see each other.
+    fs::create_dir_all(home.path()).map_err(|error| planning_error(home, &error))?;
+    let choosing =
+        fs::File::create(home.folder().localnet_lock()).map_err(|error| planning_error(home, &error))?;
+    choosing.lock().map_err(unwritable)?;
+
+    let records = home.records();
+    let url = format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port);
+    let id = name(&records, &url, choices.port);
+
     // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
-    let (mut record, unfinished) = match home.records().into_iter().find(|record| record.id == ID) {
+    let (mut record, unfinished) = match records.into_iter().find(|record| record.id == id) {
         Some(last) if last.is_running() => {
-            return refuse("the localnet is already running", "Stop it with: taonet down --keep localnet");
+            return refuse(
+                "the localnet is already running",
+                &format!("Choose another --port, or stop it with: taonet down --keep {id}"),
+            );
         }
         // Only a network that `taonet up` has made under a name has this file.
         Some(last) if !choices.continues && last.folder().creation_options().exists() => {
             return refuse(
-                "`taonet up` has made a network named localnet, which this command would delete",
-                "If you no longer need it, delete it with: taonet down localnet",
+                &format!("`taonet up` has made a network named {id}, which this command would delete"),
+                &format!("If you no longer need it, delete it with: taonet down {id}"),
             );
         }
         Some(last) if choices.continues && last.slot_ms != slot_ms => {
@@ -104,7 +118,10 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
             }
 
             let (record, lock) =
-                create(home, slot_ms, choices.runtime).map_err(|error| planning_error(home, &error))?;
+                create(home, &id, slot_ms, choices.runtime).map_err(|error| planning_error(home, &error))?;
+            if id != ID {
+                record.folder().further_localnet().set().map_err(unwritable)?;
+            }
             (record, Some(lock))
         }
     };
@@ -126,19 +143,38 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     let is_new = unfinished.is_some();
     let addresses = addresses(choices);
     node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices)).map_err(unwritable)?;
-    record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
+    record.nodes[0].substrate = Some(url);
 
     let started = node::start(record, &record.nodes[0]);
     record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
     record.write().map_err(unwritable)?;
-    drop(unfinished);
+    drop((unfinished, choosing));
 
     network.nodes.push(node::connect(&network.record.nodes[0]).await?);
     Ok(Started { network, is_new, ports: addresses.iter().map(SocketAddr::port).collect() })
 }
 
+/// The name of the localnet that serves `url`. A port that has had its own folder keeps it.
+fn name(records: &[NetworkRecord], url: &str, port: u16) -> String {
+    let of_port = format!("{ID}-port-{port}");
+    let serves_others = |record: &NetworkRecord| {
+        record.is_running() && record.nodes.iter().all(|node| node.substrate.as_deref() != Some(url))
+    };
+
+    if records.iter().any(|record| record.id == of_port || record.id == ID && serves_others(record)) {
+        of_port
+    } else {
+        ID.to_owned()
+    }
+}
+
 /// Writes the folder of a new localnet. Also returns the lock that marks the folder as unfinished.
-fn create(home: &Home, slot_ms: u64, runtime: Option<&Runtime>) -> io::Result<(NetworkRecord, fs::File)> {
+fn create(
+    home: &Home,
+    id: &str,
+    slot_ms: u64,
+    runtime: Option<&Runtime>,
+) -> io::Result<(NetworkRecord, fs::File)> {
     let options = Options {
         preset: Preset::Localnet,
         slot_ms: Some(slot_ms),
@@ -147,7 +183,7 @@ fn create(home: &Home, slot_ms: u64, runtime: Option<&Runtime>) -> io::Result<(N
         ..Options::default()
     };
 
-    let mut genesis = Genesis::localnet_image(ID.to_owned(), 1, slot_ms)
+    let mut genesis = Genesis::localnet_image(id.to_owned(), 1, slot_ms)
         .with_runtime(runtime.unwrap_or(Runtime::FIRST))
         .with_revision(Revision::LATEST);
     genesis.params.insert("loopback_axons".to_owned(), false.into());

@@ -114,6 +114,11 @@ impl HomeDir {
         self.0.join("saved.files")
     }
 
+    /// Locked while `taonet localnet` chooses its folder and starts its node.
+    pub(crate) fn localnet_lock(&self) -> PathBuf {
+        self.0.join("localnet.lock")
+    }
+
     /// The Python shim for programs that belong to no network.
     pub(crate) fn shim(&self) -> PathBuf {
         self.0.join(SHIM)
@@ -175,7 +180,7 @@ impl NetworkDir {
         self.0.join("removed.txt")
     }
 
-    /// The highest branch number that a revert or a recovery has used.
+    /// The highest branch number that a revert or a recovery has used. The shim watches it (`taonet_reverts.py`).
     pub(crate) fn last_branch(&self) -> PathBuf {
         self.0.join("last-branch")
     }
@@ -183,6 +188,11 @@ impl NetworkDir {
     /// Which command has switched to manual blocks, and the mode that it will set at its end.
     pub(crate) fn block_hold(&self) -> PathBuf {
         self.0.join("held.json")
+    }
+
+    /// Says that `taonet localnet` has made this network beside another localnet.
+    pub(crate) fn further_localnet(&self) -> Marker {
+        Marker(self.0.join(".further-localnet"))
     }
 
     /// The address of `--listen`.
@@ -417,6 +427,11 @@ impl NeuronDir {
     /// The subnet's `weights_version_key` when the validator started.
     pub(crate) fn version_key_at_start(&self) -> PathBuf {
         self.0.join("started.json")
+    }
+
+    /// The storage items that the program has read although mainnet has removed them, one on each line.
+    pub(crate) fn removed_storage(&self) -> PathBuf {
+        self.0.join("removed-storage")
     }
 
     /// The name of the program's SDK, if that is too old for mainnet.

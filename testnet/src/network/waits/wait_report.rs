@@ -7,7 +7,7 @@
 use super::{
     lack,
     neuron_facts::{Look, has_submitted},
-    outdated_sdk, refused_weights,
+    program_warnings, refused_weights,
     state::{Lack, OnChain},
     weight_rules,
 };
@@ -16,7 +16,10 @@ use crate::{
         health::node_requests::ANSWER_TIMEOUT,
         neurons::VALIDATOR,
         node::NodeState,
-        programs::{failure::of_program, watchdog},
+        programs::{
+            failure::{last_words, of_program},
+            watchdog,
+        },
         stored::record::{NetworkRecord, NeuronRecord},
     },
     screen::Screen,
@@ -147,6 +150,12 @@ impl Awaited {
         }
     }
 
+    /// What the likeliest program has logged last, to follow the summary.
+    pub(crate) fn last_words(&self) -> String {
+        let suspect = self.suspects.first().filter(|_| !self.missing.is_empty());
+        suspect.map(|(neuron, _)| last_words(neuron)).unwrap_or_default()
+    }
+
     /// Whether the likeliest cause is a validator.
     pub(crate) fn has_validator(&self) -> bool {
         self.suspects.first().is_some_and(|(neuron, _)| neuron.role == VALIDATOR)
@@ -180,15 +189,17 @@ pub(crate) async fn saying<T>(
     let say = async {
         loop {
             sleep(NOTICE_INTERVAL).await;
-            let summary = Awaited::of(record).await.summary().unwrap_or_else(|| "its next block".into());
-            screen.progress(&format!(" waiting for {summary} · {:.0} s", screen.seconds()));
+            let awaited = Awaited::of(record).await;
+            let summary = awaited.summary().unwrap_or_else(|| "its next block".into());
+            screen.progress(&format!(
+                " waiting for {summary} · {:.0} s{}",
+                screen.seconds(),
+                awaited.last_words()
+            ));
         }
     };
     let done = tokio::select! { done = work => done, never = say => never };
 
-    for warning in outdated_sdk::warnings(record) {
-        screen.end_status();
-        Screen::new(false).line(format!("warning: {warning}"));
-    }
+    program_warnings::print_new(record, screen).await;
     done
 }

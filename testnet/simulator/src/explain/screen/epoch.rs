@@ -550,9 +550,11 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
             if support >= kappa { "≥ κ".into() } else { String::new() },
             share(weight.clipped),
             share(voter.vote * weight.clipped),
+            epoch.block.saturating_sub(voter.last_update).to_string(),
         ]);
     }
-    page.table(INDENT, ["VALIDATOR", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
+    page.table(INDENT, ["VALIDATOR", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK", "AGE"], &rows);
+    page.step("", "AGE is the number of blocks since the validator set its weights");
 
     let consensus = share(neuron.consensus);
     let kappa = percent(kappa);

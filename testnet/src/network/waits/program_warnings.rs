@@ -1,0 +1,82 @@
+//! Warns about programs that run without an error, but would not do the same on mainnet.
+
+use super::outdated_sdk;
+use crate::{
+    network::{
+        health::node_requests::in_time,
+        neurons::VALIDATOR,
+        stored::record::{NetworkRecord, NeuronRecord},
+    },
+    screen::Screen,
+};
+use std::{
+    collections::BTreeSet,
+    sync::{Mutex, PoisonError},
+};
+use taonet_node::{ApiError, Client, files};
+
+/// The warnings about what the programs have done so far. What no node answers is left out.
+pub(crate) async fn of(record: &NetworkRecord) -> Vec<String> {
+    let programs = record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle());
+    let mut warnings = Vec::from_iter(programs.clone().filter_map(removed_storage));
+
+    let Some(node) = record.nodes.iter().find(|node| node.is_running()) else { return warnings };
+    for validator in programs.filter(|neuron| neuron.role == VALIDATOR) {
+        let asked = async { weight_for_itself(&node.connect().await?, validator).await };
+        let Ok(warning) = in_time(&node.name, Box::pin(asked)).await else { break };
+        warnings.extend(warning);
+    }
+    warnings
+}
+
+/// Prints those warnings, and those about outdated SDKs, unless this command has printed them already.
+pub(crate) async fn print_new(record: &NetworkRecord, screen: &mut Screen) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+    for warning in [outdated_sdk::warnings(record), of(record).await].concat() {
+        if PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(warning.clone()) {
+            screen.end_status();
+            Screen::new(false).line(format!("warning: {warning}"));
+        }
+    }
+}
+
+/// The shim notes such reads (`taonet_removed.py`).
+fn removed_storage(neuron: &NeuronRecord) -> Option<String> {
+    let text = files::read_own(&neuron.folder().removed_storage()).ok().filter(|text| !text.is_empty())?;
+    let items = Vec::from_iter(BTreeSet::from_iter(text.lines())).join(", ");
+
+    Some(format!(
+        "{} reads {items:.300}, which mainnet has removed; upgrade the SDK, or read something else",
+        neuron.name
+    ))
+}
+
+async fn weight_for_itself(client: &Client, validator: &NeuronRecord) -> Result<Option<String>, ApiError> {
+    let metagraph = client.metagraph(validator.netuid).await?;
+    let subnet = metagraph.subnet.unwrap_or_default();
+
+    // The owner's weight for itself counts.
+    let own = metagraph.neurons.iter().find(|neuron| neuron.hotkey == validator.hotkey);
+    let Some(uid) = own.filter(|own| own.hotkey != subnet.owner_hotkey).map(|own| own.uid) else {
+        return Ok(None);
+    };
+
+    for mechanism in (0..).take(subnet.mechanism_split.len().max(1)) {
+        let rows = client.weights(validator.netuid, mechanism, Some(uid as u16)).await?.rows;
+        let mut weights = rows.iter().flat_map(|row| row.uids.iter().zip(&row.values));
+
+        if weights.any(|(rated, weight)| *rated == uid && *weight > 0) {
+            let mut warning = format!(
+                "{} gives weight to its own UID {uid}, and the chain drops that weight",
+                validator.name
+            );
+            if uid == 0 {
+                warning += ". On mainnet, UID 0 is the owner's. To burn to it, add this miner to the network file: \
+                            { name = \"owner\", uid = 0, command = false }";
+            }
+            return Ok(Some(warning));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,57 @@
+"""A client that stays connected keeps working after a revert, with SDK 9, 10 and 11."""
+
+import asyncio
+import sys
+from importlib import import_module
+from importlib.metadata import version
+from pathlib import Path
+
+import bittensor as bt
+import pytest
+
+sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
+package = import_module("taonet")
+
+IS_11 = int(version("bittensor").split(".")[0]) >= 11
+MINERS = [{"name": name, "command": False} for name in ("ann", "ben")]
+
+
+@pytest.fixture
+def net():
+    with package.Taonet() as taonet:
+        yield taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "any", "miners": MINERS}]})
+
+
+def transfer(client, net, tao):
+    wallet, to = net.wallet("ann"), net["ben"].coldkey
+    if IS_11:
+        return client.execute(bt.Transfer(dest_ss58=to, amount_tao=tao), wallet)
+    return client.transfer(wallet, to, bt.Balance.from_tao(tao))
+
+
+def test_an_async_client(net):
+    async def main():
+        async with (bt.Subtensor if IS_11 else bt.AsyncSubtensor)(net.sdk_url) as client:
+            for tao in 1, 2:
+                for _ in range(3):
+                    await asyncio.wait_for(transfer(client, net, tao), 60)
+                assert net.balance("ben") == before + 3 * tao
+                net.revert("start")
+
+    before = net.balance("ben")
+    net.checkpoint("start")
+    asyncio.run(main())
+
+
+def test_a_blocking_client(net):
+    before = net.balance("ben")
+    net.checkpoint("start")
+
+    with bt.Subtensor(net.sdk_url) as client:
+        for tao in 1, 2, 3:
+            for _ in range(3):
+                transfer(client, net, tao)
+            assert net.balance("ben") == before + 3 * tao
+            if not IS_11:
+                assert client.get_balance(net["ben"].coldkey, block=net.height).tao == before + 3 * tao
+            net.run("dev", "revert", "start")
