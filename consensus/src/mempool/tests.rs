@@ -270,7 +270,7 @@ fn invalid_transactions_are_refused() {
     assert_eq!(pool.insert(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
     assert_eq!(pool.insert(&state, 51, good.clone()), Err(refused(InvalidTransaction::Expired(50))));
     assert_eq!(
-        pool.insert(&state, 1, transfer(&genesis, 0, 65, 0)),
+        pool.insert(&state, 1, transfer(&genesis, 0, 1_025, 0)),
         Err(refused(InvalidTransaction::NonceAhead(0)))
     );
     assert_eq!(pool.insert(&state, 1, good.clone()), Ok(good.id()));

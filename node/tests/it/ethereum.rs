@@ -238,7 +238,7 @@ async fn a_refused_transaction_has_the_words_of_go_ethereum() {
     assert_eq!((&waiting["nonce"], waiting.get("blockHash")), (&json!("0x1"), Some(&Value::Null)));
     let table = [
         (signed(1, |message| message.value = 1), "replacement transaction underpriced"),
-        (signed(1_000, |_| {}), "nonce too high"),
+        (signed(2_000, |_| {}), "nonce too high"),
         (
             signed(0, |message| message.value = 100 * GWEI * GWEI),
             "insufficient funds for gas * price + value",

@@ -120,7 +120,7 @@ async fn wrong_transactions_are_refused_each_with_its_reason() {
             made_wrong(&client, |tx| tx.proof = Proof::Signature(Signature([7; 64]))).await,
         ),
         ("NonceUsed", Code::InvalidArgument, made_wrong(&client, resigned(|body| body.nonce = 0)).await),
-        ("NonceAhead", Code::InvalidArgument, made_wrong(&client, resigned(|body| body.nonce = 1_000)).await),
+        ("NonceAhead", Code::InvalidArgument, made_wrong(&client, resigned(|body| body.nonce = 2_000)).await),
         (
             "WrongNetwork",
             Code::InvalidArgument,

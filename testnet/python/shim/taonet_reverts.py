@@ -1,7 +1,7 @@
 """Makes the SDK forget its nonces and block hashes after a revert, which no real chain does to a final block.
 
 Every revert and recovery writes a new number into the network's file `last-branch`. Each method that answers from a
-cache first compares that file with what its object has seen. This sends no request, which an injected fault would count.
+cache first compares that file with what its object has seen. A request would count against injected limits.
 """
 
 from __future__ import annotations

@@ -384,6 +384,7 @@ fn a_purchase_and_its_epochs_are_explained_after_the_blocks_around_them_are_gone
     assert!(!early.contains("expired"), "{early}");
     let rows = net.says("history m2 --csv", &["received"]);
 
+    net.run("dev set-param tempo 360 -u 1");
     net.says("dev warp --blocks 12700", &["the weights of val-a have expired"]);
     net.refuses("query block 33", &["no longer kept", "no transaction"]);
     net.says("calls //Dave", &["add_stake", "The record begins at block 1."]);

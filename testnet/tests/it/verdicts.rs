@@ -402,7 +402,7 @@ fn a_node_that_has_banned_its_peer_is_cut_off() {
     let net = Net::up("--bare --blocks instant --nodes 1");
     net.run("net add");
     net.run("net kill n1");
-    net.run("dev mine 12000");
+    net.run("dev mine 12300");
     // The other node has pruned the next blocks, and offers a snapshot of a chain that this one does not trust.
     let distrust = format!("trust = \"1:{}\"\nname =", "ab".repeat(32));
     fs::remove_dir_all(net.file("n1/db")).expect("removed");

@@ -258,9 +258,9 @@ def test_the_alpha_of_a_hotkey_at_the_last_epoch_stays_until_the_next(start):
     assert alpha() == alpha("TotalHotkeyAlpha") != first == alpha(block=between)
 
     network.taonet("dev set-param 1 tempo 5000")
-    network.taonet("dev mine 1100")
-    key = substrate.create_storage_key("SubtensorModule", "TotalHotkeyAlphaLastEpoch", [hotkey, 1]).to_hex()
-    assert "no longer has" in post(network, "state_getStorage", [key])["message"]
+    last = alpha()
+    network.taonet("dev mine 1200")
+    assert alpha() == last
 
 
 def test_delegates_come_in_the_order_of_their_storage(start):

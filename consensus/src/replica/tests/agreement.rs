@@ -151,7 +151,7 @@ fn submitted_transactions_are_sent_on_or_refused() {
     let mut forged = Transaction::sign(&alice, body.clone());
     forged.proof = Proof::Signature(Signature([1; 64]));
     assert_eq!(node.receive(1, Message::Transaction(forged)), Acceptance::Reject(Misbehavior::Transaction));
-    body.nonce = 1_000;
+    body.nonce = 2_000;
     assert_eq!(node.receive(1, Message::Transaction(Transaction::sign(&alice, body))), Acceptance::Ignore);
 }
 
