@@ -37,8 +37,8 @@ use taonet_chain::{
         Form, calls,
         codec::Encode,
         scale_info::{
-            Field, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant, TypeInfo,
-            Variant, form::PortableForm, meta_type,
+            Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
+            TypeInfo, Variant, form::PortableForm, meta_type,
         },
         wraps_balances,
     },

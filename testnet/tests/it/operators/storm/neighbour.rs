@@ -32,7 +32,9 @@ impl Storm<'_> {
         // A copy lacks the original's guests. If it needs their votes, it rightly refuses to mine.
         let mining = self.start(&format!("taonet --json -n {NAME} dev mine 3"), Fate::Awaited);
         let mined = self.finish(mining)?;
-        if !mined.succeeded && mined.result["error"]["name"] != "CannotMine" {
+        let lacks_guests = !self.colleagues.is_empty()
+            && ["CannotMine", "NoQuorum"].iter().any(|name| mined.result["error"]["name"] == *name);
+        if !mined.succeeded && !lacks_guests {
             return Err(format!("`{}` fails", mined.line));
         }
 
