@@ -386,7 +386,7 @@ fn write(
     }
 
     fs::write(NetworkDir::at(dir).genesis(), genesis.to_toml())?;
-    GenesisSummary::store(&NetworkDir::at(dir), &genesis)?;
+    GenesisSummary::store(&NetworkDir::at(dir), genesis)?;
 
     let mut nodes = Vec::new();
     for index in 0..options.node_count() {
