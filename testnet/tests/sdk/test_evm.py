@@ -3,12 +3,15 @@
 import json
 import re
 from fnmatch import fnmatchcase
+from functools import partial
 
 import eth_abi
 import pytest
+import test_localnet
 from bittensor.evm.precompiles import PRECOMPILES
 from bittensor.evm.rpc import EvmRpc, EvmRpcError
 from conftest import BOOK
+from eth_account import Account
 from eth_utils import function_abi_to_4byte_selector, get_abi_input_types, get_abi_output_types
 
 
@@ -69,3 +72,21 @@ def test_btcli_finds_the_evm_and_sets_it_up(btcli):
     assert json.loads(btcli("evm doctor --json"))["chain id"] == 42
     btcli("evm setup-localnet --yes")
     assert json.loads(btcli("evm doctor --json"))["chain id"] == 945
+
+
+def test_a_log_and_its_receipt_outlive_the_empty_blocks(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant")
+    ask = partial(test_localnet.ask, network.url.rpartition(":")[2])
+
+    # The constructor only emits a log.
+    fields = {"data": "0x60006000a0", "gas": 100_000, "gasPrice": ask("eth_gasPrice"), "chainId": ask("eth_chainId")}
+    key = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
+    signed = Account.sign_transaction(fields | {"nonce": 0}, key)
+    sent = ask("eth_sendRawTransaction", signed.raw_transaction.to_0x_hex())
+    network.taonet("dev mine 1")
+    receipt = ask("eth_getTransactionReceipt", sent)
+
+    network.taonet("dev mine 13000")
+    assert ask("eth_getTransactionReceipt", sent) == receipt
+    for blocks in {"fromBlock": "0x0"}, {"blockHash": receipt["blockHash"]}:
+        assert ask("eth_getLogs", blocks) == receipt["logs"] != []

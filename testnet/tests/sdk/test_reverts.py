@@ -1,6 +1,7 @@
 """A client that stays connected keeps working after a revert, with SDK 9, 10 and 11."""
 
 import asyncio
+import subprocess
 import sys
 from importlib import import_module
 from importlib.metadata import version
@@ -8,6 +9,7 @@ from pathlib import Path
 
 import bittensor as bt
 import pytest
+from conftest import PATH
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 package = import_module("taonet")
@@ -55,3 +57,17 @@ def test_a_blocking_client(net):
             if not IS_11:
                 assert client.get_balance(net["ben"].coldkey, block=net.height).tao == before + 3 * tao
             net.run("dev", "revert", "start")
+
+
+if IS_11:
+
+    def test_the_generated_validator(tmp_path):
+        subprocess.run(["taonet", "init", "--python", "--sdk", tmp_path / "mine"], check=True)
+
+        with package.Taonet(tmp_path / "mine") as taonet:
+            net = taonet.up("subnet.toml", env={"PATH": PATH})
+            net.checkpoint("start")
+            net.epochs(2)
+            net.revert("start")
+            net.epochs(3)
+            assert net["smart"].incentive > net["lazy"].incentive

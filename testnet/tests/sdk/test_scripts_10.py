@@ -124,6 +124,29 @@ def test_a_thousand_transactions_of_one_account_all_arrive(start):
     assert "the nonce 1000" in network.taonet("calls sdk://Bob")["waiting"][0]
 
 
+def test_stakes_that_are_sent_together_all_arrive(start, tmp_path):
+    network = start("--bare", "--nodes", "1", "--blocks", "manual")
+    network.taonet(f"dev fund {ZED.ss58_address} 1000")
+    hotkey = network.taonet("query metagraph 1")["neurons"][0]["hotkey"]
+    wallet = bt.Wallet(path=str(tmp_path))
+    wallet.set_coldkey(ZED, encrypt=False)
+    wallet.set_coldkeypub(ZED)
+
+    async def stake():
+        async with bt.AsyncSubtensor(network.url) as client:
+            no_wait = {"wait_for_inclusion": False, "wait_for_finalization": False}
+            calls = (client.add_stake(wallet, 0, hotkey, bt.Balance.from_tao(1), **no_wait) for _ in range(101))
+            return await asyncio.gather(*calls)
+
+    # The SDK writes each nonce back into its cache, so concurrent calls may get the same one. Any node refuses that.
+    errors = [answer.message for answer in asyncio.run(stake()) if not answer.success]
+    assert set(errors) <= {"Subtensor returned: Priority is too low"}
+
+    network.taonet("dev mine 3")
+    calls = network.taonet(f"calls {ZED.ss58_address} --last 200")["calls"]
+    assert sum(call["result"] == "executed" for call in calls) == 101 - len(errors)
+
+
 def test_two_localnets_run_side_by_side(run, port, tmp_path):
     with run():
         other = test_localnet.free_ports()

@@ -36,6 +36,18 @@ def test_up_sees_the_miners_earn_and_warns_about_what_mainnet_would_do(folder):
         assert phrase in " ".join(done.stdout.split())
 
 
+def test_a_wait_shows_the_last_line_of_the_program(folder):
+    (folder / "validator.py").write_text("import signal; print('the owner has no UID', flush=True); signal.pause()")
+
+    command = ["taonet", "up", "--setup", folder / "subnet.toml"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as up:
+        try:
+            assert any("judge: the owner has no UID" in line for line in up.stdout)
+        finally:
+            up.terminate()
+            up.communicate()
+
+
 def test_half_is_burned_before_and_after_a_revert(folder):
     with package.Taonet(folder) as taonet:
         net = taonet.up("subnet.toml")
