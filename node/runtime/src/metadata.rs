@@ -296,7 +296,7 @@ mod tests {
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "46213da5841eff4a 4582d1bcababb8f0", "{help}");
+        assert_eq!(hash.join(" "), "0be65f9da3cae8e5 1e3626a99c472a64", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

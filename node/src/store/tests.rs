@@ -26,13 +26,13 @@ pub(super) fn vote(round: u32) -> WalEntry {
 }
 
 /// A directory with a store, and the same chain in memory.
-pub(super) struct Fixture {
+pub(crate) struct Fixture {
     pub(super) dir: tempfile::TempDir,
     pub(super) chain: MemoryChain,
 }
 
 impl Fixture {
-    pub(super) fn new() -> Fixture {
+    pub(crate) fn new() -> Fixture {
         let dir = tempfile::tempdir().expect("a folder");
         Fixture { dir, chain: MemoryChain::new(&genesis("store-test")).expect("a genesis") }
     }
@@ -45,12 +45,12 @@ impl Fixture {
         self.open_with(History::Archive).expect("a store")
     }
 
-    pub(super) fn open_with(&self, history: History) -> Result<RocksStore, Error> {
+    pub(crate) fn open_with(&self, history: History) -> Result<RocksStore, Error> {
         RocksStore::open(&self.database(), &genesis("store-test"), history)
     }
 
     /// Builds a block that contains one transfer, and commits it to both the store and the in-memory chain.
-    pub(super) fn commit(&mut self, store: &mut RocksStore, log: &[WalEntry]) -> CommittedBlock {
+    pub(crate) fn commit(&mut self, store: &mut RocksStore, log: &[WalEntry]) -> CommittedBlock {
         let transfer = self.transfer();
         let (block, outcome) = self.chain.produce(vec![transfer]);
         let height = block.header.height;

@@ -139,14 +139,17 @@ impl Index {
         }
 
         let mut found = self.transactions(account, blocks).take(count).count();
-        while found < count && self.first > *blocks.start() && self.add_earlier_block(view)? {
-            if blocks.contains(&self.first) {
-                found += self.transactions(account, &(self.first..=self.first)).count();
-            }
-
+        while found < count && self.first > *blocks.start() {
             if self.only.is_none() && self.entries.len() >= MAX_MARKS {
                 self.only = Some(*account);
                 self.entries.retain(|(other, ..), _| other == account);
+            }
+            if !self.add_earlier_block(view)? {
+                break;
+            }
+
+            if blocks.contains(&self.first) {
+                found += self.transactions(account, &(self.first..=self.first)).count();
             }
         }
         Ok(())
@@ -284,4 +287,25 @@ fn entry_of(event: &Event) -> Option<(AccountId, Entry)> {
         }
         _ => return None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::{History, tests::Fixture};
+
+    #[test]
+    fn a_full_index_goes_on_for_the_account_that_is_asked_about() {
+        let mut fixture = Fixture::new();
+        let mut store = fixture.open_with(History::Archive).expect("a store");
+        let blocks = [(); 3].map(|()| fixture.commit(&mut store, &[]).block);
+        let account = blocks[0].transactions[0].body.signer;
+
+        let others = (0..).take(MAX_MARKS).map(|place| ((AccountId([1; 32]), 3, place), Entry::Transaction));
+        let mut index =
+            Index { first: 3, last: 3, id: blocks[2].id(), only: None, entries: others.collect() };
+        store.reader().read(|view| index.cover(view, &account, &(0..=2), 9)).expect("readable");
+
+        assert_eq!(Vec::from_iter(index.transactions(&account, &(0..=2))), [(2, 0), (1, 0)]);
+    }
 }
