@@ -279,7 +279,7 @@ def test_a_long_wait_speaks_although_pytest_captures_the_output(pytester):
     """)
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(passed=1)
-    result.stderr.fnmatch_lines(["taonet: after * s, the network still waits for the weights of judge"])
+    result.stderr.fnmatch_lines(["taonet: after * s, the network still waits for the weights of judge · judge: *"])
 
 
 def test_only_the_long_sleeps_of_the_program_itself_are_shortened(taonet):
