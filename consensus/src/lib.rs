@@ -111,11 +111,11 @@ pub enum Error {
     /// The transaction is already in the mempool.
     #[error("the transaction is already waiting for a block")]
     Known,
-    /// The account already has [`mempool::MAX_PER_ACCOUNT`] waiting transactions, or the new transaction may not
+    /// The account already has too many waiting transactions, or the new transaction may not
     /// replace the waiting one with the same nonce.
     #[error(
         "the account already has {most} waiting transactions, or has one with the same nonce",
-        most = mempool::MAX_PER_ACCOUNT
+        most = mempool::MAX_QUEUE_LENGTH
     )]
     AccountFull,
     /// The mempool is full, and no waiting transaction ranks lower.

@@ -78,7 +78,11 @@ pub const MAX_TRANSACTIONS: usize = 20_000;
 pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// The maximum number of waiting transactions of one account: enough for several calls on every subnet.
-pub const MAX_PER_ACCOUNT: usize = 1_024;
+#[doc(hidden)]
+pub const MAX_QUEUE_LENGTH: usize = 1_024;
+
+/// The number of transactions that one account can send in a single request. More can wait in the mempool.
+pub const MAX_PER_ACCOUNT: usize = 64;
 
 /// The maximum number of accounts that a nearly full mempool checks again after a block. That is the whole
 /// pool if each account has 64 transactions or more.
@@ -470,7 +474,7 @@ impl Mempool {
             // The account's other transactions will be dropped, so their fees do not count.
             _ if is_preempting => return Ok(()),
             Some(replaced) => entry.outbids(replaced),
-            None => queue.entries.len() < MAX_PER_ACCOUNT,
+            None => queue.entries.len() < MAX_QUEUE_LENGTH,
         };
         if !has_place {
             return Err(Error::AccountFull);

@@ -82,11 +82,11 @@ fn waiting_transactions_of_a_thief_cannot_keep_out_a_freeze() {
     let mut forged = freeze.clone();
     forge(&mut forged);
     for first in [0, 1] {
-        let mut pool = bounded(MAX_PER_ACCOUNT, MAX_BYTES);
-        for nonce in (first..).take(MAX_PER_ACCOUNT) {
+        let mut pool = bounded(MAX_QUEUE_LENGTH, MAX_BYTES);
+        for nonce in (first..).take(MAX_QUEUE_LENGTH) {
             pool.insert(&state, 1, transfer(&genesis, 0, nonce, 9)).expect("it is valid");
         }
-        assert!(pool.insert(&state, 1, forged.clone()).is_err() && pool.len() == MAX_PER_ACCOUNT);
+        assert!(pool.insert(&state, 1, forged.clone()).is_err() && pool.len() == MAX_QUEUE_LENGTH);
         assert_eq!(pool.insert(&state, 1, freeze.clone()), Ok(freeze.id()));
         assert_eq!(pool.insert(&state, 1, transfer(&genesis, 0, 0, 900)), Err(Error::AccountFull));
         assert_eq!(offered(&mut pool, &state, 1), std::slice::from_ref(&freeze));
@@ -293,13 +293,13 @@ fn a_tenth_more_replaces() {
 fn transactions_per_account_are_limited() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
-    for nonce in 0..MAX_PER_ACCOUNT as u64 {
+    for nonce in 0..MAX_QUEUE_LENGTH as u64 {
         pool.insert(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("there is room");
     }
-    let next = transfer(&genesis, 0, MAX_PER_ACCOUNT as u64, 1_000_000);
+    let next = transfer(&genesis, 0, MAX_QUEUE_LENGTH as u64, 1_000_000);
     assert_eq!(pool.insert(&state, 1, next), Err(Error::AccountFull));
     let signer = Keypair::from_uri("//Alice").expect("a constant").account();
-    assert_eq!(pool.next_nonce(&state, &signer), MAX_PER_ACCOUNT as u64);
+    assert_eq!(pool.next_nonce(&state, &signer), MAX_QUEUE_LENGTH as u64);
 }
 
 /// A test case: its name, four waiting `(account, nonce, tip)`, the new transaction, and the evicted transaction.

@@ -37,7 +37,7 @@ use taonet_chain::{
     beacon::{LocalBeacon, Opened},
     ledger::epochs::Mechanism,
 };
-use taonet_consensus::mempool::MAX_PER_ACCOUNT;
+use taonet_consensus::mempool::MAX_QUEUE_LENGTH;
 use taonet_subnets::yuma::submission::WeightsPayload;
 
 /// The maximum number of calls in an answer.
@@ -60,7 +60,7 @@ grpc_service! {
         // The mempool is read first, so that no transaction is missed on its way into a block.
         let waiting = service.context.read_replica(move |replica| {
             let own = replica.mempool().transactions().filter(|waiting| concerns(&waiting.body, &account));
-            Vec::from_iter(own.take(MAX_PER_ACCOUNT).cloned())
+            Vec::from_iter(own.take(MAX_QUEUE_LENGTH).cloned())
         });
         let waiting = waiting.await?;
         let (refusals_from, refusals) = service.context.refusals.list(|body| concerns(body, &account));

@@ -31,7 +31,7 @@ use taonet_chain::{
 use tokio::sync::oneshot;
 
 /// The maximum number of transactions in one request.
-const MAX_SUBMITTED: usize = 64;
+const MAX_SUBMITTED: usize = taonet_consensus::mempool::MAX_PER_ACCOUNT;
 
 grpc_service! {
     impl Chain for Service;

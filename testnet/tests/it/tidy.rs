@@ -231,6 +231,9 @@ fn rows(file: &str) -> Vec<String> {
             comment = if comment.is_empty() { words.to_owned() } else { format!("{comment} {words}") };
             continue;
         }
+        if line.starts_with("#[") {
+            continue;
+        }
         let declared =
             line.split_once("const ").filter(|(before, _)| before.is_empty() || before.starts_with("pub"));
         if let Some((name, rest)) = declared.and_then(|(_, rest)| rest.split_once(':'))
