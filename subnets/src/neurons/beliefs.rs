@@ -10,12 +10,12 @@
 //! 1. The *loss* of a belief is its squared error (the Brier score). The loss is 0 if all probability is on the right
 //!    answer, and 2 if all probability is on one wrong answer. An empty belief has the loss 1. A miner minimizes its
 //!    expected loss by reporting its true probabilities.
-//! 2. The *baseline* is the simplest miner of a subnet. A miner's score measures how much lower its loss is than the
-//!    baseline's loss on the same questions. Other miners do not affect the score. To score above 0, a miner needs a
-//!    lower mean loss than the baseline, and that loss must also be below 1.
-//! 3. The score is `(baseline's loss - miner's loss) / (2 * baseline's mean loss on the whole test set)`. A perfect
-//!    miner therefore scores 0.5 on average. The factor 2 leaves room for higher scores in rounds where the baseline
-//!    does badly.
+//! 2. The *baseline* is the simplest miner of a subnet, or an even guess among the options in a round where that does
+//!    better. A miner's score measures how much lower its loss is than the baseline's loss on the same questions.
+//!    Other miners do not affect the score.
+//! 3. The score is `(baseline's loss - miner's loss) / (2 * simplest miner's mean loss on the whole test set)`. A
+//!    perfect miner therefore scores about 0.5. The factor 2 leaves room for higher scores in rounds where the
+//!    baseline does badly.
 //!
 //! [`subnets`] has the built-in subnets with their data and their miners. [`questions`] reads a validator's own
 //! questions.
@@ -68,6 +68,11 @@ impl Question {
     pub fn part(&self, index: usize, count: usize) -> Question {
         let input = self.input.splitn(count, ' ').nth(index).unwrap_or_default().to_owned();
         Question { input, options: self.options.clone() }
+    }
+
+    /// The answer of a miner that knows nothing. It is empty if any text is possible.
+    fn even_guess(&self) -> Belief {
+        Belief::new(self.options.iter().map(|option| (option.as_str(), 1)))
     }
 }
 
@@ -242,12 +247,19 @@ pub struct Example {
     pub truth: String,
 }
 
+/// An example, with the losses that a miner must beat.
+struct Benchmark {
+    example: Example,
+    simplest_loss: u64,
+    guessing_loss: u64,
+}
+
 /// The honest validator of this task.
 #[derive(Clone)]
 struct Judge {
-    /// Each example, paired with the baseline's loss on it. The list is never empty.
-    test_set: Arc<[(Example, u64)]>,
-    /// The baseline's mean loss on the test set; at least 1.
+    /// The list is never empty.
+    test_set: Arc<[Benchmark]>,
+    /// The simplest miner's mean loss on the test set; at least 1.
     mean_loss: u64,
     /// The questions of the current round, as indices into `test_set`.
     asked: Vec<usize>,
@@ -255,13 +267,14 @@ struct Judge {
 
 impl Judge {
     fn new(test_set: Vec<Example>, baseline: &Model, questions: usize) -> Result<Judge, Error> {
-        let with_loss = |example: Example| {
-            let loss = baseline.answer(&example.question).loss(&example.truth);
-            (example, loss)
+        let with_loss = |example: Example| Benchmark {
+            simplest_loss: baseline.answer(&example.question).loss(&example.truth),
+            guessing_loss: example.question.even_guess().loss(&example.truth),
+            example,
         };
         let test_set: Arc<[_]> = test_set.into_iter().map(with_loss).collect();
 
-        let total: u64 = test_set.iter().map(|(_, loss)| loss).sum();
+        let total: u64 = test_set.iter().map(|benchmark| benchmark.simplest_loss).sum();
         let mean_loss = total
             .checked_div(test_set.len() as u64)
             .ok_or_else(|| Error::expected("at least one question"))?;
@@ -271,19 +284,23 @@ impl Judge {
 
     fn verdict(&self, beliefs: &[Belief]) -> Verdict {
         let mut loss = 0;
-        let mut baseline = 0;
+        let mut simplest = 0;
+        let mut guessing = 0;
         let mut right = 0;
         for (index, at) in self.asked.iter().enumerate() {
-            let (Example { truth, .. }, baseline_loss) = &self.test_set[*at];
+            let Benchmark { example: Example { truth, .. }, simplest_loss, guessing_loss } =
+                &self.test_set[*at];
             let belief = beliefs.get(index);
             loss += belief.map_or(WHOLE, |belief| belief.loss(truth));
             right += usize::from(belief.and_then(Belief::best) == Some(truth));
-            baseline += baseline_loss;
+            simplest += simplest_loss;
+            guessing += guessing_loss;
         }
 
         let count = self.asked.len() as u64;
-        // The formula of rule 3. A baseline that does worse than an empty belief counts as an empty belief.
-        let score = baseline.min(count * WHOLE).saturating_sub(loss) * WHOLE / (2 * count * self.mean_loss);
+        // Rules 2 and 3. The baseline is never worse than giving no answer.
+        let baseline = (count * WHOLE).min(simplest).min(guessing);
+        let score = baseline.saturating_sub(loss) * WHOLE / (2 * count * self.mean_loss);
 
         let mean = |sum: u64| format!("{}.{:03}", sum / count / WHOLE, sum / count % WHOLE * 1_000 / WHOLE);
         let why =
@@ -296,7 +313,7 @@ impl Validator<Beliefs> for Judge {
     fn forward(&mut self, seed: u64) -> Vec<Question> {
         let mut numbers = SplitMix64(seed);
         self.asked.fill_with(|| numbers.below(self.test_set.len()));
-        self.asked.iter().map(|at| self.test_set[*at].0.question.clone()).collect()
+        self.asked.iter().map(|at| self.test_set[*at].example.question.clone()).collect()
     }
 
     fn score(&mut self, _: &Vec<Question>, answers: &[Option<Vec<Belief>>]) -> Vec<Verdict> {

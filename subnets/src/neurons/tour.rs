@@ -7,7 +7,8 @@
 //!    first point. A *leg* connects two consecutive points. Its length is their Euclidean distance, rounded down
 //!    ([`Point::distance`]).
 //! 3. The score compares an answer with the shortest known tour. The known tours are the round's valid answers, plus
-//!    one tour that the validator computes itself. The score is `(best / length)^8` ([`Judge`]).
+//!    one tour that the validator computes itself. The score is `(best / length)^8` ([`Judge`]). A tour that is more
+//!    than three times as long as the best one scores 0, as a random order of the points does.
 //! 4. Each miner uses a [`Method`]. The methods range from a simple heuristic to a local search.
 //!
 //! The task is a good example for three reasons: finding the shortest tour is hard, checking an answer takes
@@ -207,6 +208,11 @@ fn judge(challenge: &Challenge, reference: u64, answers: &[Option<Answer>]) -> V
 
 /// Computes `(best / length)^8`, scaled so that 65,535 means 1. Each of the three squarings rounds down.
 fn score(best: u64, length: u64) -> Score {
+    // Weights are relative, so even the tiny score of a lucky guess could earn a reward.
+    if length > 3 * best {
+        return Score::ZERO;
+    }
+
     let one = u64::from(u16::MAX);
     // If all points are equal, all tours have the length 0 and are equally good.
     let ratio = (best.min(length) * one).checked_div(length).unwrap_or(one);

@@ -83,6 +83,25 @@ fn the_baseline_and_silence_score_nothing_and_every_listed_method_exists() {
 }
 
 #[test]
+fn an_even_guess_scores_nothing_on_any_subnet() {
+    for subnet in BUILT_IN {
+        let mut judge = AnyTask::of_subnet(subnet.name, None).expect("a task").judge("");
+        for seed in 0..50 {
+            let challenge = judge.forward(seed);
+            let guess = |question: Question| {
+                let probability = 1.0 / question.options.len() as f64;
+                BTreeMap::from_iter(question.options.into_iter().map(|option| (option, probability)))
+            };
+            let questions = Beliefs::read_challenge(&challenge).expect("questions");
+            let answer = json!(Vec::from_iter(questions.into_iter().map(guess))).to_string();
+
+            let verdict = judge.score(&challenge, &[Some(answer)]).remove(0);
+            assert!(verdict.score.0 == 0 && verdict.why.contains("loss 0."), "{}: {verdict:?}", subnet.name);
+        }
+    }
+}
+
+#[test]
 fn picture_and_sound_together_are_misread_three_times_less_often() {
     let answers = |name: &str, method: usize| -> Vec<(Belief, String)> {
         let model = subnet(name).models().swap_remove(method);

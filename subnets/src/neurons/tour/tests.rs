@@ -195,3 +195,12 @@ proptest! {
         let _ = (Tour::read_answer(&text), Tour::read_challenge(&text));
     }
 }
+
+#[test]
+fn a_tour_that_ignores_the_points_scores_nothing() {
+    for seed in 0..200 {
+        let challenge = Judge.forward(seed);
+        let blind = (0..POINTS as u16).collect();
+        assert_eq!(Judge.score(&challenge, &[Some(blind)])[0].score, Score::ZERO, "seed {seed}");
+    }
+}

@@ -262,7 +262,7 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 /// Why a miner's last answers scored 0.
 fn zero_score_reason(score: &MinerScore) -> String {
     if score.why.contains(BASELINE_LABEL) {
-        "its answers were no better than those of the subnet's simplest method".into()
+        "its answers were no better than guessing, or than the subnet's simplest method".into()
     } else {
         printable(&score.why)
     }
@@ -298,7 +298,7 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
     let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains(BASELINE_LABEL));
     let baseline = if has_baseline {
         "Loss is 0 for a confident right answer, 1 for an empty answer, and 2 for a confident wrong answer.\n\
-         Baseline is the loss of the subnet's simplest method. A miner must beat the baseline to score."
+         A miner must beat the baseline: the loss of the simplest method, or of guessing if that is lower."
     } else {
         ""
     };
