@@ -4,14 +4,17 @@
 // 1. The URL holds the seed, the number of nodes, the actions and the step on screen.
 // 2. Playing and rewinding only choose a frame of the recording. They replace the current entry of the history.
 // 3. An action leads to a new URL, for which controls.js fetches a new recording. So the browser's Back undoes it.
+// 4. A story is the start of a recording, up to its first final block. A step is one phase, or one message.
 
-/* global $, clamp, element, linksOf, networkDiagram, nodeTable, number, setAttributes, setChildren, setText */
+/* global $, clamp, drawChains, element, linksOf, networkDiagram, nodeTable, number */
+/* global setAttributes, setChildren, setText, sum */
 /* exported blocks */
 
 /**
  * The server's answer. network.js defines the other types.
+ * @typedef {{last_frame: number, summary: string}} Phase
  * @typedef {object} BlocksAnswer
- * @property {{frames: Frame[], messages: Transit[], is_stalled: boolean}} recording
+ * @property {{frames: Frame[], phases: Phase[], messages: Transit[], is_stalled: boolean, fork: ?string}} recording
  * @property {Object<string, {value: number|string, min?: number, max?: number}>} inputs
  * @property {{actions: number, action_ms: number}} limits
  * @property {string} command
@@ -21,16 +24,44 @@
 const STEP_MS = 2400;
 const MINOR_STEP_MS = 800;
 
+// A phase stays for as long as its summary takes to read, within these bounds.
+const WORD_MS = 200;
+const PHASE_MS = [2400, 5000];
+
+// A story plays faster if it would take longer than this.
+const STORY_MS = 56_000;
+
 // Browsers refuse as many changes of the URL as a held key would make.
 const URL_INTERVAL_MS = 350;
 
 const RECENT_EVENTS = 6;
 
+/**
+ * The number of frames up to the one in which the last running node gets its first block.
+ * @type {(frames: Frame[]) => number}
+ */
+function storyLength(frames) {
+  const nodes = [];
+  return 1 + frames.findIndex(({ changes }) => {
+    for (const changed of changes) nodes[changed.node] = changed;
+    return nodes.every(({ chain, consensus }) => chain.length > 0 || !consensus);
+  });
+}
+
+/** @type {(phase: Phase) => number} */
+const readingTime = phase => clamp(phase.summary.split(' ').length * WORD_MS, ...PHASE_MS);
+
 class BlocksPlayer {
   /** @type {BlocksAnswer} */
   answer;
+  /** @type {Frame[]} The frames that can be shown: all of the recording, or those of a story. */
+  frames = [];
+  /** @type {Phase[]} The phases of those frames. */
+  phases = [];
   /** @type {NodeState[]} The nodes at the current step. */
   nodes = [];
+  /** What the reading time of each phase is multiplied by. */
+  haste = 1;
   step = 0;
   isPlaying = false;
   playTimer = 0;
@@ -51,10 +82,10 @@ class BlocksPlayer {
 
     $('#play').onclick = () => this.togglePlaying();
     $('#rewind').onclick = () => this.pauseAt(0);
-    $('#step-back').onclick = () => this.pauseAt(this.step - 1);
-    $('#step-forward').onclick = () => this.pauseAt(this.step + 1);
+    $('#step-back').onclick = () => this.pauseAt(this.previousStop);
+    $('#step-forward').onclick = () => this.pauseAt(this.nextStop);
     $('#timeline').oninput = event => this.pauseAt(event.target.valueAsNumber);
-    $('#speed').onchange = () => this.goTo(this.step);
+    $('#speed').onchange = $('#stride').onchange = () => this.goTo(this.step);
 
     // The actions may name nodes that a smaller network lacks.
     $('#node-count').onchange = ({ target }) => {
@@ -65,9 +96,24 @@ class BlocksPlayer {
     };
   }
 
-  /** @returns {Frame[]} */
-  get frames() {
-    return this.answer.recording.frames;
+  /** @returns {Phase[]} Where Step, Back and Play stop, unless they stop at every message. */
+  get stops() {
+    return $('#stride').value === 'phase' ? this.phases : [];
+  }
+
+  /** @returns {number} */
+  get nextStop() {
+    return this.stops.find(phase => phase.last_frame > this.step)?.last_frame ?? this.step + 1;
+  }
+
+  /** @returns {number} */
+  get previousStop() {
+    return this.stops.findLast(phase => phase.last_frame < this.step)?.last_frame ?? this.step - 1;
+  }
+
+  /** @returns {HTMLAnchorElement|undefined} The link of the story that the inputs belong to. */
+  get story() {
+    return [...document.querySelectorAll('#stories a')].find(story => story.hash === this.address({ step: 0 }));
   }
 
   /** @returns {boolean} */
@@ -84,6 +130,8 @@ class BlocksPlayer {
   /** @returns {string} Why no action can be added at the current step, or nothing if one can. */
   get limitReached() {
     const { actions, action_ms: latest } = this.answer.limits;
+    const hasForked = this.answer.recording.fork && this.frames[this.step].at === this.frames.at(-1).at;
+    if (hasForked) return 'A fork ends the run. Rewind or start over.';
     if (this.pastActions.length >= actions) return `A run can have ${actions} actions. Rewind or start over.`;
     if (this.frames[this.step].at > latest) return `Faults must start by ${number(latest)} ms. Rewind or start over.`;
     return '';
@@ -105,9 +153,25 @@ class BlocksPlayer {
     this.hash = location.hash;
     this.actionHash = '';
 
+    this.chooseFrames();
     this.drawSettings();
     this.show(answer.inputs.step.value);
     if (this.queued.length > 0) this.act(this.queued.shift());
+  }
+
+  /** Cuts a story short after its first block, unless the URL names a later step. */
+  chooseFrames() {
+    const { frames, phases } = this.answer.recording;
+    Object.assign(this, { frames, phases, haste: 1 });
+
+    const ending = this.story?.dataset.ending;
+    const length = storyLength(frames);
+    if (!ending || this.answer.inputs.step.value > length) return;
+
+    const { at } = frames[length - 1];
+    this.frames = [...frames.slice(0, length), { at, kind: 'end', node: null, sentence: ending, changes: [] }];
+    this.phases = [...phases.filter(phase => phase.last_frame < length), { last_frame: length, summary: ending }];
+    this.haste = Math.min(1, STORY_MS / sum(this.phases.slice(1, -1).map(readingTime)));
   }
 
   /**
@@ -135,7 +199,7 @@ class BlocksPlayer {
   togglePlaying() {
     this.isPlaying = !this.isPlaying;
     if (!this.isPlaying) this.goTo(this.step);
-    else if (!this.isAtEnd) this.goTo(this.step + 1);
+    else if (!this.isAtEnd) this.goTo(this.nextStop);
     else if (this.canContinue) this.act(() => 'wait');
     else this.goTo(0);
   }
@@ -185,8 +249,8 @@ class BlocksPlayer {
 
     // The other events of this millisecond happen first, so the action's frame will come after theirs.
     const { at } = this.frames[this.step];
-    const step = this.frames.findIndex((frame, index) =>
-      frame.kind === 'end' || (index > this.step && (frame.at > at || frame.kind === 'action')));
+    const step = this.answer.recording.frames.findIndex((frame, index) =>
+      frame.kind === 'end' || frame.at > at || (index > this.step && frame.kind === 'action'));
     const actions = [...this.pastActions, `${at}-${action()}`].join('_');
 
     // Back must return to this very step, even if `saveStep` is still waiting.
@@ -211,21 +275,25 @@ class BlocksPlayer {
     }
 
     const frame = this.frames[step];
+    const phase = this.stops.find(stop => stop.last_frame === step);
     const speed = Number($('#speed').value);
     const isUnderWay = message => message.first_frame <= step && step <= (message.last_frame ?? Infinity);
-    const scene = { step, frame, nodes: this.nodes, messages: this.answer.recording.messages.filter(isUnderWay) };
+    const messages = frame.kind === 'end' ? [] : this.answer.recording.messages.filter(isUnderWay);
+    const scene = { step, frame, nodes: this.nodes, messages };
 
     $('#diagram').style.setProperty('--glide', `${MINOR_STEP_MS * 0.8 / speed}ms`);
     this.drawDiagram(scene);
     this.drawTable(scene);
-    this.drawPlayback(frame);
+    drawChains($('#chains'), scene);
+    this.drawPlayback(frame, phase);
     this.drawFaults();
     this.drawRecentEvents();
 
     clearTimeout(this.playTimer);
     if (this.isPlaying) {
-      const duration = frame.kind === 'minor' ? MINOR_STEP_MS : STEP_MS;
-      this.playTimer = setTimeout(() => this.goTo(step + 1), duration / speed);
+      let duration = frame.kind === 'minor' ? MINOR_STEP_MS : STEP_MS;
+      if (phase) duration = readingTime(phase) * this.haste;
+      this.playTimer = setTimeout(() => this.goTo(this.nextStop), duration / speed);
     }
   }
 
@@ -237,20 +305,20 @@ class BlocksPlayer {
     // Each word gets its own box, or a line could break after the dashes of a flag.
     $('#replay').replaceChildren(...command.split(' ').flatMap(word => [' ', element('span', {}, word)]).slice(1));
 
-    const stories = [...document.querySelectorAll('#stories a')];
-    const current = stories.find(story => story.hash === this.address({ step: 0 }));
-    for (const story of stories) setAttributes(story, { 'aria-current': story === current });
+    const current = this.story;
+    for (const story of $('#stories').children) setAttributes(story, { 'aria-current': story === current });
     setText($('#synopsis'), (current ?? $('#synopsis')).dataset.synopsis);
   }
 
-  /** @param {Frame} frame */
-  drawPlayback(frame) {
+  /** @type {(frame: Frame, phase?: Phase) => void} */
+  drawPlayback(frame, phase) {
     // A screen reader could not keep up with playback, so it reads the sentence only when the learner steps.
     setAttributes($('#narration'), { 'aria-live': this.isPlaying ? 'off' : 'polite', 'data-kind': frame.kind });
-    setText($('#narration'), frame.sentence);
+    setText($('#narration'), phase?.summary ?? frame.sentence);
 
     const last = this.frames.length - 1;
-    const position = `Step ${this.step} of ${last}, at ${number(frame.at)} ms`;
+    const count = phase ? `${this.phases.indexOf(phase)} of ${this.phases.length - 1}` : `${this.step} of ${last}`;
+    const position = `${phase ? 'Phase' : 'Step'} ${count}, at ${number(frame.at)} ms`;
     Object.assign($('#timeline'), { max: last, value: this.step, ariaValueText: position });
     setText($('#position'), position);
 

@@ -1,15 +1,17 @@
-// The two figures of the Blocks view: a diagram of the nodes with their messages, and a table of their states.
+// The figures of the Blocks view: a diagram of the nodes with their messages, their chains, and their states.
 //
 // The types below are those of testnet/simulator/src/sim/scripted/recording.rs. Messages move by a CSS transition,
 // which playground.css leaves out for readers who prefer reduced motion.
 
 /* global element, largest, setAttributes, setChildren, setText, smallest */
-/* exported linksOf, networkDiagram, nodeTable */
+/* exported drawChains, linksOf, networkDiagram, nodeTable */
 
 /**
  * @typedef {{height: number, round: number, step: string, lock: ?string, is_proposer: boolean, is_jailed: boolean,
  *   quorum: number, prevotes: (?string)[], precommits: (?string)[]}} ConsensusState
- * @typedef {{node: number, signs_twice: boolean, cut: number[], head: ?string, consensus: ?ConsensusState}} NodeState
+ * @typedef {{height: number, name: string, signers: number[]}} FinalBlock
+ * @typedef {{node: number, signs_twice: boolean, cut: number[], head: ?string, chain: FinalBlock[],
+ *   consensus: ?ConsensusState}} NodeState
  * @typedef {{at: number, kind: string, node: ?number, sentence: string, changes: NodeState[]}} Frame
  * @typedef {{height: number, round: number, value: string, hash: ?string}} Subject
  * @typedef {{from: number, to: number, kind: string, subject: ?Subject, sent_at: number, due_at: number,
@@ -25,13 +27,36 @@ const INSET = { x: 44, y: 58 };
 const NODE_RADIUS = 38;
 
 // Each kind of message keeps its own distance from the link, so that messages sent together do not hide each other.
-const LANES = { proposal: -3, prevote: 10, precommit: 7 };
+const LANES = { proposal: -7, prevote: 9, precommit: 22 };
 
 /** @type {(tag: string, attributes?: object, ...children: (Node|string)[]) => SVGElement} */
 function svgElement(tag, attributes = {}, ...children) {
   const made = document.createElementNS('http://www.w3.org/2000/svg', tag);
   made.append(...children);
   return setAttributes(made, attributes);
+}
+
+/**
+ * Gives an element the colour of a block such as `3b`, or none for `nil`.
+ * @type {(target: Element, block: ?string) => string} Returns the letter that tells the block from its rivals.
+ */
+function colourByBlock(target, block) {
+  const letter = block && block !== 'nil' ? block.at(-1) : '';
+  if (letter) target.dataset.rival = letter;
+  else delete target.dataset.rival;
+  return letter;
+}
+
+/**
+ * The shape of a message, with the colour and the letter of the block that it is for.
+ * @type {(shape: string, value: ?string) => SVGElement}
+ */
+function shapeFor(shape, value) {
+  const mark = svgElement('g', { class: `mark ${shape}` });
+  const letter = svgElement('text', { y: shape === 'precommit' ? 6 : 4 }, colourByBlock(mark, value));
+  mark.append(svgElement('use', { href: `#shape-${shape}` }), svgElement('use', { href: '#shape-cross' }), letter);
+  mark.classList.toggle('nil', value === 'nil');
+  return mark;
 }
 
 /** @type {(nodes: NodeState[]) => Link[]} */
@@ -90,10 +115,8 @@ function messageMark({ kind, from, to, subject }, centres) {
   const angle = Math.atan2(centres[from].y - centres[to].y, centres[from].x - centres[to].x) * 180 / Math.PI;
   const tail = svgElement('path', { class: 'tail', d: 'M0-4 22 0 0 4Z', transform: `rotate(${angle})` });
 
-  const shape = subject ? kind : 'catch-up';
-  const mark = svgElement('g', { class: `mark ${shape}` }, svgElement('title', {}, title), tail);
-  mark.append(svgElement('use', { href: `#shape-${shape}` }), svgElement('use', { href: '#shape-cross' }));
-  mark.classList.toggle('nil', subject?.value === 'nil');
+  const mark = shapeFor(subject ? kind : 'catch-up', subject?.value);
+  mark.prepend(svgElement('title', {}, title), tail);
   return mark;
 }
 
@@ -124,6 +147,7 @@ function drawNode(group, state, centre, frame) {
   let block = '';
   if (consensus?.lock) block = `lock ${consensus.lock}`;
   if (isFinal) block = `${head} final`;
+  colourByBlock(group, isFinal ? head : consensus?.lock);
 
   const isAtTop = centre.y < 2 * INSET.y;
   group.replaceChildren(
@@ -202,12 +226,8 @@ function networkDiagram(svg, { onNode, onLink }) {
  * @type {(kind: string, votes: (?string)[]) => SVGElement}
  */
 function voteTally(kind, votes) {
-  const marks = votes.map((value, voter) => {
-    const shape = value === null ? 'missing' : kind;
-    const mark = svgElement('use', { href: `#shape-${shape}`, x: voter * 18, class: `mark ${shape}` });
-    mark.classList.toggle('nil', value === 'nil');
-    return mark;
-  });
+  const marks = votes.map((value, voter) =>
+    setAttributes(shapeFor(value === null ? 'missing' : kind, value), { transform: `translate(${voter * 18})` }));
 
   const cast = votes.flatMap((value, voter) => value === null ? [] : [`n${voter} for ${value}`]);
   const title = svgElement('title', {}, `${kind}s: ${cast.join(', ') || 'none'}`);
@@ -222,13 +242,31 @@ function nodeTable(body) {
   const cells = () => Array.from({ length: 5 }, () => element('td'));
   const createRow = () => element('tr', {}, element('th', { scope: 'row' }), ...cells());
 
-  return ({ nodes, frame }) => setChildren(body, nodes, createRow, (row, { node, consensus }) => {
-    const { height, round, lock, prevotes, precommits } = consensus ?? {};
+  return ({ nodes, frame }) => setChildren(body, nodes, createRow, (row, { node, chain, consensus }) => {
+    const { height, round, lock, prevotes } = consensus ?? {};
     const texts = [`n${node}`, height, round, stepLabel(consensus), lock];
     texts.forEach((text, column) => setText(row.children[column], String(text ?? '–')));
+
+    // Between two heights, the votes that have decided the last block stay on screen.
+    const decided = consensus?.step === 'waiting' ? chain.at(-1) : undefined;
+    const decidingVote = voter => decided.signers.includes(voter.node) ? decided.name : null;
+    const precommits = decided ? nodes.map(decidingVote) : consensus?.precommits;
 
     const none = nodes.map(() => null);
     row.lastChild.replaceChildren(voteTally('prevote', prevotes ?? none), voteTally('precommit', precommits ?? none));
     row.classList.toggle('active', frame.node === node);
   });
+}
+
+/** @type {(parent: HTMLElement, scene: Scene) => void} */
+function drawChains(parent, { nodes }) {
+  const drawBlock = ({ name, signers }) => {
+    const voters = element('small', {}, signers.map(signer => `n${signer}`).join(' '));
+    const item = element('li', {}, element('b', {}, name), ' ', voters);
+    colourByBlock(item, name);
+    return item;
+  };
+
+  parent.replaceChildren(...nodes.map(({ node, chain }) =>
+    element('div', {}, element('b', {}, `n${node}`), element('ol', {}, ...chain.map(drawBlock)))));
 }

@@ -80,7 +80,7 @@ function dtao() {
   const showCurve = curves($('#curve'), 'TAO in the pool', 'α');
   const [showSlippage, showShares, showInjection] = ['#slippage', '#shares', '#injection'].map($).map(stacks);
 
-  // The answer has the same trades and subnets under each runtime. The trades are shown for the last one.
+  // The answer has the same trades and subnets under each runtime. The view shows the newest.
   return ({ curve, runtimes }) => {
     const { start, buy, sell, subnets } = runtimes.at(-1);
     const trades = [
@@ -113,15 +113,17 @@ function dtao() {
     });
     showShares([
       shared('Moving prices', subnets.map(one => one.moving_price)),
-      ...runtimes.map(run => shared(`Runtime ${run.number}`, run.subnets.map(one => one.emission))),
+      shared('New TAO', subnets.map(one => one.emission)),
     ]);
-    showInjection(runtimes.flatMap(({ number: runtime, subnets: [a] }) => [{
-      name: `Added as liquidity (runtime ${runtime})`, note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
+
+    const [a] = subnets;
+    showInjection([{
+      name: 'Added as liquidity', note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
       parts: [{ share: a.tao_in, colour: COLOUR.a }],
     }, {
-      name: `Spent on alpha (runtime ${runtime})`, note: `for ${alpha(a.bought)}`, text: tao(a.spent),
+      name: 'Spent on alpha', note: `for ${alpha(a.bought)}`, text: tao(a.spent),
       parts: [{ share: a.spent, colour: 'good' }],
-    }]));
+    }]);
   };
 }
 

@@ -10,7 +10,10 @@ const { after, afterEach, before, describe, it } = require('node:test');
 const axe = require('axe-core');
 const { chromium } = require('playwright-core');
 
-const STORIES = ['A normal block', 'A crashed proposer', 'A partition that heals'];
+const STORIES = [
+  'A normal block', 'A crashed proposer', 'A partition that heals', 'A lock refuses a rival',
+  'Two cheats fork the chain',
+];
 
 let browser;
 let page;
@@ -23,14 +26,15 @@ const button = name => page.getByRole('button', { name, exact: true });
 const fault = (group, name) => page.getByRole('group', { name: group }).getByRole('button', { name, exact: true });
 const isAtStep = step => shows('#position', `Step ${step} of`);
 
-async function open(query = '') {
+async function open(query = '', stride = 'message') {
   await page.goto('about:blank');
   await page.goto(`${origin}/#blocks?${query}`);
-  await shows('#position', 'Step');
+  await shows('#position', ' ms');
+  await page.selectOption('#stride', stride);
 }
 
-async function openStory(name) {
-  await open('seed=2');
+async function openStory(name, stride) {
+  await open('seed=2', stride);
   await page.getByRole('link', { name }).press('Enter');
   await shows('#stories [aria-current=true]', name);
 }
@@ -38,12 +42,13 @@ async function openStory(name) {
 /** Presses Step up to the end, and returns what the page shows at each step. */
 const walk = () => page.evaluate(() => {
   const texts = (parent, selector) => [...parent.querySelectorAll(selector)].map(found => found.textContent);
-  const { value, max } = document.querySelector('#timeline');
+  const timeline = document.querySelector('#timeline');
   const steps = [];
 
-  for (let step = Number(value); step <= Number(max); step++) {
+  while (steps.at(-1)?.step !== Number(timeline.max)) {
     steps.push({
-      step,
+      step: timeline.valueAsNumber,
+      chains: [...document.querySelectorAll('#chains ol')].map(chain => texts(chain, 'b').join()),
       time: Number(texts(document, '#position')[0].match(/([\d,]+) ms/)[1].replace(',', '')),
       sentence: texts(document, '#narration')[0],
       arrived: texts(document, '#diagram .arrived title'),
@@ -123,6 +128,7 @@ describe('the Blocks view', () => {
     const states = steps.map(({ rows }) => rows[2].slice(0, 4).join(' '));
     assert.deepEqual(states, ['1 0 prevote –', '1 0 precommit 1a', '2 0 waiting –']);
     assert.equal(steps[1].rows[2][4].match(/for 1a/g).length, 3);
+    assert.equal(steps[2].rows[2][5].match(/for 1a/g).length, 3, 'the deciding votes stay');
   });
 
   it('replaces a crashed proposer in the next round', async () => {
@@ -142,7 +148,46 @@ describe('the Blocks view', () => {
 
     assert.deepEqual(healed.rows.map(([height]) => height), ['1', '1', '1', '1']);
     assert.ok(healed.rows.some(([, , , lock]) => lock === '1a'));
-    assert.deepEqual(steps.at(-1).rows.map(([height]) => height), ['4', '4', '4', '4']);
+    assert.deepEqual(steps.at(-1).rows.map(([height]) => height), ['2', '2', '2', '2']);
+  });
+
+  it('shows locks keep out the rival of a block that only one node has finalized', async () => {
+    await openStory(STORIES[3], 'phase');
+    const steps = await walk();
+    const [, refusal] = findInOrder(steps, /sends block 1b/, /n0 and n3 .* refuses n2’s block .* locked on block 1a/);
+
+    assert.deepEqual(refusal.chains, ['', '1a', '', '']);
+    assert.deepEqual(steps.at(-1).chains, ['1a', '1a', '1a', '1a']);
+  });
+
+  it('shows two honest nodes finalize rivals, which differ in letter and colour', async () => {
+    await openStory(STORIES[4], 'phase');
+    const [fork] = findInOrder(await walk(), /has forked/);
+    assert.deepEqual([fork.chains[0], fork.chains[3]], ['1b', '1a']);
+    await shows('#limit', 'A fork ends the run');
+
+    const looks = await page.$$eval('#states .mark[data-rival]', marks =>
+      marks.map(mark => [mark.textContent, getComputedStyle(mark).color]));
+    const colours = Object.fromEntries(looks);
+    assert.deepEqual(Object.keys(colours).sort(), ['a', 'b']);
+    assert.notEqual(colours.a, colours.b);
+  });
+
+  it('schedules each story to end within a minute', async () => {
+    const context = await browser.newContext();
+    const viewer = await context.newPage();
+    await viewer.clock.install({ time: 0 });
+    await viewer.goto(`${origin}/#blocks?seed=2`);
+    await viewer.clock.pauseAt(3_600_000);
+
+    for (const name of STORIES) {
+      await viewer.getByRole('link', { name }).press('Enter');
+      await viewer.locator('#stories [aria-current=true]', { hasText: name }).waitFor();
+      await viewer.press('#play', 'Enter');
+      await viewer.clock.runFor(60_000);
+      assert.equal(await viewer.getAttribute('#narration', 'data-kind'), 'end', name);
+    }
+    await context.close();
   });
 
   it('says what lesson 6 quotes', async () => {
@@ -150,7 +195,7 @@ describe('the Blocks view', () => {
     const quotes = [...lesson.matchAll(/^ *> (.*)$/gm)].map(([, quote]) => new RegExp(`^${quote}$`));
     assert.ok(quotes.length > 0);
 
-    await open();
+    await open('', 'phase');
     findInOrder(await walk(), ...quotes);
   });
 
@@ -170,6 +215,7 @@ describe('the Blocks view', () => {
     const situation = await page.innerText('article:visible');
     await page.reload();
     await shows('#narration', 'n2 restarts');
+    await page.selectOption('#stride', 'message');
     assert.equal(await page.innerText('article:visible'), situation);
 
     await page.goBack();
@@ -229,11 +275,11 @@ describe('the Blocks view', () => {
     await page.selectOption('#speed', '10');
     for (const key of ['End', 'ArrowLeft', 'ArrowLeft', 'ArrowLeft']) await page.press('#timeline', key);
     await button('Play').press('Space');
-    await shows('#narration', 'three final blocks');
+    await shows('#narration', 'final on every node');
     await button('Continue').press('Space');
     await shows('#replay', '-wait');
     await page.press('#timeline', 'End');
-    await shows('#narration', 'six final blocks');
+    await shows('#narration', 'four final blocks');
   });
 
   it('changes the number of nodes and the seed', async () => {

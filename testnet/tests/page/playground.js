@@ -125,7 +125,7 @@ describe('the playground', () => {
     }
   });
 
-  it('shows the trades of a node, and its emission under both runtimes', async () => {
+  it('shows the trades of a node, and its emission', async () => {
     const subnet = (name, { tao = 8000, alpha, stake = 30_000, root = 0 }) => `[[subnet]]
       name = "${name}"
       tao = "${tao}"
@@ -145,13 +145,12 @@ describe('the playground', () => {
 
     const traded = { tao: pool.tao / 1e9, alpha: pool.alpha / 1e9, stake: 50_000 - pool.alpha / 1e9, root: 1e6 };
     const setup = subnet('a', traded) + subnet('b', { alpha: 32_000 }) + subnet('c', { alpha: 80_000 });
-    const runs = [425, 495].map(runtime => {
-      startNetwork(`runtime = ${runtime}\n${setup}`);
-      return taonet('explain emission --block 1').subnets;
-    });
-    const shares = [...runs[0].map(one => one.moving_price), ...runs.flat().map(one => one.offered / 1e9)];
+    startNetwork(`runtime = 495\n${setup}`);
+    const { subnets } = taonet('explain emission --block 1');
+    const shares = [...subnets.map(one => one.moving_price), ...subnets.map(one => one.offered / 1e9)];
     assertNear(await shown('#shares .value'), shares, .0006);
-    const injected = runs.flatMap(([a]) => [a.alpha_in, a.tao_in, a.bought, a.spent]).map(units => units / 1e9);
+    const [a] = subnets;
+    const injected = [a.alpha_in, a.tao_in, a.bought, a.spent].map(units => units / 1e9);
     assertNear(await shown('#injection :is(small, .value)'), injected, .00006);
   });
 

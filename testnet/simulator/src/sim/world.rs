@@ -513,11 +513,13 @@ impl World {
         }
 
         let head = Head { height, id: *id, timestamp_ms, state_root, authorities: authorities.clone() };
-        self.checks_of(node).decided(node, block, head)?;
+        let verdict = self.checks_of(node).decided(node, block, head);
+
+        // A block that breaks a rule is recorded too, so that the trace ends with it.
         self.digest_event(node, id.0.first_chunk().map_or(0, |first| u64::from_le_bytes(*first)));
         self.record(node, trace::Event::Decided { round: block.certificate.round, value: *id });
         self.nodes[node].last = Some(committed);
-        Ok(())
+        verdict
     }
 
     /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports from

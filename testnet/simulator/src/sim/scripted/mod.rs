@@ -9,9 +9,11 @@
 //! 3. This module decides nothing. It compares a node's state before and after `Replica::step`, and describes that.
 //!
 //! `script.rs` parses the actions, `recorder.rs` runs them, and `narration.rs` writes the sentence for each step.
+//! `phases.rs` groups the steps.
 
 mod names;
 mod narration;
+mod phases;
 mod recorder;
 mod recording;
 mod script;

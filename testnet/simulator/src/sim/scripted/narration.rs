@@ -1,11 +1,11 @@
 //! Says in a sentence what has just happened, and why.
 //!
-//! Most methods of [`Transition`] return a sentence without its subject, such as "starts height 2". `describe` puts the
-//! node's name in front.
+//! Most methods of [`Transition`] return a sentence without its subject, such as "starts height 2". The recorder puts
+//! the node's name in front.
 
 use super::{
     names::Names,
-    recording::{FrameKind, Transit, lock_of, message_kind, quorum, vote_kind, vote_of},
+    recording::{Deed, FrameKind, Stage, Transit, lock_of, message_kind, quorum, vote_kind, vote_of},
     script::Action,
 };
 use crate::sim::trace::Event;
@@ -26,16 +26,25 @@ pub(super) struct Transition<'a> {
 
 impl Transition<'_> {
     /// `None` if there is nothing to see, as after a heartbeat or an outdated timer.
-    pub(super) fn describe(&self) -> Option<(FrameKind, String)> {
-        let (kind, text) = if let Some(committed) = self.finalized {
-            (FrameKind::Final, self.finalizes(committed))
-        } else if let Some(text) = self.progress().or_else(|| self.finds_evidence()) {
-            (FrameKind::Progress, text)
+    pub(super) fn describe(&self) -> Option<(FrameKind, Deed)> {
+        Some(if let Some(committed) = self.finalized {
+            (FrameKind::Final, Deed { stage: Some(Stage::Finalize), predicate: self.finalizes(committed) })
+        } else if let Some(predicate) = self.progress() {
+            (FrameKind::Progress, Deed { stage: Some(self.stage()), predicate })
+        } else if let Some(predicate) = self.finds_evidence() {
+            (FrameKind::Progress, Deed { stage: None, predicate })
         } else {
-            (FrameKind::Minor, self.receives()?)
-        };
+            (FrameKind::Minor, Deed { stage: None, predicate: self.receives()? })
+        })
+    }
 
-        Some((kind, format!("{} {text}.", self.names.node(self.me))))
+    fn stage(&self) -> Stage {
+        match self.after.step() {
+            Step::Precommit => Stage::Precommit,
+            _ if self.proposes(self.after.round()).is_some() => Stage::Propose,
+            Step::Prevote => Stage::Prevote,
+            Step::Waiting | Step::Propose => Stage::Wait,
+        }
     }
 
     fn finalizes(&self, committed: &Committed) -> String {
@@ -122,7 +131,7 @@ impl Transition<'_> {
             format!("got no proposal from {proposer} in time, so it prevotes nil, which means “no block”")
         } else if let Some(lock) = lock_of(self.before, self.me) {
             format!(
-                "is locked on {}, so it refuses {proposer}’s block and prevotes nil",
+                "refuses {proposer}’s block because it is locked on {}, and prevotes nil",
                 self.value(Some(lock))
             )
         } else {
@@ -307,6 +316,12 @@ pub(super) fn action(action: &Action, stall: Option<Stall>) -> String {
                 "n{node} starts to cheat: it will sign two conflicting versions of each vote and new proposal."
             )
         }
+        Action::Collude(nodes) => {
+            let cheats = group(nodes);
+            format!(
+                "From now on, {cheats} will propose rival blocks and vote for both, but show each honest node only one."
+            )
+        }
         Action::Honest(node) => {
             format!("n{node} stops signing twice, but any evidence against it remains valid.")
         }
@@ -318,9 +333,9 @@ pub(super) fn action(action: &Action, stall: Option<Stall>) -> String {
 }
 
 pub(super) fn lost(message: &Transit, is_receiver_up: bool) -> String {
-    let Transit { from, to, kind, .. } = message;
+    let Transit { from, kind, .. } = message;
     let reason = if is_receiver_up { "their link is cut" } else { "it has crashed" };
-    format!("n{to} misses a {kind} from n{from}, because {reason}.")
+    format!("misses a {kind} from n{from}, because {reason}")
 }
 
 pub(super) fn end(height: u64, earlier_height: u64, stall: Option<Stall>) -> String {
@@ -332,6 +347,13 @@ pub(super) fn end(height: u64, earlier_height: u64, stall: Option<Stall>) -> Str
     } else {
         format!("The simulation pauses here, with {}.", counted(height as usize, "final block"))
     }
+}
+
+pub(super) fn fork(first: &str, second: &str) -> String {
+    format!(
+        "The chain has forked: blocks {first} and {second} are both final. That is possible only when more than a \
+         third of the voters cheat."
+    )
 }
 
 /// Small numbers are spelled out, so that they stand apart from heights, rounds and names.
@@ -349,7 +371,7 @@ fn group(nodes: &BTreeSet<usize>) -> String {
     list(&Vec::from_iter(nodes.iter().map(|node| format!("n{node}"))))
 }
 
-fn list(names: &[String]) -> String {
+pub(super) fn list(names: &[String]) -> String {
     match names {
         [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
         _ => names.concat(),

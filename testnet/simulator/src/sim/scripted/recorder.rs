@@ -3,8 +3,10 @@
 use super::{
     names::Names,
     narration::{self, Stall, Transition, in_words},
+    phases,
     recording::{
-        ConsensusState, Frame, FrameKind, NodeState, Recording, Subject, Transit, message_kind, quorum,
+        ConsensusState, Deed, FinalBlock, Frame, FrameKind, NodeState, Recording, Subject, Transit,
+        message_kind, quorum,
     },
     script::{Action, Script},
 };
@@ -12,13 +14,14 @@ use crate::sim::{
     Link, START_MS,
     byzantine::{Context, Equivocator, MessageFilter},
     checks::Violation,
+    collusion,
     node::Options,
     trace::{self, Event},
     world::World,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::params::revisions::Revision;
-use taonet_consensus::{Message, Replica, Time};
+use taonet_consensus::{Message, Replica, Store, Time};
 
 /// A message takes 20 to 40 ms: slow enough to watch it travel, and well within the timeouts.
 const LINK: Link = Link::delay(20, 20);
@@ -36,6 +39,9 @@ const MAX_WAIT_MS: Time = 3_000;
 /// The time that the other nodes get to finalize the last block too.
 const SETTLE_MS: Time = 2 * (LINK.latency_ms + LINK.jitter_ms);
 
+/// How many final blocks of each node the Blocks view draws.
+const DRAWN_BLOCKS: u64 = 4;
+
 /// Runs a script.
 ///
 /// # Errors
@@ -44,6 +50,9 @@ pub fn record(script: &Script) -> Result<Recording, Violation> {
     let mut recorder = Recorder::new(script)?;
     for (at, action) in &script.actions {
         recorder.run_to(START_MS + at)?;
+        if recorder.recording.fork.is_some() {
+            break;
+        }
         recorder.act(action)?;
     }
 
@@ -107,27 +116,34 @@ impl Recorder {
         let needed = in_words(recorder.quorum());
         let sentence =
             format!("The {nodes} nodes must agree on a block, and any {needed} of them are a quorum.");
-        recorder.add_frame(FrameKind::Start, None, sentence);
+        recorder.add_frame(FrameKind::Start, sentence, None);
         Ok(recorder)
     }
 
     fn run_to(&mut self, time: Time) -> Result<(), Violation> {
         while self.run_next(time)? {}
+        if self.recording.fork.is_some() {
+            return Ok(());
+        }
 
         // No event is left before `time`, so this only moves the clock.
         self.world.run_for(time - self.world.now())
     }
 
-    /// Runs and records the next event. Returns `false` if there is none by the deadline.
+    /// Runs and records the next event. Returns `false` if there is none by the deadline, or after a fork.
     fn run_next(&mut self, deadline: Time) -> Result<bool, Violation> {
-        let Some(next) = self.world.pending().next().filter(|next| next.at <= deadline) else {
+        let Some(next) =
+            self.world.pending().next().filter(|next| next.at <= deadline && self.recording.fork.is_none())
+        else {
             return Ok(false);
         };
         let node = next.node;
         let delivery = self.in_transit.remove(&next.id);
         let before = self.world.replica(node).map(|replica| replica.agreement().clone());
 
-        self.world.run_next(deadline)?;
+        if let Err(violation) = self.world.run_next(deadline) {
+            self.recording.fork = Some(self.expected_fork(violation)?);
+        }
         self.note_sent_messages();
 
         let lines = self.world.take_trace();
@@ -144,15 +160,30 @@ impl Recorder {
             message.last_frame = Some(self.recording.frames.len());
             message.is_lost = !matches!(cause, Some(Event::Received { .. }));
             if message.is_lost {
-                description = Some((FrameKind::Minor, narration::lost(message, self.world.is_up(node))));
+                let predicate = narration::lost(message, self.world.is_up(node));
+                description = Some((FrameKind::Minor, Deed { stage: None, predicate }));
             }
         }
 
-        if let Some((kind, sentence)) = description {
-            self.add_frame(kind, Some(node), sentence);
+        if let Some((kind, deed)) = description {
+            self.add_frame(kind, format!("n{node} {}.", deed.predicate), Some((node, deed)));
         }
         self.recording.trace.extend(lines);
         Ok(true)
+    }
+
+    /// Describes a fork that the algorithm does not promise to prevent. Any other violation remains an error.
+    fn expected_fork(&self, violation: Violation) -> Result<String, Violation> {
+        let checks = self.world.checks();
+        let voters = || checks.agreement.authorities().iter();
+        let cheats = voters().filter(|voter| checks.accountability.faulty.contains(&voter.id)).count();
+
+        match violation {
+            Violation::Disagreement { height, first, second, .. } if 3 * cheats > voters().count() => {
+                Ok(narration::fork(&self.names.block(height, first), &self.names.block(height, second)))
+            }
+            other => Err(other),
+        }
     }
 
     fn act(&mut self, action: &Action) -> Result<(), Violation> {
@@ -169,6 +200,10 @@ impl Recorder {
                 self.world.corrupt(*node, Box::new(DoubleSigner));
                 self.double_signers.insert(*node);
             }
+            Action::Collude(nodes) => {
+                collusion::collude(&mut self.world, &Vec::from_iter(nodes.iter().copied()));
+                self.double_signers.extend(nodes);
+            }
             Action::Honest(node) => {
                 self.world.make_honest(*node);
                 self.double_signers.remove(node);
@@ -178,7 +213,7 @@ impl Recorder {
 
         self.note_sent_messages();
         self.recording.trace.extend(self.world.take_trace());
-        self.add_frame(FrameKind::Action, None, narration::action(action, self.stall()));
+        self.add_frame(FrameKind::Action, narration::action(action, self.stall()), None);
         Ok(())
     }
 
@@ -205,13 +240,14 @@ impl Recorder {
         }
     }
 
-    fn add_frame(&mut self, kind: FrameKind, node: Option<usize>, sentence: String) {
+    fn add_frame(&mut self, kind: FrameKind, sentence: String, actor: Option<(usize, Deed)>) {
         let states: Vec<NodeState> = (0..self.world.len()).map(|node| self.state_of(node)).collect();
         let changes = states.iter().filter(|state| !self.states.contains(state)).cloned().collect();
         self.states = states;
 
         let at = self.world.now() - START_MS;
-        self.recording.frames.push(Frame { at, kind, node, sentence, changes });
+        let (node, deed) = actor.unzip();
+        self.recording.frames.push(Frame { at, kind, node, sentence, deed, changes });
     }
 
     fn state_of(&self, node: usize) -> NodeState {
@@ -226,8 +262,27 @@ impl Recorder {
             signs_twice: self.double_signers.contains(&node),
             cut: (0..world.len()).filter(|peer| *peer != node && !world.hears(node, *peer)).collect(),
             head: head.map(|head| names.block(head.height, head.id)),
+            chain: self.chain_of(node),
             consensus: replica.map(|replica| ConsensusState::new(replica.agreement(), replica.id(), names)),
         }
+    }
+
+    /// A node's latest blocks. A crashed node keeps those that it was last seen with.
+    fn chain_of(&self, node: usize) -> Vec<FinalBlock> {
+        let known = self.states.get(node).map(|state| state.chain.clone()).unwrap_or_default();
+        let head = self.world.height(node);
+        let has_changed = known.last().map_or(0, |block| block.height) != head;
+        let Some(replica) = self.world.replica(node).filter(|_| has_changed) else { return known };
+
+        let block = |height| {
+            let stored = replica.store().block(height)?;
+            let has_signed = |node: &usize| {
+                stored.certificate.signatures.iter().any(|(signer, _)| *signer == self.world.id(*node))
+            };
+            let signers = (0..self.world.len()).filter(has_signed).collect();
+            Some(FinalBlock { height, name: self.names.block(height, stored.certificate.value), signers })
+        };
+        (head.saturating_sub(DRAWN_BLOCKS) + 1..=head).filter_map(block).collect()
     }
 
     fn quorum(&self) -> usize {
@@ -265,14 +320,20 @@ impl Recorder {
 
         // This frame has the time of the one before it, so an action at the end need not skip a long silence.
         let at = self.recording.frames.last().map_or(0, |frame| frame.at);
-        let sentence = narration::end(self.world.highest(), earlier_height, stall);
+        let sentence = self
+            .recording
+            .fork
+            .clone()
+            .unwrap_or_else(|| narration::end(self.world.highest(), earlier_height, stall));
         self.recording.frames.push(Frame {
             at,
             kind: FrameKind::End,
             node: None,
             sentence,
+            deed: None,
             changes: Vec::new(),
         });
+        self.recording.phases = phases::of(&self.recording.frames);
         self.recording.messages.retain(|message| message.sent_at <= at);
 
         Recording { blocks: self.world.highest(), digest: self.world.digest(), ..self.recording }

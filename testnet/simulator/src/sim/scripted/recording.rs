@@ -10,7 +10,10 @@ use taonet_consensus::{Agreement, Message, Step, Time};
 #[derive(Debug, Default, Serialize)]
 pub struct Recording {
     pub(super) frames: Vec<Frame>,
+    pub(super) phases: Vec<Phase>,
     pub(super) messages: Vec<Transit>,
+    /// If colluding nodes have forked the chain, a sentence that says so. The run ends there.
+    pub fork: Option<String>,
     /// Whether the run ends without a quorum, so that waiting longer would not help.
     pub(super) is_stalled: bool,
     /// The simulator's trace.
@@ -39,6 +42,8 @@ pub(super) struct Frame {
     /// The node that the sentence is about.
     pub node: Option<usize>,
     pub sentence: String,
+    #[serde(skip)]
+    pub deed: Option<Deed>,
     /// The new state of each node that has changed since the previous frame.
     pub changes: Vec<NodeState>,
 }
@@ -58,6 +63,33 @@ pub(super) enum FrameKind {
     End,
 }
 
+/// The part of a round that a node has carried out.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Stage {
+    /// It has only begun to wait for a proposal, which no summary mentions.
+    Wait,
+    Propose,
+    Prevote,
+    Precommit,
+    Finalize,
+}
+
+/// What a node has done in one frame.
+#[derive(Debug, PartialEq)]
+pub(super) struct Deed {
+    /// `None` for what can happen in any phase, such as finding evidence.
+    pub stage: Option<Stage>,
+    /// The sentence without its subject.
+    pub predicate: String,
+}
+
+/// Consecutive frames in which the nodes do the same part of a round. Each action is a phase of its own.
+#[derive(Debug, Serialize)]
+pub(super) struct Phase {
+    pub last_frame: usize,
+    pub summary: String,
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(super) struct NodeState {
     pub node: usize,
@@ -66,8 +98,19 @@ pub(super) struct NodeState {
     pub cut: Vec<usize>,
     /// The name of the last block that it has finalized.
     pub head: Option<String>,
+    /// Its latest final blocks, the oldest first.
+    pub chain: Vec<FinalBlock>,
     /// `None` while the node is down.
     pub consensus: Option<ConsensusState>,
+}
+
+/// A block in a node's chain.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(super) struct FinalBlock {
+    pub height: u64,
+    pub name: String,
+    /// The nodes whose precommits have made it final.
+    pub signers: Vec<usize>,
 }
 
 /// Where a running node is in the algorithm.

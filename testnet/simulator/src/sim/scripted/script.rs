@@ -19,7 +19,8 @@ pub const NO_ACTIONS: &str = "none";
 const MAX_QUOTED: usize = 40;
 
 const SYNTAX: &str = "Write the time in milliseconds and then the action, as in 0-crash-n1, 0-restart-n1, \
-                      0-cut-n0-n2, 0-heal-n0-n2, 0-double-n3, 0-honest-n3 or 0-wait. Join several with `_`.";
+                      0-cut-n0-n2, 0-heal-n0-n2, 0-double-n3, 0-collude-n1.n2, 0-honest-n3 or 0-wait. \
+                      Join several with `_`.";
 
 /// Everything that determines a run.
 #[derive(Debug)]
@@ -42,6 +43,8 @@ pub(super) enum Action {
     },
     /// The node signs two conflicting versions of each vote and proposal from now on.
     DoubleSign(usize),
+    /// These nodes try together to make the others finalize different blocks.
+    Collude(BTreeSet<usize>),
     /// The node stops signing twice.
     Honest(usize),
     /// Only makes the run longer.
@@ -116,6 +119,7 @@ impl Script {
             ["crash", node] => self.node(node).map(Action::Crash),
             ["restart", node] => self.node(node).map(Action::Restart),
             ["double", node] => self.node(node).map(Action::DoubleSign),
+            ["collude", nodes] => self.group(nodes).map(Action::Collude),
             ["honest", node] => self.node(node).map(Action::Honest),
             ["wait"] => Ok(Action::Wait),
             [verb @ ("cut" | "heal"), left, right] => {

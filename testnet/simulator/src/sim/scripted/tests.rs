@@ -115,3 +115,31 @@ fn an_invalid_script_says_what_to_do() {
 
     assert_eq!(Script::parse(1, 8, "none").expect_err("too many nodes").hint, "Use 4 to 7 nodes.");
 }
+
+#[test]
+fn colluders_fork_the_chain_only_with_more_than_a_third_of_the_votes() {
+    // These seeds have four nodes and seven.
+    for (seed, cheats, forks) in
+        [(0, "n1", false), (0, "n1.n2", true), (3, "n1.n2", false), (3, "n0.n1.n2.n3.n4", true)]
+    {
+        let recording = run(seed, &[format!("0-collude-{cheats}"), "2000-wait".to_owned()]);
+        assert_eq!(recording.fork.is_some(), forks, "seed {seed}, {cheats}");
+    }
+}
+
+#[test]
+fn the_phases_tell_everything_but_arrivals_and_waits() {
+    for seed in 0..4 {
+        let Recording { frames, phases, .. } = run(seed, &random_actions(seed));
+        assert!(phases.len() * 3 < frames.len());
+
+        for (index, frame) in frames.iter().enumerate().filter(|(_, frame)| frame.kind != FrameKind::Minor) {
+            if frame.sentence.contains("waits for a proposal") {
+                continue;
+            }
+            let summary = &phases.iter().find(|phase| phase.last_frame >= index).expect("a phase").summary;
+            let (subject, predicate) = frame.sentence.split_once(' ').expect("a sentence");
+            assert!(summary.contains(subject) && summary.contains(predicate), "{frame:?}: {summary}");
+        }
+    }
+}
