@@ -1,4 +1,4 @@
-# make up          install what is missing, build, and start a network with subnets, miners and validators
+# make up          install what is missing, build, and start the demo network; ARGS replaces --preset demo
 # make test        the main tests; ARGS=WORD runs those with that word in their name
 #                  SUITE=NAME runs another suite instead. CONTRIBUTING.md says what each checks and needs:
 #                    in .ci/run  alone widths page python lessons launch model localnet sdk contracts hosts
@@ -28,7 +28,7 @@ ARGS ?=
 .PHONY: up test check dev-build dev-test bench lint fmt setup build optimized wheel image book figures help localnet-files
 
 up: build
-	@$(TARGET)/release/taonet up $(ARGS)
+	@$(TARGET)/release/taonet up $(or $(ARGS),--preset demo)
 
 test: test-$(or $(SUITE),main)
 bench: bench-$(or $(WHAT),main)

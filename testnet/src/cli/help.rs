@@ -29,11 +29,11 @@ use taonet_simulator::{layout, scenario::file::nearest};
 
 const FIRST: &str = "\
 Start here:
-  taonet up -d --dtao --runtime latest   start a network in the background
-  taonet explain epoch                   see who was paid, and why
-  taonet page                            watch it live in a browser
-  taonet down                            remove it
-  taonet init --python --sdk             create a subnet of your own, with tests";
+  taonet up -d --preset demo   start a network in the background
+  taonet explain epoch         see who was paid, and why
+  taonet page                  watch it live in a browser
+  taonet down                  remove it
+  taonet init --python --sdk   create a subnet of your own, with tests";
 
 /// The commands that `--help` describes.
 const MAIN: &str =
@@ -88,7 +88,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "up",
         "up  four nodes and three subnets, until Ctrl-C
-        up -d --dtao --runtime latest  the guide's network, in the background
+        up -d --preset demo  the guide's network, in the background
         up --setup subnet.toml  your own programs, from a network file
         up --bare --nodes 1 --blocks instant  one node that makes a block for each transaction
         up --until-epoch 2 --json  run two epochs, check them, and report",

@@ -55,7 +55,7 @@ enum Command {
     Run(run::Run),
     /// Print the folder to add to PYTHONPATH so that the SDK's timelocks work; needs no running network
     Shim,
-    /// Buy an answer from the miners of a subnet
+    /// Buy an answer from the miners of a subnet (not on mainnet)
     Ask(ask::Ask),
     /// Serve a chat-completions API whose answers are bought from subnets
     Gateway(ask::Gateway),

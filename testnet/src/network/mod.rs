@@ -122,8 +122,7 @@ pub(crate) struct NewNetwork<'a> {
     pub(crate) home: &'a Home,
     pub(crate) options: &'a Options,
     pub(crate) runtime: Option<&'a Runtime>,
-    /// Whether the pools and the moving prices are those of `taonet up --dtao`.
-    pub(crate) is_dtao: bool,
+    pub(crate) variant: plan::Variant,
     pub(crate) name: Option<Named<'a>>,
     pub(crate) syncs: Syncs,
     /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
@@ -139,7 +138,7 @@ impl<'a> NewNetwork<'a> {
             home,
             options,
             runtime: None,
-            is_dtao: false,
+            variant: plan::Variant::Plain,
             name: None,
             syncs: Syncs::On,
             production: Production::Interval,
@@ -362,10 +361,10 @@ impl Running {
 
     /// Creates the folder and the record of a network, without starting any process.
     fn plan(new: NewNetwork<'_>, ports: &mut Ports, screen: &mut Screen) -> Result<Running, ApiError> {
-        let NewNetwork { home, options, runtime, is_dtao, name, syncs, .. } = new;
+        let NewNetwork { home, options, runtime, variant, name, syncs, .. } = new;
         let (_, id) = new_id(home, name)?;
         // `_unfinished` is the lock of the new folder, and must live until the record is written.
-        let (mut record, _unfinished) = plan::make(home, &id, options, runtime, is_dtao, syncs, ports)
+        let (mut record, _unfinished) = plan::make(home, &id, options, runtime, variant, syncs, ports)
             .map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
 

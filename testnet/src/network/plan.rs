@@ -11,12 +11,13 @@
 //! `remote/hosts.rs` calls `genesis` too, and finds a stored chain by the hash of the result. So a change to what
 //! `genesis` returns for a network file makes such a network start a new chain.
 
-mod dtao;
 mod fork;
 pub(crate) mod limits;
 pub(super) mod nodes;
+mod variant;
 
 pub use fork::Fork;
+pub(crate) use variant::{DEMO, Variant};
 
 use super::{
     key::{Key, of_uri},
@@ -294,18 +295,17 @@ pub fn id_from(entropy: [u8; 4]) -> String {
     format!("{adjective}-{animal}-{}", hex::encode(rest))
 }
 
-/// Plans a network and writes its folder. `runtime` replaces the runtime of a preset or a fork. `is_dtao` asks for the
-/// genesis of `taonet up --dtao`.
+/// Plans a network and writes its folder. `runtime` replaces the runtime of a preset or a fork.
 pub(super) fn make(
     home: &Home,
     id: &str,
     options: &Options,
     runtime: Option<&Runtime>,
-    is_dtao: bool,
+    variant: Variant,
     syncs: Syncs,
     ports: &mut Ports,
 ) -> io::Result<(NetworkRecord, fs::File)> {
-    let neurons = options.neurons().map_err(invalid)?;
+    let mut neurons = options.neurons().map_err(invalid)?;
     options.check_programs(&neurons).and_then(|()| limits::check_folders(&neurons)).map_err(invalid)?;
 
     let mut genesis = genesis(id, options, &neurons)?;
@@ -320,11 +320,13 @@ pub(super) fn make(
     if options.preset == Preset::Mainnet {
         genesis = genesis.with_live_settings();
     }
-    if is_dtao {
-        dtao::apply(&mut genesis);
-    }
+    variant.apply(&mut genesis, &mut neurons);
 
-    make_with(home, genesis, neurons, options, syncs, ports)
+    let (mut record, lock) = make_with(home, genesis, neurons, options, syncs, ports)?;
+    if variant == Variant::Demo {
+        DEMO.clone_into(&mut record.preset);
+    }
+    Ok((record, lock))
 }
 
 /// Writes the folder of a network with this genesis. Also returns the lock of [`Home::create_locked`].

@@ -5,7 +5,7 @@ use super::{
     faults::links::{Change, Faults, Quorum},
     neurons::{self, of_setup},
     node::{NodeState, connect, restart},
-    plan::{Options, Preset, make},
+    plan::{Options, Preset, Variant, make},
     planning_error,
     process::{OwnerLock, Process, Writers, stop_all},
     stored::record::{Home, NetworkRecord, NeuronRecord},
@@ -266,7 +266,7 @@ fn a_plan_that_fails_leaves_no_folder() {
         "quiet-falcon-7f3a12",
         &options,
         None,
-        false,
+        Variant::Plain,
         Syncs::On,
         &mut Default::default(),
     )
@@ -323,7 +323,7 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
             id,
             &Options::of(with_program(command, sdk)),
             None,
-            false,
+            Variant::Plain,
             Syncs::On,
             &mut Default::default(),
         )
@@ -385,10 +385,17 @@ fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
 fn a_localnet_has_the_accounts_of_the_sdk_and_an_endpoint_on_two_nodes() {
     let home = tempfile::tempdir().expect("a folder");
     let options = Options { preset: Preset::Localnet, nodes: 3, ..Options::default() };
-    let record =
-        make(&Home::at(home.path()), "local", &options, None, false, Syncs::On, &mut Default::default())
-            .map(|(record, _)| record)
-            .expect("a plan");
+    let record = make(
+        &Home::at(home.path()),
+        "local",
+        &options,
+        None,
+        Variant::Plain,
+        Syncs::On,
+        &mut Default::default(),
+    )
+    .map(|(record, _)| record)
+    .expect("a plan");
     let alice = &record.accounts[0];
     assert_eq!(alice.address, "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY");
     assert_eq!((alice.purpose.as_str(), alice.balance_rao), ("sudo", 1_000_000_000_000_000));

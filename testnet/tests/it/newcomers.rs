@@ -47,7 +47,7 @@ fn rows_of_help(home: &Home, heading: &str) -> Vec<(String, String)> {
 fn the_first_commands_of_the_help_work_when_they_are_typed_at_once() {
     let (home, here) = (Home::new(), tempfile::tempdir().expect("a folder"));
     let rows = rows_of_help(&home, "Start here:");
-    assert_eq!([&rows[0].0, &rows[1].0], ["taonet up -d --dtao --runtime latest", "taonet explain epoch"]);
+    assert_eq!([&rows[0].0, &rows[1].0], ["taonet up -d --preset demo", "taonet explain epoch"]);
     for (line, _) in rows {
         let mut command = Command::new(TAONET);
         command.args(line.split(' ').skip(1)).env("TAONET_HOME", home.0.path()).current_dir(here.path());

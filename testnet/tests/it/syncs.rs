@@ -179,3 +179,12 @@ fn a_checkpoint_is_synced_with_its_name_and_so_is_the_copy_of_an_added_node() {
         assert!(synced.iter().any(|file| file.ends_with(name)), "{name} is not in {synced:?}");
     }
 }
+
+#[test]
+fn a_demo_syncs_only_if_it_has_a_name() {
+    for (name, syncs) in [("", false), (" --name a", true)] {
+        let net = Watched::new();
+        net.run(&format!("up -d --preset demo --bare --nodes 1 --blocks instant{name}"));
+        assert_eq!(net.syncs_blocks(), syncs);
+    }
+}

@@ -33,7 +33,7 @@ use taonet_chain::{
     AccountId, Call, CallError, Code,
     call::stake_flow::{Kind, MoveKind},
     event::EventKind,
-    ledger::subnets::ROOT,
+    ledger::subnets::{self, ROOT},
     params::{ParamId, rules::Payout},
 };
 use taonet_node::{
@@ -252,6 +252,7 @@ impl Session {
         let (actor, call) = proxy_calls::innermost(signer.account(), &plan.call);
         self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
+        self.warn_of_withheld_rewards(actor, call).await?;
 
         // A failed dry run does not stop the command, because pending transactions may change the state so that the
         // call succeeds. But if nothing is pending, an `UnstakeAll` without events would only cost its fee.
@@ -482,6 +483,27 @@ impl Session {
     /// The network's `payout_rule`; `None` if this program does not know it.
     async fn payout(&self) -> Result<Option<Payout>, ApiError> {
         Ok(self.client.parameters(None).await?.value(ParamId::payout_rule).ok())
+    }
+
+    /// Warns a subnet's owner who registers a hotkey there, because it cannot earn as a miner.
+    async fn warn_of_withheld_rewards(&self, actor: AccountId, call: &Call) -> Result<(), ApiError> {
+        let (netuid, coldkey) = match *call {
+            Call::BurnedRegister { netuid, .. }
+            | Call::RegisterLimit { netuid, .. }
+            | Call::PowRegister { netuid, .. } => (netuid, actor),
+            Call::Register { netuid, coldkey, .. } => (netuid, coldkey),
+            _ => return Ok(()),
+        };
+
+        let owner = self.read(move |state, _| subnets::subnet(state, netuid)?.owner).await?;
+        if netuid != subnets::ROOT && owner == Some(coldkey) {
+            let name = self.names.show(&coldkey);
+            self.output.note(format!(
+                "warning: {name} owns subnet {netuid}, so whatever this hotkey earns as a miner is withheld and \
+                 destroyed. To mine, register with another coldkey (-k)"
+            ));
+        }
+        Ok(())
     }
 
     /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses mainnet's

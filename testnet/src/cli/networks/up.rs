@@ -19,6 +19,7 @@
 mod existing_network;
 mod introduction;
 pub(super) mod listen;
+mod preset;
 mod report;
 
 use super::{evm_keys, watch};
@@ -40,6 +41,7 @@ use crate::{
     screen::{Screen, program},
 };
 use clap::{Args, builder::PossibleValuesParser};
+use preset::Preset;
 use serde_json::json;
 use std::{
     cell::{Cell, OnceCell},
@@ -66,15 +68,15 @@ pub(crate) struct Up {
     #[arg(conflicts_with_all = ["preset", "runtime", "subnets", "nodes", "consensus", "fork", "until_epoch"])]
     state: Option<PathBuf>,
     /// The genesis to start from
-    #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
-    preset: plan::Preset,
+    #[arg(long, value_enum, default_value_t = Preset::Dev)]
+    preset: Preset,
     /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: that of the
-    /// file or the fork, otherwise 425]
+    /// demo, the file or the fork, otherwise 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// The built-in subnets to start [default: text,hear,see]. Unless you pass --dtao, the default is `tour` with
-    /// --bare, or when --run names a `tour` neuron such as m1
-    #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
+    /// The built-in subnets to start [default: text,hear,see]. Without --dtao or --preset demo, the default is
+    /// `tour` with --bare, or when --run names a `tour` neuron such as m1
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
     /// Make dynamic TAO easy to watch. The subnets get small pools with different prices, and buying alpha shifts their
@@ -89,7 +91,7 @@ pub(crate) struct Up {
     #[arg(long, short)]
     detach: bool,
     /// Run until all nodes have finalized this epoch of the subnets, check the economy, print a report, and stop
-    #[arg(long, value_name = "N", conflicts_with_all = ["detach", "preset"])]
+    #[arg(long, value_name = "N", conflicts_with = "detach")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=limits::MAX_EPOCHS))]
     until_epoch: Option<u64>,
     /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
@@ -101,7 +103,7 @@ pub(crate) struct Up {
     #[arg(long, value_name = "WHEN", value_parser = Pace::parse)]
     blocks: Option<Pace>,
     /// Start nodes only, without miners and validators
-    #[arg(long, conflicts_with_all = ["preset", "until_epoch"])]
+    #[arg(long, conflicts_with = "until_epoch")]
     bare: bool,
     /// Keep all history [default: keep recent blocks, and a day or more of calls and epochs; a localnet
     /// keeps all]
@@ -124,7 +126,7 @@ pub(crate) struct Up {
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
     /// Start the network from a network file or a scenario; the file's programs run in the file's folder
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "consensus"])]
     setup: Option<PathBuf>,
     /// Run the programs of --setup in this folder instead
     #[arg(long, value_name = "FOLDER", requires = "setup")]
@@ -196,10 +198,7 @@ fn own_program(text: &str) -> Result<(String, String), &'static str> {
 
 impl Up {
     pub(crate) fn run(self, output: Output) -> CommandResult {
-        if self.preset == plan::Preset::Mainnet && self.blocks.is_some() {
-            let message = "the mainnet preset always makes a block every 12 s";
-            return Err(CliError::usage(message, "Leave out --blocks or --preset."));
-        }
+        self.check_preset()?;
         if self.dtao && self.subnets().len() < 2 {
             let message = "--dtao needs two or more subnets, because a single subnet always gets all new TAO";
             return Err(CliError::usage(message, "Leave out --subnets, or name two: --subnets text,see"));
@@ -288,10 +287,10 @@ impl Up {
         let syncs = self.syncs();
         let runtime = self.runtime;
         let opening = self.opening();
-        let is_dtao = self.dtao;
+        let variant = self.variant();
         let new = NewNetwork {
             runtime,
-            is_dtao,
+            variant,
             name,
             syncs,
             production,
@@ -414,7 +413,7 @@ impl Up {
             setup = setup.map(|setup| setup.with_runtime(runtime));
         }
 
-        let default = if self.preset == plan::Preset::Localnet { 2 } else { 4 };
+        let default = if self.preset == Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);
         let (slot_ms, tempo) = match self.blocks {
             Some(Pace::Every(slot_ms)) => (Some(slot_ms), None),
@@ -423,7 +422,7 @@ impl Up {
         };
 
         let mut options = plan::Options {
-            preset: self.preset,
+            preset: self.preset.base(),
             subnets: self.subnets(),
             nodes,
             setup,
@@ -469,8 +468,9 @@ impl Up {
 
     /// Whether the nodes wait until their writes are on the disk.
     fn syncs(&self) -> Syncs {
-        // A network without a name that runs in the foreground is removed when it stops.
-        let is_temporary = self.name.is_none() && !self.detach;
+        // A network without a name that runs in the foreground is removed when it stops. A demo is left running
+        // for hours, in which syncs would write gigabytes.
+        let is_temporary = self.name.is_none() && (!self.detach || self.preset == Preset::Demo);
         if self.no_sync || is_temporary { Syncs::Off } else { Syncs::On }
     }
 
@@ -484,9 +484,9 @@ impl Up {
         // `tour` alone is enough if there are no neurons, or if `--run` names only neurons of `tour`.
         let of_tour = plan::Options::default().neuron_names();
         let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
-        let tour_suffices = (self.bare || runs_on_tour) && !self.dtao;
+        let tour_suffices = (self.bare || runs_on_tour) && self.variant() == plan::Variant::Plain;
 
-        if tour_suffices || self.fork.is_some() || self.preset != plan::Preset::Dev {
+        if tour_suffices || self.fork.is_some() || self.preset.base() != plan::Preset::Dev {
             vec![TOUR.to_owned()]
         } else {
             ["text", "hear", "see"].map(str::to_owned).into()

@@ -34,11 +34,15 @@ const GLOSSARY: &str = concat!(include_str!("glossary.txt"), include_str!("terms
 
 /// The words that the glossary has gained since 0.5.0. A neuron, an account or a subnet with such a name could already
 /// be explained then, so its name comes before the word.
-const NAMES_FIRST: [&str; 12] = [
+const NAMES_FIRST: [&str; 18] = [
     "//Alice",
+    "aura",
     "authorities",
+    "bootnode",
     "development account",
     "finney",
+    "gossip",
+    "grandpa",
     "incentive mechanism",
     "localnet",
     "mainnet",
@@ -46,7 +50,9 @@ const NAMES_FIRST: [&str; 12] = [
     "reward",
     "scoring",
     "scoring function",
+    "tendermint",
     "testnet",
+    "tour",
 ];
 
 /// One meaning of a term.

@@ -126,10 +126,10 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
     if let Some((_, port)) = substrate(record).and_then(|url| url.rsplit_once(':')) {
         screen.line(format!("          SDK   ws://{host}:{port}"));
     }
+    screen.line(format!("          Watch taonet page --rpc {host}:{port}"));
     screen.line(format!("          Join  taonet start --join {host}:{port}"));
 
     let warning = " The keys are public: a remote client can spend any account's TAO, and sign as sudo or as an \
-                   authority. The page, mining, reverts, the block mode and link faults are available only on this \
-                   computer.\n";
+                   authority. Mining, reverts, the block mode and link faults are available only on this computer.\n";
     screen.line(taonet_simulator::layout::fit(warning, crate::screen::wrapping::progress_width()));
 }
