@@ -39,7 +39,7 @@ mod system;
 pub use driver::last_signed::last_signed_in;
 pub use endpoints::{page, substrate};
 #[doc(hidden)]
-pub use operations::{calls::inner::find_call, health, neuron_links, team};
+pub use operations::{calls::inner::find_call, directory, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
 #[doc(hidden)]

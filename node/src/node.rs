@@ -26,6 +26,7 @@ use crate::{
     error::Error,
     log_marks,
     operations::{
+        directory,
         follower::{self, Follower},
         health::{self, monitor::Monitor, observer::Observer},
         links,
@@ -152,6 +153,7 @@ async fn start_after(
     let substrate = ports.substrate_addresses();
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
+    let directory_routes = directory::routes(&config.dir, &team);
 
     let store = open_store(&config, syncs)?;
     let branch = Branch { number: store.branch()?, first_height: store.head().height };
@@ -216,8 +218,8 @@ async fn start_after(
     let to_driver = context.requests.clone();
     let shared = Shared { context, reader };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
-    let serving =
-        serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone(), monitor.routes());
+    let routes = monitor.routes().merge(directory_routes);
+    let serving = serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone(), routes);
     let branching = Branches { shared, ethereum }.run(received_branch_requests, branches_to_follow);
     let services = async move {
         tokio::select! {

@@ -292,7 +292,8 @@ async function watch() {
 }
 
 PANELS.governance = {
-  title: 'Governance', hint: 'Who can change the rules, and the safeguards against theft.', plot: bars,
+  title: 'Governance', plot: bars,
+  hint: 'Who can change the rules, and the safeguards against theft. Mainnet has no holder votes and no guards.',
   needs: () => [state.network],
   data() {
     const { holders_govern: byHolders, safe_mode_until: until, proposals } = state.network;
@@ -336,6 +337,7 @@ function addGroup(title, contents, panels) {
 addPanel('miners');
 addPanel('weights');
 addGroup('Dynamic TAO', 'How prices steer emissions', ['subnets', 'alpha_price']).open = true;
+addPanel('question');
 addGroup('Rewards', 'Over time and by recipient', ['earnings', 'payments']);
 addGroup('Validators', 'Stake, vtrust, bonds and dividends', ['validators', 'validator_trust', 'bonds', 'dividends']);
 addGroup('Activity', 'Events and governance', ['events', 'governance']);
@@ -360,7 +362,7 @@ document.onvisibilitychange = () => wake();
 document.body.classList.add('is-live', 'is-loading');
 state.isLoading = true;
 // The lag comes last, so that "Live" never appears before the plots that it speaks of.
-updates.push(showStatus, showControls, showLag);
+updates.push(showStatus, showQuestion, showControls, showLag);
 $('#panel-governance').append($('#guard').content);
 $('#panel-governance form').onsubmit = event => {
   event.preventDefault();

@@ -128,7 +128,7 @@ function aboutShares() {
   const cap = isCapped ? 'A price above 1\u00a0τ counts as 1\u00a0τ. ' : '';
   if (!areEqual('emission') || !areEqual('moving_price')) return cap;
   return 'The shares are equal because all subnets have the same moving price, a slow average of the price. '
-    + `${cap}To see a purchase move the shares, start a network with “taonet up --dtao”.`;
+    + `${cap}To see a purchase move the shares, start a network with “taonet up --preset demo”.`;
 }
 
 /** A panel with lines over blocks. A click goes to the block, unless `options` returns another `click`. */

@@ -5,9 +5,11 @@
 //! | whether a network is healthy, logs and metrics | [`health`], [`telemetry`] |
 //! | what an account has sent, and what was refused | [`calls`], [`refusals`] |
 //! | simulated faults, between nodes and for single neurons | [`links`], [`neuron_links`] |
-//! | a network that other computers may join | [`team`], [`follower`] |
+//! | a network that other computers may join | [`team`], [`directory`], [`follower`] |
 
 pub(crate) mod calls;
+#[doc(hidden)]
+pub mod directory;
 pub(crate) mod follower;
 #[doc(hidden)]
 pub mod health;

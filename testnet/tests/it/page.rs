@@ -1,6 +1,8 @@
 //! Runs `taonet top` and the server of the live web page as processes, and tests them. `tests/browser.js` tests the
 //! page itself.
 
+mod remote;
+
 use crate::home::{Home, TAONET, number, text};
 use rustix::{
     fs::{Mode, OFlags},
@@ -21,8 +23,11 @@ struct Server {
 
 impl Server {
     fn of(home: &Home) -> Server {
-        let page = home.json(&["page", "--json"]);
-        let (address, token) = text(&page, "url")["http://".len()..].split_once("/#").expect("a token");
+        Server::at(text(&home.json(&["page", "--json"]), "url"))
+    }
+
+    fn at(url: &str) -> Server {
+        let (address, token) = url["http://".len()..].split_once("/#").expect("a token");
         Server { address: address.to_owned(), token: token.to_owned() }
     }
 
@@ -53,7 +58,7 @@ impl Server {
 fn assert_documented(value: &Value) {
     value.as_array().into_iter().flatten().for_each(assert_documented);
     for (field, value) in value.as_object().into_iter().flatten() {
-        assert!(include_str!("../../../docs/book/page-api.md").contains(&format!("`{field}`")), "{field}");
+        assert!(include_str!("../../../docs/spec/page-api.md").contains(&format!("`{field}`")), "{field}");
         assert_documented(value);
     }
 }

@@ -61,7 +61,7 @@ impl Drop for Background {
 }
 
 /// A loopback address that no other test uses, not even in another process.
-fn ip(number: u8) -> String {
+pub(crate) fn ip(number: u8) -> String {
     let [low, high, ..] = std::process::id().to_le_bytes();
     format!("127.{high}.{low}.{number}")
 }

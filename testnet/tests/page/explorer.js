@@ -1,4 +1,4 @@
-// The explorer and `up --dtao` in a real browser, on real networks. `scripts/test/page.sh` runs this file.
+// The explorer and `up --preset demo` in a real browser, on real networks. `scripts/test/page.sh` runs this file.
 //
 // The tests of the explorer share one network, whose blocks come with its transactions. Each test waits for conditions,
 // never for a time.
@@ -84,7 +84,7 @@ describe('the explorer', () => {
   });
 
   it('says why the shares of the default network are equal', async () => {
-    await shows('#panel-subnets .remark', /shares are equal.*average of the price\. To see.*taonet up --dtao/);
+    await shows('#panel-subnets .remark', /shares are equal.*average of the price\. To see.*taonet up --preset demo/);
   });
 
   it('leads from an event to a transaction, a block, an account, a subnet and a neuron, by keyboard', async () => {
@@ -333,7 +333,7 @@ describe('the explorer', () => {
   });
 
   it('has Buy beside the bar of `text`, on a desktop and on a phone', async () => {
-    start('--dtao --runtime latest --blocks instant');
+    start('--preset demo --blocks instant');
     for (const width of [390, 1280]) {
       await page.setViewportSize({ width, height: 800 });
       await open();
@@ -363,5 +363,19 @@ describe('the explorer', () => {
     await page.fill('#amount', '0.000001');
     await page.click('#buy button');
     await shows('#traded.failed', /^The amount is zero, below the minimum/);
+  });
+
+  it('shows a question with its answers, and why a miner scores nothing', async () => {
+    stopNetworks();
+    url = taonet('up -d --preset demo --nodes 1 --subnets text --sdk-port 0').page;
+    for (const line of ['wait weights val-a', 'wait epoch', 'dev blocks instant']) taonet(line);
+
+    await open();
+    await shows('#panel-question pre', '___');
+    await shows('#panel-question button', /text-3“.+”/);
+    await shows('#panel-question .remark', 'The right answer is');
+
+    await page.locator('#panel-miners button', { hasText: 'text-1' }).click();
+    await shows('#answer', /no\s+better\s+than\s+guessing/);
   });
 });

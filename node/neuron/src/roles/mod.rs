@@ -46,7 +46,12 @@ pub use chain::{RoleArgs, use_names};
 pub use customer::{BuyerArgs, Market, Purchase};
 pub use gateway::Gateway;
 pub use miner::MinerArgs;
-pub use validator::{MinerScore, ValidatorArgs, read_scores};
+#[doc(hidden)]
+pub use validator::scores::{Sample, SampleAnswer, Scores};
+pub use validator::{
+    ValidatorArgs,
+    scores::{MinerScore, read_scores},
+};
 
 use crate::{
     client::Access,

@@ -18,6 +18,7 @@
 //! answers must be in the order of the action's UIDs, which ascend like `Subnet::neurons`.
 
 mod judges;
+pub(super) mod scores;
 
 use super::{
     activity::{self, Activity},
@@ -31,24 +32,20 @@ use super::{
 };
 use crate::{
     api_error::{ApiError, ErrorName, escaped},
-    client::{Access, MAX_ANSWER_BYTES},
+    client::Access,
     error::Error,
     system::{
         connections::listen,
         files::{MAX_DATA_BYTES, read_text},
     },
 };
-use axum::{
-    body::Body,
-    http::{self, header::CONTENT_TYPE},
-    response::IntoResponse,
-};
+use axum::{http::header::CONTENT_TYPE, response::IntoResponse};
 use futures::{
     FutureExt, StreamExt,
     future::{LocalBoxFuture, OptionFuture},
     stream::FuturesUnordered,
 };
-use serde::{Deserialize, Serialize};
+use scores::{Notes, Sample, page};
 use serde_json::json;
 use std::{
     collections::BTreeMap,
@@ -56,11 +53,10 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Code, Domain, Hash, encoding::expect_serialized, roles::Ballot};
+use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
 use taonet_subnets::neurons::{
-    Policy, Rating, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
+    Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
     registry::{AnyJudge, AnyTask, Json},
-    task::Score,
 };
 use tokio::{net::TcpListener, sync::watch};
 
@@ -205,6 +201,10 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     seed: u64,
     /// The height at which the last round began.
     asked_at: u64,
+    /// What that round asks.
+    challenge: String,
+    /// A question of the last finished round.
+    sample: Option<Sample>,
     /// At most one round of questions and one set of weights are in progress. The state machine guarantees this limit.
     jobs: FuturesUnordered<LocalBoxFuture<'c, JobResult>>,
 }
@@ -266,6 +266,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             page,
             activity: watch::Sender::default(),
             asked_at: 0,
+            challenge: String::new(),
+            sample: None,
             jobs: FuturesUnordered::new(),
         }
     }
@@ -330,6 +332,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     fn done(&mut self, done: JobResult) {
         match done {
             JobResult::Asked { round, responses } => {
+                self.sample = Sample::of(self.task, &self.challenge, &responses, &self.subnet);
                 let answers = responses.into_iter().map(|response| self.note(response)).collect();
                 self.end_round(|role, actions| {
                     role.step(ValidatorEvent::Answered { round, answers }, actions);
@@ -367,7 +370,14 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         report(&mut self.role, &mut actions);
         self.start_jobs(actions);
 
-        let page = page(self.task, &self.role, &self.subnet, &self.query.key.account(), &self.notes);
+        let page = page(
+            self.task,
+            &self.role,
+            &self.subnet,
+            &self.query.key.account(),
+            &self.notes,
+            self.sample.clone(),
+        );
         self.page.send_replace(page);
     }
 
@@ -414,6 +424,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             let job = match action {
                 ValidatorAction::Ask { round, challenge, miners } => {
                     self.asked_at = self.subnet.height;
+                    self.challenge.clone_from(&challenge);
                     self.doing.is_asking = true;
                     match &self.own {
                         Some(own) => self.run_own_round(own.clone(), round),
@@ -512,111 +523,6 @@ async fn weights_call<C: Chain>(
     })?;
 
     Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))
-}
-
-/// The last method and error of each miner.
-#[derive(Debug, Default)]
-struct Notes(BTreeMap<Uid, Note>);
-
-#[derive(Debug, Default)]
-struct Note {
-    method: String,
-    error: Option<String>,
-}
-
-impl Notes {
-    fn answered(&mut self, uid: Uid, method: String) {
-        self.0.insert(uid, Note { method, error: None });
-    }
-
-    /// Records the error of a miner. The text is escaped for the log, because the miner controls part of it.
-    fn failed(&mut self, uid: Uid, error: &str) {
-        self.0.entry(uid).or_default().error = Some(escaped(error, MAX_ERROR));
-    }
-
-    /// The method that the miner reported most recently; empty if the miner never reported a method.
-    fn method(&self, uid: Uid) -> &str {
-        self.0.get(&uid).map_or("", |note| &note.method)
-    }
-
-    /// The error in the last round, if there was one.
-    fn error(&self, uid: Uid) -> Option<&str> {
-        self.0.get(&uid)?.error.as_deref()
-    }
-}
-
-/// The contents of `/scores`.
-#[derive(Serialize)]
-struct Page {
-    task: &'static str,
-    uid: Option<Uid>,
-    hotkey: AccountId,
-    height: u64,
-    rounds: u64,
-    /// Sorted by ascending UID.
-    miners: Vec<MinerScore>,
-}
-
-/// A validator's assessment of one miner.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct MinerScore {
-    /// The miner's UID.
-    pub uid: Uid,
-    /// Its hotkey.
-    pub hotkey: Option<AccountId>,
-    /// How the miner finds its answers, as reported by the miner.
-    pub method: String,
-    /// The average score, 0 to 1.
-    pub score: f64,
-    /// The score of the last round, 0 to 1.
-    pub last_score: f64,
-    /// The reason for the last score.
-    pub why: String,
-    /// The number of rounds in which the miner was asked.
-    pub asked: u64,
-    /// The number of rounds in which the miner's score was above 0.
-    pub earned: u64,
-}
-
-/// Reads `/scores` of a running validator.
-///
-/// # Errors
-/// Returns a message if the page cannot be fetched or parsed.
-pub async fn read_scores(url: &str) -> Result<Vec<MinerScore>, String> {
-    let time = Duration::from_secs(2);
-    let response = protocol::exchange(http::Request::get(url), Body::empty(), time, MAX_ANSWER_BYTES).await?;
-    let page: serde_json::Value =
-        serde_json::from_slice(response.body()).map_err(|error| error.to_string())?;
-    // The page is empty until the first round.
-    page.get("miners").map_or(Ok(Vec::new()), Vec::deserialize).map_err(|error| error.to_string())
-}
-
-/// The page as JSON.
-fn page(task: &'static str, role: &Role, subnet: &Subnet, hotkey: &AccountId, notes: &Notes) -> String {
-    let row = |(uid, rating): (Uid, &Rating)| MinerScore {
-        uid,
-        hotkey: subnet.neurons.iter().find(|neuron| neuron.uid == uid).map(|neuron| neuron.hotkey),
-        method: notes.method(uid).to_owned(),
-        score: fraction(rating.score()),
-        last_score: fraction(rating.last.score),
-        why: notes.error(uid).unwrap_or(&rating.last.why).to_owned(),
-        asked: rating.rounds,
-        earned: rating.answered,
-    };
-    let page = Page {
-        task,
-        uid: subnet.neuron(hotkey).map(|me| me.uid),
-        hotkey: *hotkey,
-        height: subnet.height,
-        rounds: role.rounds(),
-        miners: role.ratings().iter().map(row).collect(),
-    };
-    expect_serialized(serde_json::to_string(&page))
-}
-
-/// A score from 0 to 1 with four decimals.
-fn fraction(score: Score) -> f64 {
-    (f64::from(score.0) / f64::from(u16::MAX) * 10_000.0).round() / 10_000.0
 }
 
 /// Serves the newest pages forever.

@@ -229,6 +229,9 @@ impl Ask {
             }
 
             output.result(&report, || report.text(&names.all()));
+            if !output.json {
+                output.note("note: only taonet sells answers on chain; on mainnet, emissions pay the miners");
+            }
             Ok(ExitCode::SUCCESS)
         })
     }
@@ -495,7 +498,7 @@ impl Report {
 }
 
 /// Formats an input for the terminal: images and measurements become shades of gray, and text stays text.
-fn picture(subnet: &str, input: &str) -> String {
+pub(crate) fn picture(subnet: &str, input: &str) -> String {
     // The number of values in one row of the picture.
     let width = match (subnet, input.split_once(' ')) {
         ("see-hear", Some((see, hear))) => return [picture("see", see), picture("hear", hear)].join("\n"),

@@ -20,23 +20,22 @@ mod shortfalls;
 pub(crate) mod terms;
 
 use super::{calls, screens, signing::print_executed};
-use crate::{
-    cli::{
-        input::{keys, lookup, names::Names},
-        output::{CliError, CommandResult, Output},
-    },
-    network::record::NeuronRecord,
+use crate::cli::{
+    input::{keys, lookup, names::Names},
+    output::{CliError, CommandResult, Output, without_control_codes},
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
 use market::TradeOptions;
 use serde_json::json;
-use std::{fmt::Display, path::Path, process::ExitCode};
+use std::{fmt::Display, process::ExitCode};
 use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
 use taonet_node::{
     Client,
+    cli::Global,
     client::{BlockingClient, PastState},
-    files, proto,
-    roles::{MinerScore, read_scores},
+    directory::ScoreReport,
+    proto,
+    roles::MinerScore,
 };
 use taonet_simulator::{
     HarnessError,
@@ -492,8 +491,11 @@ impl Node {
     ) -> Result<(), CliError> {
         let (uid, taken_over) = self.find_in_epoch(&last.epoch, subnet, hotkey)?;
 
-        // Scores are kept off chain, and validators have only their current ones. So a past block has no scores.
-        let all_scores = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
+        // Scores are kept off chain, and validators have only their current ones. They still say something about a
+        // block of the last tempo, such as the one that the live page was showing at a click.
+        let is_recent =
+            !self.is_past || self.client.ask(Client::status)?.height <= self.height + u64::from(subnet.tempo);
+        let all_scores = if is_recent { self.ask_validators(netuid, None) } else { Vec::new() };
         let scores: Vec<_> =
             all_scores.iter().filter(|(_, score)| score.hotkey == Some(hotkey)).cloned().collect();
         let rating = scores.first().and_then(|(_, own)| screens::rating(&all_scores, own.uid));
@@ -549,7 +551,10 @@ impl Node {
                 format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");
             if !scores.is_empty() {
                 format!("{text}\n{heading}\n{}", screens::scores(&scores, &self.names))
-            } else if self.is_past && neuron.weights.is_empty() && !self.validators(netuid).is_empty() {
+            } else if self.is_past
+                && neuron.weights.is_empty()
+                && !score_reports(&self.client, self.names.global(), netuid).is_empty()
+            {
                 format!(
                     "{text}\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
                 )
@@ -561,28 +566,14 @@ impl Node {
         Ok(())
     }
 
-    /// Lists the validators of a subnet that run on this computer and show their scores. A built-in validator serves
-    /// them, and a custom program writes them into a file.
-    fn validators(&self, netuid: u16) -> Vec<NeuronRecord> {
-        let neurons = lookup::record(self.names.global()).into_iter().flat_map(|record| record.neurons);
-        neurons
-            .filter(|neuron| neuron.netuid == netuid)
-            .filter(|neuron| neuron.scores.is_some() || neuron.scores_file().exists())
-            .collect()
-    }
-
     /// Asks the validators for their scores. If `only` is set, keeps only the scores of that miner. Returns
     /// each score with the name of its validator.
     fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
         let mut all = Vec::new();
-        for validator in self.validators(netuid) {
-            let name = &validator.name;
-            let scores = match &validator.scores {
-                Some(url) => self.client.ask(|_| read_scores(url)),
-                None => reported_scores(&validator.scores_file()),
-            };
-            match scores {
-                Ok(scores) => all.extend(scores.into_iter().map(|score| (name.clone(), score))),
+        for report in score_reports(&self.client, self.names.global(), netuid) {
+            let name = without_control_codes(&report.validator);
+            match report.scores {
+                Ok(scores) => all.extend(scores.miners.into_iter().map(|score| (name.clone(), score))),
                 Err(error) => self
                     .output
                     .note(format!("{name} does not show its scores; see `taonet status` ({error})")),
@@ -606,7 +597,7 @@ impl Node {
         if scores.is_empty() {
             let hint = "Your own validator reports its scores with `chain.report_scores`, or in the file \
                         $TAONET_SCORES_FILE. A built-in one scores the miners that have published an address.";
-            return Err(CliError::new("no validator on this computer has matching scores yet", hint));
+            return Err(CliError::new("no validator of this network has matching scores yet", hint));
         }
 
         self.output.result(&scores_json(&scores), || screens::scores(&scores, &self.names));
@@ -724,10 +715,12 @@ fn ignored_weights(epoch: &Epoch, miner: &Neuron) -> Vec<serde_json::Value> {
     weights
 }
 
-/// Reads the scores that a custom validator program has written to a file.
-fn reported_scores(file: &Path) -> Result<Vec<MinerScore>, String> {
-    let text = files::read(file).map_err(|error| error.to_string())?;
-    serde_json::from_str(&text).map_err(|error| format!("{}: {error}", file.display()))
+/// The scores of a subnet's validators, if the network runs on this computer or is shared.
+pub(crate) fn score_reports(client: &BlockingClient, global: &Global, netuid: u16) -> Vec<ScoreReport> {
+    match lookup::record(global).map(|record| record.scorers()) {
+        Some(scorers) => client.ask(|_| ScoreReport::collect(&scorers, netuid)),
+        None => client.ask(|client| ScoreReport::ask(client, netuid)).unwrap_or_default(),
+    }
 }
 
 fn scores_json(scores: &[(String, MinerScore)]) -> serde_json::Value {

@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. A command that works on a whole network of this computer finds it by the address of any of its nodes, too. If no
-//!    network has that node, the command fails instead of working on another network. Only `status` and
-//!    `net recover` ask that node.
+//!    network has that node, the command fails instead of working on another network. Only `status`, `page`,
+//!    `top` and `net recover` ask that node.
 //! 2. If such an option has no effect on a command, the command says so and goes on, because scripts pass the same
 //!    options to every command. For `up`, `--network` is the name of the network.
 //! 3. Variables of the environment are defaults, so they cause no note, and an error only if this computer has no
@@ -19,6 +19,9 @@ use taonet_node::cli::Global;
 
 /// The commands that work on a whole network of this computer. They take the nodes' credentials from its folder.
 const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";
+
+/// Those of them that can also show a network on another computer.
+const ALSO_REMOTE: &str = "status page top";
 
 /// Those of them that say when a node is slow to answer. The others keep a screen up to date, or ask no node.
 const WITH_ONE_RESULT: &str = "status net kill pause resume restart save dev";
@@ -42,8 +45,15 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
         Some(address) if is_in(OF_A_NETWORK, name) => {
             select_by_address(matches, global.clone(), name, address)
         }
+        // These commands ask the node of `rpc` if there is one, so drop an address that is only a default.
+        None if is_in("page top", name) => Ok(Global { rpc: Vec::new(), ..global.clone() }),
         _ => Ok(global.clone()),
     }
+}
+
+/// Whether the result of [`of_command`] for `page` or `top` selects a network on another computer.
+pub(crate) fn is_remote(global: &Global) -> bool {
+    global.network.is_none() && !global.rpc.is_empty()
 }
 
 /// Whether an option was given on the command line, rather than by an environment variable.
@@ -60,7 +70,7 @@ fn unused_options(matches: &ArgMatches, name: &str) -> &'static [&'static str] {
     let has = |option| matches.subcommand().is_some_and(|(_, own)| own.contains_id(option));
 
     match name {
-        "status" => &[],
+        _ if is_in(ALSO_REMOTE, name) => &[],
         "up" if has("listen") => &["rpc", "token", "ca"],
         "start" => &["network", "rpc"],
         "up" => &["rpc", "token", "ca", "insecure"],
@@ -92,9 +102,9 @@ fn select_by_address(
     address: String,
 ) -> Result<Global, CliError> {
     let Some(record) = lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }) else {
-        // Only these two commands can work with a node of another computer.
+        // Only these commands can work with a node of another computer.
         let action = matches.subcommand().and_then(|(_, own)| own.subcommand_name());
-        if name == "status" || action == Some("recover") {
+        if is_in(ALSO_REMOTE, name) || action == Some("recover") {
             let rpc = if global.rpc.contains(&address) { global.rpc } else { vec![address] };
             return Ok(Global { rpc, network: None, ..global });
         }

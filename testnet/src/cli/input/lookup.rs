@@ -154,10 +154,14 @@ fn accepts_connections(address: &str) -> bool {
     sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
 }
 
+/// The first node that the user has named by its address.
+pub(super) fn typed_address(global: &Global) -> Option<&String> {
+    global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')))
+}
+
 /// Returns the record (`network.json`) of the selected network, if that network is on this computer.
 pub(crate) fn record(global: &Global) -> Option<NetworkRecord> {
-    let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
-    let Some(address) = address else { return find(global.network.as_deref()).ok() };
+    let Some(address) = typed_address(global) else { return find(global.network.as_deref()).ok() };
 
     let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
     let has_node =

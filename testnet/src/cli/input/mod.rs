@@ -8,5 +8,6 @@ pub(crate) mod lookup;
 pub(crate) mod names;
 pub(crate) mod old_forms;
 pub(crate) mod questions;
+pub(crate) mod shared_network;
 pub(crate) mod spellings;
 pub(crate) mod toml_strings;

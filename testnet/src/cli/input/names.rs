@@ -18,7 +18,7 @@
 //!    public), and of accounts in a network's files. A command that uses such a name refuses to sign, except on a
 //!    development network.
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
-//!    points to.
+//!    points to, or else from a node of the shared network.
 //! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
 //! 8. A URI has an ed25519 account and an sr25519 account ([`two_accounts`]).
 //!

@@ -1,9 +1,9 @@
 //! `taonet page`: the web server for the live page, which shows a network in a browser. The page's files are in
-//! `testnet/page`, and `docs/book/page-api.md` describes the API.
+//! `testnet/page`, and `docs/spec/page-api.md` describes the API.
 //!
 //! Rules:
-//! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
-//!    only.
+//! 1. The server is one of the network's processes, and stops when the network stops. For a network on another
+//!    computer, it runs in the foreground instead. The server listens on loopback only.
 //! 2. The server keeps no history and does nothing between requests. Requests wait in four queues: for past blocks,
 //!    for the present state, for commands, and for views of the explorer. So the page can tell how far it is behind
 //!    even while it reads the past.
@@ -13,12 +13,13 @@
 //! the page in a terminal. [`explorer`] makes the views of blocks, transactions, accounts, neurons and subnets.
 //!
 //! `taonet page` and `taonet up` call `address`. If no server runs, it binds a port and starts `taonet page --serve` in
-//! the background, which runs `serve`. `taonet_node::page::serve` does the HTTP, and gets the token that clients must
-//! present. It passes each request of the API to `answer`, which blocks and therefore runs outside the async tasks.
+//! the background, which ends in `serve`. `taonet_node::page::serve` does the HTTP, and gets the token that clients
+//! must present. It passes each request of the API to `answer`, which blocks and so runs outside the async tasks.
 
 mod commands;
 mod explorer;
 mod frame;
+mod question;
 mod read;
 mod top;
 
@@ -27,8 +28,8 @@ pub(crate) use top::Top;
 use crate::{
     cli::{
         chain::screens,
-        input::{keys::entropy, lookup::find},
-        output::{CommandResult, Output, block_on, system},
+        input::{globals, keys::entropy, lookup::find},
+        output::{CommandResult, Output, Signals, block_on, system},
     },
     network::{
         process::{Writers, pid_files},
@@ -74,9 +75,13 @@ pub(crate) struct Page {
 
 impl Page {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
+        if globals::is_remote(global) {
+            return block_on(serve_until_signal(Live::open(global)?, global.into()));
+        }
+
         let record = find(global.network.as_deref())?;
         if self.serve {
-            return block_on(serve(record));
+            return block_on(serve_in_background(Live::open(global)?, &record));
         }
 
         let url = address(&record)?;
@@ -88,7 +93,7 @@ impl Page {
 /// The address of a network's page, with its token. Starts the server if it is not running yet.
 pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
     let folder = record.folder().page();
-    let token = hex::encode(&entropy()?[..16]);
+    let token = new_token()?;
 
     let start = || {
         fs::create_dir_all(folder.path())?;
@@ -124,8 +129,29 @@ pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
     start().map_err(|error| system("cannot start the page's web server", &error))
 }
 
+fn new_token() -> Result<String, ApiError> {
+    Ok(hex::encode(&entropy()?[..16]))
+}
+
+/// Prints the address of a new server, and runs it until Ctrl-C.
+async fn serve_until_signal(live: Live, output: Output) -> CommandResult {
+    let mut signals = Signals::listen()?;
+    let failed = |error| system("cannot serve the page", &error);
+    let listener = tokio::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(failed)?;
+
+    let token = new_token()?;
+    let url = format!("http://{}/#{token}", listener.local_addr().map_err(failed)?);
+    output.line(&json!({ "url": url }), || url.clone());
+    output.note("Open this address in a browser. Press Ctrl-C to stop.");
+
+    tokio::select! {
+        result = serve(live, &listener, &token) => result,
+        _ = signals.next() => Ok(ExitCode::SUCCESS),
+    }
+}
+
 /// Runs the server. [`address`] has written the URL to a file, and passed the listening socket as standard input.
-async fn serve(record: NetworkRecord) -> CommandResult {
+async fn serve_in_background(live: Live, record: &NetworkRecord) -> CommandResult {
     let open = || {
         let url = files::read_own(&record.folder().page().url())?;
         let (_, token) = url.split_once('#').ok_or(io::ErrorKind::InvalidData)?;
@@ -137,9 +163,18 @@ async fn serve(record: NetworkRecord) -> CommandResult {
     };
     let (listener, token) = open().map_err(|error| system("cannot serve the page", &error))?;
 
-    let live = Arc::new(Live::new(record)?);
-    let script =
-        [SCRIPT, include_str!("../../../page/live.js"), include_str!("../../../page/explorer.js")].concat();
+    serve(live, &listener, &token).await
+}
+
+async fn serve(live: Live, listener: &tokio::net::TcpListener, token: &str) -> CommandResult {
+    let live = Arc::new(live);
+    let script = [
+        SCRIPT,
+        include_str!("../../../page/question.js"),
+        include_str!("../../../page/live.js"),
+        include_str!("../../../page/explorer.js"),
+    ]
+    .concat();
     let files = [
         ("/", "text/html", HTML),
         ("/page.css", "text/css", STYLE),
@@ -155,8 +190,8 @@ async fn serve(record: NetworkRecord) -> CommandResult {
     let api = async |request: Request| {
         let queue = Arc::clone(match (request.method.as_str(), request.path.as_str()) {
             ("GET", "/api/network") => &present,
+            (_, "/api/view" | "/api/question") => &views,
             ("GET", _) => &past,
-            (_, "/api/view") => &views,
             _ => &commands,
         });
 
@@ -170,7 +205,7 @@ async fn serve(record: NetworkRecord) -> CommandResult {
         work.await.map_err(|error| system("the request failed", &error.into()))?
     };
 
-    taonet_node::page::serve(&listener, &token, &files, api).await;
+    taonet_node::page::serve(listener, token, &files, api).await;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -186,11 +221,12 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
         ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
         ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
         ("GET", "/api/validators") => encoded(&json!({ "validators": live.validators(netuid?)? })),
+        ("GET", "/api/question") => encoded(&json!({ "question": question::latest(live, netuid?)? })),
         ("POST", "/api/view") => encoded(&explorer::view(live, &request.body)?),
         ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
         _ => {
-            let remedy = "Use GET /api/network, /api/blocks, /api/epoch, /api/parameters or /api/validators, or POST \
-                          /api/view or /api/command.";
+            let remedy = "Use GET /api/network, /api/blocks, /api/epoch, /api/parameters, /api/validators or \
+                          /api/question, or POST /api/view or /api/command.";
             return Err(ApiError::not_found("unknown path", remedy));
         }
     })

@@ -3,7 +3,11 @@
 //! The cache file has a line for each [`Named`]: 64 hex digits of the public key, the name, a tab, and the URI. Its
 //! last line is a hash of the names from which it was made. If those have changed, the file is made again.
 
-use super::{layout::NetworkDir, names, record::NetworkRecord};
+use super::{
+    layout::NetworkDir,
+    names,
+    record::{NetworkRecord, NeuronRecord},
+};
 use crate::network::key;
 use std::{
     collections::{HashMap, HashSet},
@@ -57,6 +61,16 @@ pub(crate) fn lines(names: &[(String, String)], earlier: &str) -> String {
         } else if let Some(account) = account(uri) {
             text += &Named::line(account, name, uri);
         }
+    }
+    text
+}
+
+/// The lines for the hotkeys of these neurons.
+pub(crate) fn hotkey_lines(neurons: &[NeuronRecord]) -> String {
+    let mut text = String::new();
+    for neuron in neurons {
+        let line = |name| Some(Named::line(neuron.hotkey.parse().ok()?, name, &names::hotkey_uri(neuron)));
+        text.extend(names::of_neuron(neuron, neurons).into_iter().filter_map(line));
     }
     text
 }

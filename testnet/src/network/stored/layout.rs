@@ -20,6 +20,7 @@ use std::{
 use taonet_chain::Hash;
 use taonet_node::{
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
+    directory::DIRECTORY_FILE,
     files,
     links::LINKS_FILE,
     team::{GUESTS_FILE, TEAM_FILE},
@@ -153,6 +154,11 @@ impl NetworkDir {
     /// The names of accounts. Each line has a name, a space, and the URI of the account's key.
     pub(crate) fn names(&self) -> PathBuf {
         self.0.join("names")
+    }
+
+    /// The names that a shared network gives to remote clients.
+    pub(crate) fn directory(&self) -> PathBuf {
+        self.0.join(DIRECTORY_FILE)
     }
 
     /// The public key behind each name.

@@ -1,6 +1,7 @@
 //! What a network keeps on disk.
 
 pub(crate) mod accounts;
+mod directory;
 pub(crate) mod folders;
 pub(crate) mod genesis_summary;
 pub(crate) mod layout;

@@ -124,6 +124,6 @@ impl NetworkRecord {
         files::replace(&self.folder().names(), text.as_bytes())?;
         // Derive the new keys now, so that no later command waits for them.
         self.named_accounts();
-        Ok(())
+        self.publish_names()
     }
 }

@@ -376,7 +376,8 @@ impl NetworkRecord {
     /// # Errors
     /// Fails if the file cannot be written.
     pub fn write(&self) -> io::Result<()> {
-        files::replace(&self.folder().record(), &serde_json::to_vec_pretty(self)?)
+        files::replace(&self.folder().record(), &serde_json::to_vec_pretty(self)?)?;
+        self.publish_names()
     }
 
     /// Lists all processes. The neurons come first, because they must stop before the nodes.

@@ -1,16 +1,16 @@
 //! Finds the validators of a metagraph for the live page, the explorer and `taonet top`.
 
-use crate::network::{neurons::VALIDATOR, record::NetworkRecord};
+use crate::network::neurons::VALIDATOR;
 use std::collections::BTreeSet;
-use taonet_node::proto;
+use taonet_node::{directory::Members, proto};
 use taonet_simulator::explain::roles::RoleFacts;
 
 /// The hotkeys of the neurons that are called validators. `neurons` is the whole metagraph of the subnet.
-pub(crate) fn validators(record: &NetworkRecord, netuid: u16, neurons: &[proto::Neuron]) -> BTreeSet<String> {
+pub(crate) fn validators(members: &Members, netuid: u16, neurons: &[proto::Neuron]) -> BTreeSet<String> {
     let total_stake: f64 = neurons.iter().map(|neuron| neuron.stake as f64).sum();
 
     let is_validator = |neuron: &&proto::Neuron| {
-        let listed = record.neurons.iter().find(|own| own.netuid == netuid && own.hotkey == neuron.hotkey);
+        let listed = members.neurons.iter().find(|own| own.netuid == netuid && own.hotkey == neuron.hotkey);
         let facts = RoleFacts {
             listed_as_validator: listed.map(|own| own.role == VALIDATOR),
             has_set_weights: neuron.last_update > neuron.registered_at,

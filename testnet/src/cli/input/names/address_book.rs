@@ -11,12 +11,13 @@ use crate::{
     cli::input::{
         keys,
         lookup::{self, record},
+        shared_network,
     },
     network::{
         plan::{self, Preset},
         record::{NetworkRecord, NeuronRecord},
         stored::{
-            accounts::{Named, lines},
+            accounts::{Named, hotkey_lines, lines},
             names,
         },
     },
@@ -114,10 +115,7 @@ impl Lines {
         let line = |address: &str, name, uri: &str| Some(Named::line(address.parse().ok()?, name, uri));
         let (own, _) = keys::list().unwrap_or_default();
         let mut first: String = own.iter().filter_map(|key| line(&key.account, &key.name, "")).collect();
-        for neuron in &neurons {
-            let hotkey = |name| line(&neuron.hotkey, name, &names::hotkey_uri(neuron));
-            first.extend(names::of_neuron(neuron, &neurons).into_iter().filter_map(hotkey));
-        }
+        first += &hotkey_lines(&neurons);
 
         let dev = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));
         let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
@@ -137,7 +135,7 @@ struct NetworkNames {
 }
 
 impl NetworkNames {
-    /// Reads the network's record, or else the network file that `TAONET_SETUP` names.
+    /// Reads the network's record, or else the network file that `TAONET_SETUP` names, or else asks the node.
     fn read(global: &Global) -> Option<NetworkNames> {
         if let Some(record) = record(global) {
             return Some(NetworkNames {
@@ -147,7 +145,13 @@ impl NetworkNames {
             });
         }
 
-        let options = lookup::from_environment(global.quiet)?;
+        let Some(options) = lookup::from_environment(global.quiet) else {
+            let accounts = shared_network::directory(global)?.accounts.into_iter();
+            let lines = accounts
+                .map(|listed| Named::line(listed.account, &listed.name, &listed.uri.unwrap_or_default()));
+            return Some(NetworkNames { lines: lines.collect(), ..NetworkNames::default() });
+        };
+
         let neurons = options.neurons().ok()?;
         let uris = names::with_neurons(plan::names_in_genesis(&options), &neurons);
         Some(NetworkNames { lines: lines(&uris, ""), is_localnet: options.is_localnet(), neurons })
@@ -161,6 +165,11 @@ pub(super) fn is_only_of_tour(global: &Global, name: &str) -> bool {
         !record.neurons.is_empty() && !record.neurons.iter().any(|entry| is_of_tour(&entry.name))
     };
     is_of_tour(name) && record(global).is_some_and(has_others)
+}
+
+/// The names of the selected network, in the line format of [`Named`].
+pub(crate) fn of_network(global: &Global) -> String {
+    NetworkNames::read(global).unwrap_or_default().lines
 }
 
 /// All names, as the table that explanations use.

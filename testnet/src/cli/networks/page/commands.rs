@@ -6,7 +6,7 @@
 //! 2. A command must match a pattern in [`READS`] or [`CHANGES`]. In a pattern, `_` matches any word that is neither an
 //!    option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
 //!    another node, or a stored key.
-//! 3. The commands in [`CHANGES`] run only on a development network.
+//! 3. The commands in [`CHANGES`] run only on a development network of this computer.
 //! 4. A command may begin with [`AS_JSON`], for a caller that puts the result into its own words.
 //!
 //! `POST /api/command` and `top.rs` call `run`. The command lines are composed elsewhere: in the page's scripts, in
@@ -22,6 +22,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
 use serde_json::Value;
 use std::{
+    env, io, path,
     pin::pin,
     process::{Command, Stdio},
     time::Duration,
@@ -100,14 +101,40 @@ pub(super) fn for_network<'c>(command: &'c mut Command, record: &NetworkRecord) 
     command.args(["--network", &record.id])
 }
 
+/// This program, with the options that select the network.
+fn program(live: &Live) -> io::Result<Command> {
+    if let Some(record) = live.record() {
+        let mut command = taonet(&record)?;
+        for_network(&mut command, &record);
+        return Ok(command);
+    }
+
+    // In the user's own folder, a word of the command could name one of their files.
+    let mut command = Command::new(&live.binary);
+    command.current_dir("/").arg(format!("--rpc={}", live.global.rpc.join(",")));
+    for name in ["TAONET_NETWORK", "TAONET_KEY", "TAONET_KEY_FILE"] {
+        command.env_remove(name);
+    }
+    for name in ["TAONET_HOME", "TAONET_SETUP"] {
+        command.envs(env::var_os(name).and_then(|place| Some((name, path::absolute(place).ok()?))));
+    }
+
+    let access = &live.global.access;
+    command.envs(access.token.as_ref().map(|token| ("TAONET_TOKEN", token)));
+    command.args(access.insecure.then_some("--insecure"));
+    if let Some(ca) = &access.ca {
+        command.env("TAONET_CA", path::absolute(ca)?);
+    }
+    Ok(command)
+}
+
 /// Runs a command line such as `dev mine 1`, which omits the leading `taonet`.
 pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
-    check(line, live.is_dev())?;
+    check(line, live.has_controls)?;
 
-    let record = live.record();
     let failed = |error| system("the command did not finish", &error);
-    let mut command = taonet(&record).map_err(failed)?;
-    for_network(&mut command, &record).args(line.split(' '));
+    let mut command = program(live).map_err(failed)?;
+    command.args(line.split(' '));
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
 
     let work = async {
@@ -146,7 +173,9 @@ fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
 
     if is_in(&CHANGES) {
         if !is_dev {
-            return Err(refusal("only a development network can be changed from here"));
+            return Err(refusal(
+                "only a development network can be changed from here, and only on its own computer",
+            ));
         }
     } else if !is_in(&READS) {
         return Err(refusal("this command, or a value in it, is not allowed here"));
@@ -177,7 +206,7 @@ mod tests {
 
     #[test]
     fn only_the_listed_forms_run_and_changes_only_on_development_networks() {
-        let chapter = include_str!("../../../../../docs/book/page-api.md");
+        let chapter = include_str!("../../../../../docs/spec/page-api.md");
         for form in READS.iter().chain(&CHANGES) {
             let line = form.replace('_', "1");
             assert_eq!((check(&line, true), check(&line, false).is_ok()), (Ok(()), READS.contains(form)));

@@ -35,7 +35,7 @@ use sentences::ReportedCall;
 use serde_json::Value;
 use std::{collections::BTreeSet, str::FromStr};
 use taonet_chain::{AccountId, Code, Keypair, ethereum::Address};
-use taonet_node::{ApiError, Client, cli::Global, proto};
+use taonet_node::{ApiError, Client, directory::Members, proto};
 use view::{Section, Text, View, folded, link, linked, text};
 
 /// The longest path, in bytes. A search is a path too.
@@ -51,7 +51,9 @@ const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, accoun
 /// Builds the view for one request.
 struct Explorer<'a> {
     client: &'a Client,
-    record: NetworkRecord,
+    /// `None` for a network on another computer.
+    record: Option<NetworkRecord>,
+    members: Members,
     names: Names,
     /// From the path's query, as in `?events=100`: the title of a table, and the position at which it begins.
     start: Option<(&'a str, u64)>,
@@ -64,12 +66,13 @@ pub(super) fn view(live: &Live, path: &str) -> Result<View, ApiError> {
     }
 
     let record = live.record();
+    let members = live.members();
     let names = Names::new(&[]);
     let node = live.client()?;
-    names.use_network(&Global { network: Some(record.id.clone()), ..Global::default() });
+    names.use_network(&live.global);
 
     node.ask(async |client| {
-        let explorer = Explorer { client, record, names, start: None };
+        let explorer = Explorer { client, record, members, names, start: None };
         if let Some(wanted) = path.strip_prefix("search/") {
             return explorer.search(wanted.trim()).await;
         }
@@ -178,7 +181,7 @@ impl Explorer<'_> {
 
     /// An authority's account, after the name of its node if the node belongs to this network.
     fn to_authority(&self, address: &str) -> Text {
-        match self.record.nodes.iter().find(|node| node.authority == address) {
+        match self.members.nodes.iter().find(|node| node.authority == address) {
             Some(node) => text(&node.name) + "\u{a0}(" + self.to_account(address) + ")",
             None => self.to_account(address),
         }

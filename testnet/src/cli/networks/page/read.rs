@@ -1,7 +1,7 @@
 //! Reads the data that the live page and `taonet top` show. The data comes from the public API of the nodes.
 //!
 //! Rules:
-//! 1. The chain is read from the node with the highest block.
+//! 1. The chain is read from the node with the highest block, or from that of `--rpc` if the network is remote.
 //! 2. No request can cause an unbounded amount of work.
 //! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
 //!
@@ -10,7 +10,10 @@
 //! polled for the present state, and `blocks` and `epoch` read the past.
 //!
 //! The structs that derive `Serialize` are the JSON of the page's API. Their field names are used by the scripts in
-//! `testnet/page`, and described in `docs/book/page-api.md`.
+//! `testnet/page`, and described in `docs/spec/page-api.md`.
+
+mod local;
+mod remote;
 
 use crate::{
     cli::{
@@ -18,31 +21,27 @@ use crate::{
             explain::{disagreement, execute, roles},
             market_note::MarketNote,
         },
-        input::names::address_book,
-        output::{block_on, system},
+        input::{globals, lookup, names::address_book, shared_network},
+        output::system,
     },
-    network::{
-        health::Health,
-        record::{NeuronRecord, NodeRecord, Record},
-        time::mode_name,
-    },
+    network::{record::Record, time::mode_name},
 };
 use serde::Serialize;
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, OnceLock, PoisonError},
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
 };
-use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
-use taonet_consensus::LinkStatus;
+use taonet_chain::{AccountId, Code, Event, Genesis, Receipt, ledger::subnets, query::Price};
 use taonet_node::{
-    ApiError, Client, ErrorName,
+    ApiError, Client,
     cli::Global,
     client::BlockingClient,
+    directory::{ListedNeuron, Members},
     health::{Problem, Verdict},
     proto,
 };
-use taonet_p2p::NodeFaults;
 use taonet_simulator::{
     HarnessError,
     explain::{self, epoch::epoch, whole},
@@ -59,13 +58,24 @@ const PRICE_STEP: u64 = 20;
 /// A smaller transfer gets no mark. Built-in validators make many of them, to pay for their questions.
 const SMALLEST_TRANSFER: Tao = Tao::whole(1);
 
-/// A network that is running on this computer.
+/// A running network.
 pub(super) struct Live {
-    record: Mutex<Record>,
-    is_dev: OnceLock<bool>,
+    place: Place,
+    /// The options that select it.
+    pub(super) global: Global,
+    /// This program. If a rebuild replaces it later, `current_exe` returns an unusable path.
+    pub(super) binary: PathBuf,
+    /// Whether it is a development network of this computer, which the page may change.
+    pub(super) has_controls: bool,
     runtime: Option<u16>,
     /// The subnet of a fork.
     forked: Option<u16>,
+}
+
+/// Where a network runs.
+enum Place {
+    Local(Box<Mutex<Record>>),
+    Remote,
 }
 
 /// The current state of the network, as the page receives it.
@@ -73,6 +83,8 @@ pub(super) struct Live {
 pub(super) struct Network {
     pub(super) id: String,
     pub(super) dev: bool,
+    /// Whether the network runs on another computer.
+    pub(super) remote: bool,
     pub(super) runtime: Option<u16>,
     pub(super) height: u64,
     pub(super) branch: u32,
@@ -167,80 +179,80 @@ pub(super) struct Validator {
     hotkey: String,
 }
 
-/// The answers of a node that is reachable.
-struct NodeAnswers {
-    status: proto::Status,
-    faults: NodeFaults,
+impl Network {
+    fn set_health(&mut self, verdict: Verdict) {
+        let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
+        self.problem = stopping.map(|problem| problem.sentence.clone());
+        self.well = verdict.is_healthy();
+        self.problems = verdict.problems;
+    }
+
+    fn set_participants(&mut self, members: Members) {
+        let participant = |ListedNeuron { name, role, method, .. }| (name, Participant { role, method });
+        self.participants = members.neurons.into_iter().map(participant).collect();
+    }
 }
 
 impl Live {
-    pub(super) fn new(mut record: Record) -> Result<Live, ApiError> {
-        // Read the path of this program now. If a rebuild replaces the binary later, `current_exe` returns an unusable
-        // path.
-        record.binary =
-            std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
-        let runtime = record.runtime().map(|runtime| runtime.number);
-        let forked = record.forked_netuid();
-        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new(), runtime, forked })
+    /// Opens the network that the options select. `globals::of_command` has named it if it is on this computer.
+    pub(super) fn open(global: &Global) -> Result<Live, ApiError> {
+        let binary = std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
+        if globals::is_remote(global) {
+            let genesis = lookup::endpoint(global)?.connect_blocking()?.ask(Client::genesis)?;
+            // A node of a later version may have a genesis that this one cannot read.
+            let genesis = Genesis::from_toml(&genesis.toml).ok();
+
+            return Ok(Live {
+                place: Place::Remote,
+                global: global.clone(),
+                binary,
+                has_controls: false,
+                runtime: genesis.as_ref().map(|genesis| genesis.runtime().number),
+                forked: genesis.and_then(|genesis| genesis.forked_netuid()),
+            });
+        }
+
+        let record = Record { binary: binary.clone(), ..lookup::find(global.network.as_deref())? };
+        Ok(Live {
+            global: Global { network: Some(record.id.clone()), ..Global::default() },
+            binary,
+            has_controls: record.genesis_summary().is_ok_and(|genesis| genesis.is_dev),
+            runtime: record.runtime().map(|runtime| runtime.number),
+            forked: record.forked_netuid(),
+            place: Place::Local(Box::new(Mutex::new(record))),
+        })
     }
 
-    /// The record of the network, updated with any processes that were restarted.
-    pub(super) fn record(&self) -> Record {
-        let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
+    /// The record of a local network, updated with any processes that were restarted.
+    pub(super) fn record(&self) -> Option<Record> {
+        let Place::Local(record) = &self.place else { return None };
+        let mut record = record.lock().unwrap_or_else(PoisonError::into_inner);
         record.find_members();
         record.find_restarted();
-        record.clone()
+        Some(record.clone())
     }
 
-    pub(super) fn is_dev(&self) -> bool {
-        *self.is_dev.get_or_init(|| self.record().genesis_summary().is_ok_and(|genesis| genesis.is_dev))
+    pub(super) fn members(&self) -> Members {
+        match self.record() {
+            Some(record) => record.listed_members(),
+            None => shared_network::directory(&self.global).unwrap_or_default().members,
+        }
     }
 
     /// Reads the state of the nodes, the links and the chain. This never fails: errors are reported in `problem`.
     pub(super) fn network(&self) -> Network {
-        let record = self.record();
-        let Survey { verdict, states, answers } = match block_on(async { Ok(survey(&record).await) }) {
-            Ok(surveyed) => surveyed,
-            Err(error) => {
-                return Network { id: record.id, problem: Some(error.error.sentence), ..Network::default() };
-            }
-        };
-
-        let node = |((node, state), answers): ((&NodeRecord, &'static str), &Option<NodeAnswers>)| Node {
-            name: node.name.clone(),
-            state,
-            height: answers.as_ref().map_or(0, |answer| answer.status.height),
-        };
-        let participant = |neuron: &NeuronRecord| {
-            let method = neuron.program.as_ref().map(|_| "own program".to_owned()).or(neuron.method.clone());
-            (neuron.name.clone(), Participant { role: neuron.role.clone(), method })
-        };
-        let pairs = (0..answers.len()).flat_map(|from| (from + 1..answers.len()).map(move |to| (from, to)));
-        let newest = answers.iter().flatten().max_by_key(|answer| answer.status.height);
-
         let mut network = Network {
-            id: record.id.clone(),
-            dev: self.is_dev(),
+            dev: self.has_controls,
             runtime: self.runtime,
-            slot_ms: record.slot_ms,
             production: mode_name(proto::Production::Interval),
-            nodes: record.nodes.iter().zip(states).zip(&answers).map(node).collect(),
-            links: pairs.map(|(from, to)| link(&record.nodes, &answers, from, to)).collect(),
-            participants: record.neurons.iter().map(participant).collect(),
-            trader: record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default(),
-            safe_mode_until: newest.and_then(|answer| answer.status.safe_mode_until),
             ..Network::default()
         };
 
-        let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
-        network.problem = stopping.map(|problem| problem.sentence.clone());
-        network.well = verdict.is_healthy();
-        network.problems = verdict.problems;
-
-        let heights = answers.iter().map(|answer| Some(answer.as_ref()?.status.height));
-        if let Err(error) =
-            connect_to_highest(&record, heights).and_then(|client| read_chain(&client, &mut network))
-        {
+        let client = match self.record() {
+            Some(record) => local::read_nodes(&record, &mut network),
+            None => remote::read_nodes(&self.global, &mut network),
+        };
+        if let Err(error) = client.and_then(|client| read_chain(&client, &mut network)) {
             network.problem = Some(error.sentence);
         }
 
@@ -249,16 +261,16 @@ impl Live {
         network
     }
 
-    fn names(&self) -> explain::Names {
-        address_book::table(&Global { network: Some(self.record().id), ..Global::default() }, &[])
+    pub(super) fn names(&self) -> explain::Names {
+        address_book::table(&self.global, &[])
     }
 
-    /// Connects to the node with the highest block.
+    /// Connects to the node from which the chain is read.
     pub(super) fn client(&self) -> Result<BlockingClient, ApiError> {
-        let record = self.record();
-        let asked = async { Ok(record.ask_all(|client| async move { client.status().await }).await) };
-        let statuses = block_on(asked).map_err(|error| error.error)?;
-        connect_to_highest(&record, statuses.into_iter().map(|status| Some(status.ok()?.height)))
+        match self.record() {
+            Some(record) => local::client(&record),
+            None => lookup::endpoint(&self.global)?.connect_blocking(),
+        }
     }
 
     /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
@@ -317,7 +329,7 @@ impl Live {
         let epoch = EpochRecord::from(&explained.map_err(failed)?);
 
         let neurons = client.ask(async |client| client.at(block).metagraph(netuid).await)?.neurons;
-        Ok(EpochWithRoles { epoch, validators: roles::validators(&self.record(), netuid, &neurons) })
+        Ok(EpochWithRoles { epoch, validators: roles::validators(&self.members(), netuid, &neurons) })
     }
 
     pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
@@ -328,7 +340,7 @@ impl Live {
     pub(super) fn validators(&self, netuid: u16) -> Result<Vec<Validator>, ApiError> {
         let mut neurons = self.client()?.ask(|client| client.metagraph(netuid))?.neurons;
         let names = self.names();
-        let validators = roles::validators(&self.record(), netuid, &neurons);
+        let validators = roles::validators(&self.members(), netuid, &neurons);
         if !validators.is_empty() {
             neurons.retain(|neuron| validators.contains(&neuron.hotkey));
         }
@@ -397,64 +409,6 @@ fn describe_calls(events: &[Event], has_failed: bool, name_of: &dyn Fn(&AccountI
         _ => None,
     };
     events.iter().filter_map(transfer).collect()
-}
-
-/// The health of the network. The two lists have one entry for each node.
-struct Survey {
-    verdict: Verdict,
-    states: Vec<&'static str>,
-    /// `None` for a node that does not answer.
-    answers: Vec<Option<NodeAnswers>>,
-}
-
-async fn survey(record: &Record) -> Survey {
-    let links = record.ask_all(|client| async move { client.links().await });
-    let (mut health, links) = tokio::join!(Health::of(record), links);
-    let verdict = health.judge().await;
-    let states = health.states();
-
-    // Only the nodes of a development network can simulate link faults.
-    let of_node = |(status, faults): (Option<_>, Result<_, _>)| {
-        Some(NodeAnswers { status: status?, faults: faults.unwrap_or_default() })
-    };
-    let answers = health.statuses.into_iter().zip(links).map(of_node).collect();
-
-    Survey { verdict, states, answers }
-}
-
-/// Connects to the node with the highest block. `heights` has an entry for each node.
-fn connect_to_highest(
-    record: &Record,
-    heights: impl Iterator<Item = Option<u64>>,
-) -> Result<BlockingClient, ApiError> {
-    let best =
-        heights.zip(&record.nodes).filter(|(height, _)| height.is_some()).max_by_key(|(height, _)| *height);
-    let remedy = "Start them with `taonet net restart all`.";
-    let (_, node) = best
-        .ok_or_else(|| ApiError::named(Code::Unknown, ErrorName::NetworkDown, "no node answers", remedy))?;
-    node.endpoint().connect_blocking()
-}
-
-/// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node
-/// has cut or muted it.
-fn link(nodes: &[NodeRecord], answers: &[Option<NodeAnswers>], from: usize, to: usize) -> LinkRow {
-    // Each end's view of the link: its simulated faults, and whether it is connected to the other end.
-    let ends = [(from, to), (to, from)].map(|(own, other)| {
-        let own = answers[own].as_ref()?;
-        let peer = &nodes[other].authority;
-        Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
-    });
-
-    let has = |status| ends.iter().flatten().any(|(faults, _)| faults.status == status);
-    let state = match ends {
-        _ if has(LinkStatus::Cut) => "cut",
-        _ if has(LinkStatus::Mute) => "mute",
-        [Some((_, true)), Some((_, true))] => "open",
-        _ => "down",
-    };
-
-    let latency_ms = ends.iter().flatten().map(|(faults, _)| faults.latency_ms).max().unwrap_or(0);
-    LinkRow { from: nodes[from].name.clone(), to: nodes[to].name.clone(), state, latency_ms }
 }
 
 /// Fills in the parts of `network` that come from the chain: its height, subnets, governance and checkpoints.

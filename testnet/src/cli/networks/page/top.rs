@@ -18,10 +18,7 @@ use super::{
     read::{Live, MAX_BLOCKS},
 };
 use crate::{
-    cli::{
-        input::lookup::find,
-        output::{CliError, CommandResult, Output, Signals, block_on, system},
-    },
+    cli::output::{CliError, CommandResult, Output, Signals, block_on, system},
     screen::{WIDTH, wrapping::stdout_width},
 };
 use clap::Args;
@@ -76,7 +73,7 @@ enum KeyAction {
 
 impl Top {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
-        let live = Live::new(find(global.network.as_deref())?)?;
+        let live = Live::open(global)?;
         let mut view = View::default();
         view.overview.netuid = self.netuid.unwrap_or_default();
 
@@ -321,6 +318,7 @@ fn command(overview: &Overview, key: char) -> Option<String> {
         'x' => overview.explain_command("epoch", &[])?,
         'g' => "guard show ".to_owned(),
         'w' => format!("explain scores --netuid {netuid}"),
+        _ if network.remote => return None,
         ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
         ' ' => "dev blocks interval".to_owned(),
         'n' => "dev mine 1".to_owned(),

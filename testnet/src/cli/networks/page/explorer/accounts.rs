@@ -82,7 +82,10 @@ impl Explorer<'_> {
         accounts.dedup();
         let addresses = Vec::from_iter(accounts.iter().map(AccountId::to_string));
         let wanted = Wanted { accounts, since: 0, until: self.start_of("Calls"), last: LISTED };
-        let calls = wanted.in_network(&self.record).await?;
+        let calls = match &self.record {
+            Some(record) => wanted.in_network(record).await?,
+            None => wanted.at_node(self.client).await?,
+        };
         let path = format!("calls/{}", addresses.join(","));
 
         // The search returns the oldest call first, and the view shows the newest first.

@@ -13,7 +13,10 @@ use super::{
     view::{Section, Text, View, link, text},
 };
 use crate::{
-    cli::{input::keys, output::grouped},
+    cli::{
+        input::{keys, names::address_book},
+        output::grouped,
+    },
     network::stored::accounts::Named,
 };
 use std::collections::BTreeSet;
@@ -144,10 +147,10 @@ impl Explorer<'_> {
     /// The user's keys and the network's accounts whose names fit, each once, in the order of the alphabet.
     fn accounts_named(&self, fits: impl Fn(&str) -> bool) -> Result<Vec<Match>, ApiError> {
         let (own, _) = keys::list()?;
-        let lines = self.record.named_accounts();
+        let lines = address_book::of_network(self.names.global());
         let own = own.iter().map(|key| (key.name.as_str(), key.account.parse().ok()));
         let neurons =
-            self.record.neurons.iter().map(|neuron| (neuron.name.as_str(), neuron.hotkey.parse().ok()));
+            self.members.neurons.iter().map(|neuron| (neuron.name.as_str(), neuron.hotkey.parse().ok()));
         let others = lines.lines().filter_map(Named::parse).map(|named| (named.name, named.account()));
 
         // An account with several names is listed under the first one that fits.

@@ -98,7 +98,7 @@ impl Explorer<'_> {
             ("As of block", Some(to_block(subnet.height))),
         ]);
 
-        let validators = roles::validators(&self.record, netuid, &neurons);
+        let validators = roles::validators(&self.members, netuid, &neurons);
         let columns = &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Emission"];
         let table = self.table(&path, "Neurons", columns, &neurons, |neuron| {
             vec![
@@ -134,7 +134,7 @@ impl Explorer<'_> {
         } else {
             ""
         };
-        let validators = roles::validators(&self.record, netuid, &metagraph.neurons);
+        let validators = roles::validators(&self.members, netuid, &metagraph.neurons);
         let was_in_epoch = has_had_epoch(subnet) && neuron.registered_at < last;
 
         let fields = Section::fields([

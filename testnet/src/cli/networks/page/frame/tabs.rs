@@ -146,6 +146,13 @@ fn nodes(overview: &Overview) -> Vec<Line> {
         let text = format!("{}{} {}", cell(&ends), light(link.state == "open"), link.state);
         lines.push(Line { command: Some(format!("net link {ends} {change}")), ..plain(text) });
     }
+
+    // A remote network cannot be changed. Its lines stay selectable, because that is how a long list scrolls.
+    if overview.network.remote {
+        for command in lines.iter_mut().filter_map(|line| line.command.as_mut()) {
+            *command = format!("query block {}", overview.network.height);
+        }
+    }
     lines
 }
 

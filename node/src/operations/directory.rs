@@ -1,0 +1,185 @@
+//! What a shared network tells remote clients besides its chain: the names of its accounts, nodes and neurons, and its
+//! validators' scores.
+//!
+//! Rules:
+//! 1. `taonet up --listen` keeps a [`Publication`] in the network's folder. A node reads it for each request, because
+//!    neurons come and go. A guest node asks the node through which it has joined. Any other node answers 404.
+//! 2. A client chooses only a netuid. It neither names nor learns the addresses and files that the scores come from.
+
+use super::team::{Joined, Team};
+use crate::{Client, client::Access, roles::Scores, system::files};
+use axum::{
+    Router,
+    body::Bytes,
+    http::{StatusCode, Uri, header::CONTENT_TYPE},
+    routing::get,
+};
+use futures::future::join_all;
+use serde::{Deserialize, Serialize};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+use taonet_chain::AccountId;
+use tokio::{sync::Semaphore, time::timeout};
+
+/// The name of the [`Publication`] in a network's folder.
+pub const DIRECTORY_FILE: &str = "directory.json";
+
+const NAMES_PATH: &str = "/directory";
+const SCORES_PATH: &str = "/directory/scores";
+
+/// How many requests for names or scores a node works on at a time.
+const MAX_LOOKUPS: usize = 4;
+
+/// How long a request for names or scores may take, including its wait for a turn.
+const LOOKUP_TIME: Duration = Duration::from_secs(5);
+
+/// The contents of [`DIRECTORY_FILE`].
+#[derive(Serialize, Deserialize)]
+pub struct Publication {
+    pub directory: Directory,
+    pub scorers: Vec<Scorer>,
+}
+
+/// The names of a network.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Directory {
+    pub id: String,
+    /// An account is shown under its first name.
+    pub accounts: Vec<ListedAccount>,
+    pub members: Members,
+}
+
+/// The processes of a network.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Members {
+    pub nodes: Vec<ListedNode>,
+    pub neurons: Vec<ListedNeuron>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ListedAccount {
+    pub name: String,
+    pub account: AccountId,
+    /// Only a development key has one.
+    pub uri: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ListedNode {
+    pub name: String,
+    pub authority: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ListedNeuron {
+    pub name: String,
+    pub netuid: u16,
+    pub hotkey: String,
+    pub role: String,
+    pub method: Option<String>,
+}
+
+/// A neuron that may show its scores.
+#[derive(Serialize, Deserialize)]
+pub struct Scorer {
+    pub name: String,
+    pub netuid: u16,
+    /// Where a built-in validator serves them.
+    pub url: Option<String>,
+    /// Where a custom program writes them, if it does.
+    pub file: PathBuf,
+}
+
+/// A validator's scores, or why they cannot be read.
+#[derive(Serialize, Deserialize)]
+pub struct ScoreReport {
+    pub validator: String,
+    pub scores: Result<Scores, String>,
+}
+
+impl Directory {
+    /// Asks a node. `None` if its network is not shared, or it does not answer.
+    pub async fn ask(client: &Client) -> Option<Directory> {
+        serde_json::from_slice(&client.get(NAMES_PATH).await?).ok()
+    }
+}
+
+impl ScoreReport {
+    /// Asks a node about the validators of a subnet. `None` if its network is not shared, or it does not answer.
+    pub async fn ask(client: &Client, netuid: u16) -> Option<Vec<ScoreReport>> {
+        serde_json::from_slice(&client.get(&format!("{SCORES_PATH}?netuid={netuid}")).await?).ok()
+    }
+
+    /// Reads the scores of a subnet's validators on this computer.
+    pub async fn collect(scorers: &[Scorer], netuid: u16) -> Vec<ScoreReport> {
+        let reports = scorers.iter().filter(|scorer| scorer.shows(netuid)).map(Scorer::report);
+        join_all(Vec::from_iter(reports)).await
+    }
+}
+
+impl Scorer {
+    /// Whether this neuron shows scores for the subnet.
+    pub fn shows(&self, netuid: u16) -> bool {
+        self.netuid == netuid && (self.url.is_some() || self.file.exists())
+    }
+
+    async fn report(&self) -> ScoreReport {
+        let scores = match &self.url {
+            Some(url) => Scores::read(url).await,
+            None => self.read_file(),
+        };
+        ScoreReport { validator: self.name.clone(), scores }
+    }
+
+    fn read_file(&self) -> Result<Scores, String> {
+        let text = files::read(&self.file).map_err(|error| error.to_string())?;
+        let miners =
+            serde_json::from_str(&text).map_err(|error| format!("{}: {error}", self.file.display()))?;
+        Ok(Scores { miners, sample: None })
+    }
+}
+
+/// The HTTP routes of the node in `dir`.
+pub(crate) fn routes(dir: &Path, team: &Team) -> Router {
+    let network = dir.parent().filter(|_| team.visitors.is_some());
+    let file = network.map(|network| network.join(DIRECTORY_FILE));
+    let joined = team.joined.clone();
+    let turns = Arc::new(Semaphore::new(MAX_LOOKUPS));
+
+    let answer = get(move |uri: Uri| async move {
+        let lookup = async {
+            let _turn = turns.acquire().await;
+            match joined {
+                Some(joined) => ask_owner(joined, &uri).await,
+                None => look_up(&file?, &uri).await,
+            }
+        };
+
+        let body = timeout(LOOKUP_TIME, lookup).await.map_err(|_| StatusCode::SERVICE_UNAVAILABLE)?;
+        body.map(|body| ([(CONTENT_TYPE, "application/json")], body)).ok_or(StatusCode::NOT_FOUND)
+    });
+    Router::new().route(NAMES_PATH, answer.clone()).route(SCORES_PATH, answer)
+}
+
+async fn ask_owner(Joined { address, token, ca, insecure }: Joined, uri: &Uri) -> Option<Bytes> {
+    let client = Access { token, ca, insecure }.connect(&address).await.ok()?;
+    client.get(uri.path_and_query()?.as_str()).await
+}
+
+async fn look_up(file: &Path, uri: &Uri) -> Option<Bytes> {
+    let Publication { directory, scorers } = serde_json::from_str(&files::read_own(file).ok()?).ok()?;
+    if uri.path() == NAMES_PATH {
+        return serde_json::to_vec(&directory).ok().map(Bytes::from);
+    }
+
+    let netuid = uri.query()?.strip_prefix("netuid=")?.parse().ok()?;
+    let mut reports = ScoreReport::collect(&scorers, netuid).await;
+    for report in reports.iter_mut().filter(|report| report.scores.is_err()) {
+        report.scores = Err("the network's owner can see why".to_owned());
+    }
+    serde_json::to_vec(&reports).ok().map(Bytes::from)
+}
