@@ -11,6 +11,7 @@ mod clock;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod colleagues;
 mod commands;
+mod demo;
 mod dependencies;
 mod extremes;
 mod faults;

@@ -7,7 +7,9 @@
 //!    [`CLONE`], the directory mirrors the root of the repository. A command must fail if its line says `# refused`,
 //!    and must succeed otherwise. A command that normally runs until Ctrl-C is interrupted once it has printed its
 //!    output. However, if its line says `# in a second window`, the command keeps running until the end of the page.
-//! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
+//!    A line that ends with `&` runs until `kill %…`. One that says `# repeat until` is repeated until its output fits.
+//! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test. `make up` stands for the command
+//!    that it ends with, in a second window.
 //! 4. A `text` block directly below an `sh` block is the expected output. The expected lines must appear in order, but
 //!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
 //!    because these differ from run to run. `…` matches any text. An *exact* page's numbers must match too.
@@ -15,7 +17,7 @@
 //!
 //! `widths/guide.rs` runs the same commands in terminals of several widths.
 
-use crate::home::{Home, TAONET, interrupt, require_python};
+use crate::home::{Home, TAONET, interrupt, require_python, until};
 use rustix::process::Signal;
 use std::{
     cell::RefCell,
@@ -49,9 +51,18 @@ impl Step {
     fn add(&mut self, line: &str) {
         match self.lines.last_mut() {
             Some(open) if open.contains("<<'EOF'") && !open.ends_with("\nEOF") => open.extend(["\n", line]),
+            _ if line.starts_with("make up") => self.lines.push(command_of_make_up()),
             _ => self.lines.push(line.to_owned()),
         }
     }
+}
+
+fn command_of_make_up() -> String {
+    let mut make = Command::new("make");
+    make.args(["--dry-run", "--silent", "--assume-old=build", "up", "ARGS="]).env_remove("MAKEFLAGS");
+    let recipe =
+        String::from_utf8(make.current_dir(root()).output().expect("make runs").stdout).expect("text");
+    format!("{} # in a second window", recipe.trim().rsplit_once('/').expect("a path").1)
 }
 
 fn asks_for_a_clone(page: &str) -> bool {
@@ -211,13 +222,27 @@ pub(crate) struct Reader {
 
 impl Drop for Reader {
     fn drop(&mut self) {
-        for mut other in self.others.take() {
-            let _ = other.kill().and_then(|()| other.wait());
-        }
+        self.stop_others();
     }
 }
 
 impl Reader {
+    fn stop_others(&self) {
+        for mut other in self.others.take() {
+            let _ = other.kill().and_then(|()| other.wait());
+        }
+    }
+
+    /// Runs a command again and again, until it prints the expected lines.
+    fn repeats(&self, line: &str, shown: &[String]) {
+        until(line, || {
+            let done = self.shell(line).output().expect("a shell");
+            let mut expected = Expected::new(shown);
+            String::from_utf8_lossy(&done.stdout).lines().for_each(|line| expected.sees(line, self.fits));
+            done.status.success() && expected.1.is_none()
+        });
+    }
+
     pub(crate) fn new() -> Reader {
         let program = env::var_os("TAONET_INSTALLED").unwrap_or_else(|| TAONET.into());
         let program = Path::new(&program).parent().expect("a folder").to_path_buf();
@@ -252,6 +277,19 @@ impl Reader {
             }
             if line.contains("python3") {
                 require_python();
+            }
+            if let Some(job) = line.strip_suffix(" &") {
+                self.others.borrow_mut().push(self.shell(&format!("exec {job}")).spawn().expect("a shell"));
+                continue;
+            }
+            if line.starts_with("kill %") {
+                assert_eq!(line.matches('%').count(), self.others.borrow().len(), "{line}");
+                self.stop_others();
+                continue;
+            }
+            if line.contains("# repeat until") {
+                assert_eq!(Some(line), step.lines.last(), "only the last line of a block can be repeated");
+                return self.repeats(line, &step.shown);
             }
             if is_endless(line) {
                 self.watches(line, &mut expected);
@@ -362,6 +400,19 @@ fn the_lesson_on_blocks_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-blocks.md");
 }
 
+/// The lesson's ports are fixed, so it runs on a loopback address that no other test uses.
+#[test]
+fn the_lesson_on_building_a_network_has_its_numbers() {
+    let ip = crate::shared::ip(97);
+    let reader = Reader::exact();
+    let page = reader.open("docs/book/lesson-network.md").replace("127.0.0.1", &ip);
+    let page = page.replace("export nodes net", &format!("export nodes net --hosts {ip},{ip},{ip},{ip}"));
+
+    for step in &steps(&page) {
+        reader.takes(step);
+    }
+}
+
 #[test]
 fn the_lesson_on_an_epoch_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-epoch.md");
@@ -382,6 +433,22 @@ fn the_lesson_on_gaming_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-gaming.md");
 }
 
+/// The bundled scenarios keep the runtime with which they were released.
+#[test]
+fn the_lesson_on_gaming_has_the_same_numbers_under_the_demos_runtime() {
+    let reader = Reader::exact();
+    let page = reader.open("docs/book/lesson-gaming.md");
+    let page =
+        page.replace(" --set ", " --runtime 495 --set ").replace(" --broken\n", " --runtime 495 --broken\n");
+
+    let mut runs = steps(&page);
+    runs.retain(|step| step.lines[0].contains("--runtime"));
+    assert_eq!(runs.len(), 4);
+    for step in &runs {
+        reader.takes(step);
+    }
+}
+
 #[test]
 fn the_page_on_scenarios_has_its_numbers() {
     Reader::exact().reads("docs/book/scenarios.md");
@@ -394,10 +461,8 @@ fn the_pages_on_explanations_and_forks_have_their_numbers() {
 }
 
 #[test]
-fn the_pages_on_concepts_have_their_numbers() {
-    for page in &["money", "epochs", "subnets"] {
-        Reader::exact().reads(&format!("docs/book/{page}.md"));
-    }
+fn the_page_on_neurons_and_subnets_has_its_numbers() {
+    Reader::exact().reads("docs/book/subnets.md");
 }
 
 /// This also covers the pages whose commands no test runs.
@@ -430,8 +495,8 @@ fn the_commands_of_the_page_on_time_and_faults_work() {
 
 #[test]
 fn the_commands_of_the_other_pages_on_networks_work() {
-    for page in &["networks", "page", "light-client"] {
-        Reader::new().reads(&format!("docs/book/{page}.md"));
+    for page in &["book/networks", "book/page", "spec/light-client"] {
+        Reader::new().reads(&format!("docs/{page}.md"));
     }
 }
 
@@ -465,14 +530,17 @@ fn the_commands_of_the_odd_transcripts_work() {
 
 #[test]
 fn every_command_of_a_page_is_found() {
-    let page = "Say `taonet status`, not `status`.\n\n```sh\ntaonet up\nmake up\n```\n\n```text\nup\n```\n\n\
+    let page = "Say `taonet status`, not `status`.\n\n```sh\ntaonet up\nmake test\n```\n\n```text\nup\n```\n\n\
                 | `taonet\nls` | `x` |\n```text\ntaonet down\n```\n";
     let step = |lines: &[&str], shown: &[&str]| {
         let owned = |all: &[&str]| all.iter().map(|&one| one.to_owned()).collect();
         Step { lines: owned(lines), shown: owned(shown) }
     };
-    let found =
-        [step(&["taonet status"], &[]), step(&["taonet up", "make up"], &["up"]), step(&["taonet ls"], &[])];
+    let found = [
+        step(&["taonet status"], &[]),
+        step(&["taonet up", "make test"], &["up"]),
+        step(&["taonet ls"], &[]),
+    ];
     assert_eq!(steps(page), found);
     let file = "cat > a <<'EOF'\nb\n\nEOF";
     assert_eq!(steps(&format!("```sh\n{file}\nls\n```")), [step(&[file, "ls"], &[])]);

@@ -80,7 +80,7 @@ fn the_commands_that_change_a_network_fit() {
     for width in WIDTHS {
         let home = Home::new();
         for line in [
-            "up -d --name lab --dtao --runtime latest --nodes 1 --bare --blocks instant --no-sync",
+            "up -d --name lab --preset demo --nodes 1 --bare --blocks instant --no-sync",
             "wallet create me",
             "dev fund me 100",
             "dev checkpoint ready",
@@ -92,6 +92,7 @@ fn the_commands_that_change_a_network_fit() {
             "dev set-param kappa 60% -u text",
             "stake move -k me -u text --origin-hotkey val-a --dest-hotkey val-b --amount 1 -y",
             "stake remove -k me -u text -H val-a --all -y",
+            "authorities join -H val-a -y",
             "dev revert ready",
             "dev impersonate //Bob -- transfer --to me --amount 1",
             "subnets create -H //eve-hotkey -k //Eve",

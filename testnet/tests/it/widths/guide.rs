@@ -8,10 +8,12 @@ use crate::{
 };
 use std::{env, fs, process::Command};
 
-/// These pages cannot run here as they are written: they need the SDK or other computers, or have placeholders.
-const NOT_RUN: [&str; 12] = [
+/// These pages cannot run here as they are written: they need the SDK, fixed ports or other computers, or have
+/// placeholders.
+const NOT_RUN: [&str; 13] = [
     "drill.md",
     "install.md",
+    "lesson-network.md",
     "localnet.md",
     "many-machines.md",
     "own-nodes.md",

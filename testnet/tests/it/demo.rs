@@ -1,0 +1,85 @@
+//! `taonet up --preset demo`, and the README's test in Rust.
+
+use crate::{
+    home::{Home, said},
+    shared::run,
+};
+use taonet_simulator::harness::{HarnessError, Sim, SubnetSpec};
+
+#[test]
+fn the_better_model_earns_more() -> Result<(), HarnessError> {
+    let subnet = Sim::builder().subnet(SubnetSpec::named("text").tempo(10));
+    let mut net =
+        subnet.validator("judge", 5_000, "honest").miner("ann", "sides").miner("ben", "left").build()?;
+    net.run_epochs(3)?;
+
+    let neurons = net.metagraph("text")?;
+    assert!(neurons["ann"].incentive > neurons["ben"].incentive);
+    Ok(())
+}
+
+#[test]
+fn the_readme_shows_that_test() {
+    let readme = include_str!("../../../README.md");
+    let (shown, _) =
+        readme.split_once("```rust").and_then(|(_, rest)| rest.split_once("```")).expect("a test");
+    let code = |text: &str| text.replace(char::is_whitespace, "");
+    assert!(code(include_str!("demo.rs")).contains(&code(shown)));
+}
+
+#[test]
+fn a_purchase_moves_each_subnets_emission_after_eight_hours() {
+    let home = Home::new();
+    run(&home, "up -d --preset demo --nodes 1 --bare --blocks instant");
+    run(&home, &format!("dev mine {}", 8 * 3_600 * 4));
+
+    for (index, (subnet, validator)) in
+        [("text", "val-a"), ("hear", "val-c"), ("see", "val-e")].iter().enumerate()
+    {
+        let emission =
+            || run(&home, "explain emission")["subnets"][index]["offered"].as_f64().expect("an amount");
+        let before = emission();
+        run(&home, &format!("stake add -u {subnet} -H {validator} --amount 5000"));
+        run(&home, "dev mine 40");
+        assert!(emission() > before * 1.05, "{subnet}: from {before} to {}", emission());
+    }
+}
+
+#[test]
+fn the_demo_has_the_defaults_accounts_but_no_validator_that_pays() {
+    let start = |flags: &str| {
+        let home = Home::new();
+        let line = format!("up -d --name class --nodes 1 --subnets see {flags}");
+        let started = run(&home, &line);
+        assert_eq!(run(&home, &line)["resumed"], true);
+        started
+    };
+    let demo = start("--preset demo");
+    let default = start("--no-sync");
+
+    assert_eq!([&demo["runtime"], &default["runtime"]], [495, 425]);
+    assert_eq!(demo["network"]["preset"], "demo");
+    assert_eq!(demo["network"]["accounts"], default["network"]["accounts"]);
+    assert_eq!(demo["ethereum"]["accounts"], default["ethereum"]["accounts"]);
+    assert!(default.to_string().contains("pays:8") && !demo.to_string().contains("pays:"));
+}
+
+#[test]
+fn other_presets_still_refuse_the_options_that_they_would_ignore() {
+    for option in ["--bare", "--subnets=see", "--until-epoch=1"] {
+        let refused = Home::new().taonet(&["up", "--preset", "mainnet", option]);
+        assert!(refused.status.code() == Some(2) && said(&refused).contains("cannot be used"), "{refused:?}");
+    }
+}
+
+#[test]
+fn only_the_owner_is_warned_that_a_miner_would_earn_nothing() {
+    let home = Home::new();
+    run(&home, "up -d --preset demo --nodes 1 --bare --blocks instant");
+
+    for (key, hotkey, is_warned) in [("//Alice", "//mine", true), ("//Dave", "//his", false)] {
+        let output = home.taonet(&["subnets", "register", "-u", "see", "-k", key, "-H", hotkey, "-y"]);
+        assert!(output.status.success());
+        assert_eq!(said(&output).contains("owns subnet 3"), is_warned, "{output:?}");
+    }
+}
