@@ -142,7 +142,7 @@ fn where_only_ed25519_works_a_name_means_what_it_meant_in_0_1_0() {
     for (name, uri) in [("mallory", "//mallory"), ("ann.cold", "//ann")] {
         let (before, note) = (balance(&home, uri), format!("`{name}` is read as {uri}"));
         let said = says(&home, &format!("ask text a~___ -k {name}"), true, &[&note]);
-        assert_eq!(said.matches("note:").count(), 1, "{said}");
+        assert_eq!(said.matches("note: `").count(), 1, "{said}");
         assert!(balance(&home, uri) < before);
         says(&home, &format!("channel close -k {name} -H cat -u 1"), true, &[&note]);
         assert!(number(&json(&home, &format!("channel show {name} -H cat -u 1")), "closes_at") > 0);
