@@ -81,12 +81,13 @@ kill "$(cat 10.0.0.2.pid)" "$(cat 10.0.0.3.pid)"
 
 say "a remote client's miners publish an address that others can reach"
 at 10.0.0.1 dev blocks instant
-on 10.0.0.5 taonet miner --rpc 10.0.0.1:9850 -u 1 -k //m1
-on 10.0.0.6 taonet miner --rpc 10.0.0.1:9850 -u 1 -k //m2 --listen 0.0.0.0:8091
-for miner in m1 m2; do at 10.0.0.1 wait axon $miner --timeout 120; done
+on 10.0.0.5 taonet miner --rpc 10.0.0.1:9850 -u 1 -k text-1
+on 10.0.0.6 taonet miner --rpc 10.0.0.1:9850 -u 1 -k text-2 --listen 0.0.0.0:8091
+for miner in text-1 text-2; do at 10.0.0.1 wait axon $miner --timeout 120; done
 at 10.0.0.1 --json query metagraph 1 > metagraph.json
 grep -q '10\.0\.0\.5' metagraph.json
 grep -q '10\.0\.0\.6' metagraph.json
+at 10.0.0.5 --rpc 10.0.0.1:9850 top | grep -q "^taonet team"
 kill "$(cat 10.0.0.5.pid)" "$(cat 10.0.0.6.pid)"
 TAONET_RPC=10.0.0.1:9850 TAONET_NETUID=1 ip netns exec 10.0.0.5 python3 -c 'import taonet
 assert taonet.Chain().listen == ("10.0.0.5", 0)'

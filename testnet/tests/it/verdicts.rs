@@ -517,7 +517,7 @@ fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
     is_well();
     kill(command);
 
-    for line in ["page", "top", "save file"] {
+    for line in ["logs n0", "save file"] {
         let talk = String::from_utf8_lossy(&net.run_remotely(0, line).stderr)
             .split_whitespace()
             .collect::<Vec<_>>()
