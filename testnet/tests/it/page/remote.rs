@@ -3,7 +3,7 @@
 use super::{Server, assert_documented};
 use crate::{
     home::{Home, TAONET, number, text, until},
-    shared::{Background, free_address, run},
+    shared::{Background, free_address, level, run},
 };
 use std::{
     fs,
@@ -90,6 +90,8 @@ fn a_class_sees_the_names_and_scores_of_a_shared_network_and_has_no_controls() {
     until("a new name arrives", || page.send("POST /api/view", &page.headers(), "search/latecomer").0 == 200);
 
     let guest = Background::start(&student, &["start", "--join", &address]);
-    let scores = format!("explain scores -u 9 --rpc {}", guest.after("RPC"));
+    let rpc = guest.after("RPC");
+    level(&teacher, &rpc);
+    let scores = format!("explain scores -u 9 --rpc {rpc}");
     assert_eq!(run(&student, &scores)[0]["validator"], "teacher");
 }
