@@ -1,6 +1,6 @@
 //! What Ethereum tools need to use a network, for `taonet up --json` and `taonet accounts`.
 
-use crate::network::record::NetworkRecord;
+use crate::network::{plan, record::NetworkRecord};
 use serde_json::{Value, json};
 use taonet_chain::{
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
@@ -11,7 +11,7 @@ use taonet_chain::{
 pub(super) fn access(record: &NetworkRecord) -> Option<Value> {
     let first = record.nodes.first()?;
     let (url, chain_id, keys) = match record.preset.as_str() {
-        "dev" | "demo" => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
+        "dev" | plan::DEMO => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
         "localnet" => (first.substrate.as_ref()?.replacen("ws", "http", 1), LOCALNET_CHAIN_ID, LOCALNET_KEYS),
         _ => return None,
     };
