@@ -312,6 +312,11 @@ impl Running {
         let options = new.options;
         remote::sharing::share(&self.record.dir, new.opening)?;
 
+        let waits_at_genesis = self.waits_at_genesis(new)?;
+        if waits_at_genesis {
+            self.set_held(true)?;
+        }
+
         let system = |error| system_failure("a process could not be started", &error);
         for index in 0..self.record.nodes.len() {
             let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;
@@ -335,6 +340,10 @@ impl Running {
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * self.record.slot_ms);
         let genesis = options.fork.as_ref().map_or(0, |fork| fork.genesis.height);
         let mut first = genesis + 1;
+        if waits_at_genesis {
+            self.allow_blocks_until(first).await?;
+        }
+
         screen.status(&format!(" waiting for block {first} on every node"));
         let agreement = node::agree(&self.nodes, first, time_limit);
         self.agreement = screen.waiting_for("the first block", agreement).await?;

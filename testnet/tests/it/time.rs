@@ -9,7 +9,7 @@ use std::{
     path::Path,
     process::{Command, Stdio},
 };
-use taonet_node::proto::RevertRequest;
+use taonet_node::{config::NodeFile, proto::RevertRequest};
 
 /// The output of `taonet dev blocks` for every node.
 fn standing(home: &Home) -> Vec<Value> {
@@ -320,4 +320,25 @@ fn miners_and_validators_continue_after_a_revert() {
     assert_eq!(weigh_after(number(&warped, "height")), everybody, "weights are missing before the revert");
     home.json(&["--json", "dev", "revert", "young"]);
     assert_eq!(weigh_after(number(&kept, "height")), everybody, "weights are missing after the revert");
+}
+
+#[test]
+fn a_network_without_neurons_pauses_at_the_same_block_however_long_its_start_takes() {
+    for mode in ["manual", "instant"] {
+        // Many of these slots pass while the nodes start.
+        let home = Home::new();
+        let file = home.0.path().join("fast.toml");
+        fs::write(&file, "network = { authorities = 7, slot_ms = 10 }\n[[subnet]]\nname = 'see'")
+            .expect("written");
+
+        let network = home.up(&["--bare", "--blocks", mode, "--setup", &file.to_string_lossy()]);
+        assert_eq!(last(&home).0, 2, "{mode}");
+
+        // A node that loses its database later must not hold itself again.
+        for node in nodes(&network) {
+            let settings =
+                NodeFile::load(&Path::new(text(&node, "dir")).join("node.toml")).expect("settings");
+            assert!(!settings.held);
+        }
+    }
 }

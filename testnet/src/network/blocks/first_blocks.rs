@@ -2,7 +2,10 @@
 
 use super::time::{TimeControl, stays_online};
 use crate::network::{
-    Options, Running, neurons::VALIDATOR, node::request_failure, stored::record::NeuronRecord,
+    NewNetwork, Options, Running,
+    neurons::VALIDATOR,
+    node::{request_failure, system_failure},
+    stored::{folders::unwritable, record::NeuronRecord},
 };
 use std::time::Duration;
 use taonet_node::{ApiError, proto::Production};
@@ -19,6 +22,35 @@ const MINERS_TIME: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(4);
 
 impl Running {
+    /// Whether the nodes make no block until all have started. A network that makes blocks on request then pauses at
+    /// the same height, however long its start takes. Neurons rule this out, because they need blocks to get ready.
+    pub(crate) fn waits_at_genesis(&self, new: NewNetwork<'_>) -> Result<bool, ApiError> {
+        if new.production == Production::Interval || self.runs_neurons() {
+            return Ok(false);
+        }
+
+        let genesis = self.record.genesis_summary();
+        Ok(genesis.map_err(|error| system_failure("cannot read the genesis", &error))?.is_dev)
+    }
+
+    /// Sets `held` in the settings of all nodes, for their next start.
+    pub(crate) fn set_held(&self, held: bool) -> Result<(), ApiError> {
+        for node in &self.record.nodes {
+            node.change_settings(|settings| settings.held = held).map_err(unwritable)?;
+        }
+        Ok(())
+    }
+
+    /// Lets the nodes that wait at the genesis decide the blocks up to `height`.
+    pub(crate) async fn allow_blocks_until(&self, height: u64) -> Result<(), ApiError> {
+        for node in &self.nodes {
+            node.client.produce(Production::Manual, height).await.map_err(request_failure)?;
+        }
+
+        // Otherwise a node that loses its database would wait again.
+        self.set_held(false)
+    }
+
     /// Whether the start may mine blocks instead of waiting for their slots.
     pub(crate) async fn skips_slots(&self, options: &Options) -> Result<bool, ApiError> {
         // The tests of the SDK wait for block 1 of a localnet.
