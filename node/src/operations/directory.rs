@@ -101,10 +101,22 @@ pub struct ScoreReport {
     pub scores: Result<Scores, String>,
 }
 
+/// The network may have names, but they cannot be read now.
+pub struct Unavailable;
+
 impl Directory {
-    /// Asks a node. `None` if its network is not shared, or it does not answer.
-    pub async fn ask(client: &Client) -> Option<Directory> {
-        serde_json::from_slice(&client.get(NAMES_PATH).await?).ok()
+    /// Asks a node. `None` if its network is not shared, or if the request fails as any other would.
+    ///
+    /// # Errors
+    /// Fails if the node is too busy, or is a guest that cannot reach the owner.
+    pub async fn ask(client: &Client) -> Result<Option<Directory>, Unavailable> {
+        match client.response(NAMES_PATH).await {
+            Some(response) if response.status().is_server_error() => Err(Unavailable),
+            Some(response) if response.status().is_success() => {
+                Ok(serde_json::from_slice(response.body()).ok())
+            }
+            _ => Ok(None),
+        }
     }
 }
 
@@ -153,21 +165,25 @@ pub(crate) fn routes(dir: &Path, team: &Team) -> Router {
     let answer = get(move |uri: Uri| async move {
         let lookup = async {
             let _turn = turns.acquire().await;
-            match joined {
-                Some(joined) => ask_owner(joined, &uri).await,
-                None => look_up(&file?, &uri).await,
+            match (joined, file) {
+                (Some(joined), _) => ask_owner(joined, &uri).await,
+                (None, Some(file)) => look_up(&file, &uri).await.ok_or(StatusCode::NOT_FOUND),
+                (None, None) => Err(StatusCode::NOT_FOUND),
             }
         };
 
         let body = timeout(LOOKUP_TIME, lookup).await.map_err(|_| StatusCode::SERVICE_UNAVAILABLE)?;
-        body.map(|body| ([(CONTENT_TYPE, "application/json")], body)).ok_or(StatusCode::NOT_FOUND)
+        body.map(|body| ([(CONTENT_TYPE, "application/json")], body))
     });
     Router::new().route(NAMES_PATH, answer.clone()).route(SCORES_PATH, answer)
 }
 
-async fn ask_owner(Joined { address, token, ca, insecure }: Joined, uri: &Uri) -> Option<Bytes> {
-    let client = Access { token, ca, insecure }.connect(&address).await.ok()?;
-    client.get(uri.path_and_query()?.as_str()).await
+async fn ask_owner(Joined { address, token, ca, insecure }: Joined, uri: &Uri) -> Result<Bytes, StatusCode> {
+    let path = uri.path_and_query().ok_or(StatusCode::NOT_FOUND)?;
+    let client = Access { token, ca, insecure }.connect(&address).await.or(Err(StatusCode::BAD_GATEWAY))?;
+    let response = client.response(path.as_str()).await.ok_or(StatusCode::BAD_GATEWAY)?;
+
+    if response.status().is_success() { Ok(response.into_body()) } else { Err(response.status()) }
 }
 
 async fn look_up(file: &Path, uri: &Uri) -> Option<Bytes> {

@@ -3,7 +3,7 @@
 use super::{Client, MAX_ANSWER_BYTES};
 use axum::{
     body::{Body, Bytes, to_bytes},
-    http::Request,
+    http::{Request, Response},
 };
 use std::future::poll_fn;
 use tonic::{body::Body as RequestBody, codegen::Service};
@@ -12,13 +12,21 @@ impl Client {
     /// Sends a plain HTTP `GET` over the gRPC connection. Returns `None` after any failure.
     #[doc(hidden)]
     pub async fn get(&self, path: &str) -> Option<Bytes> {
+        let response = self.response(path).await?;
+        response.status().is_success().then(|| response.into_body())
+    }
+
+    /// Like [`Client::get`], but returns the response whatever its status is.
+    #[doc(hidden)]
+    pub async fn response(&self, path: &str) -> Option<Response<Bytes>> {
         let mut connection = self.connection();
         let request = Request::get(path).body(RequestBody::empty()).ok()?;
         poll_fn(|context| Service::<Request<RequestBody>>::poll_ready(&mut connection, context))
             .await
             .ok()?;
 
-        let answer = connection.call(request).await.ok().filter(|answer| answer.status().is_success())?;
-        to_bytes(Body::new(answer.into_body()), MAX_ANSWER_BYTES).await.ok()
+        let (head, body) = connection.call(request).await.ok()?.into_parts();
+        let body = to_bytes(Body::new(body), MAX_ANSWER_BYTES).await.ok()?;
+        Some(Response::from_parts(head, body))
     }
 }

@@ -4,13 +4,17 @@
 //! that could garble the screen or pass for an address is dropped.
 
 use super::lookup;
+use crate::cli::output::remark;
 use std::{
     sync::{Mutex, PoisonError},
     thread,
     time::{Duration, Instant},
 };
 use taonet_chain::{AccountId, text};
-use taonet_node::{cli::Global, directory::Directory};
+use taonet_node::{
+    cli::Global,
+    directory::{Directory, Unavailable},
+};
 use tokio::{runtime, time::timeout};
 
 /// How long a command waits for the names of a shared network, before it shows addresses instead.
@@ -38,20 +42,33 @@ pub(crate) fn directory(global: &Global) -> Option<Directory> {
 
     if cache.as_ref().is_none_or(|cached| cached.at.elapsed() > NAMES_LIFETIME) {
         // The caller may be an async task, in which no second runtime can run.
-        let answer = thread::scope(|scope| scope.spawn(|| ask(global)).join()).ok().flatten();
-        let directory = answer.map(cleaned).or_else(|| cache.take()?.directory);
+        let answer = thread::scope(|scope| scope.spawn(|| ask(global)).join()).unwrap_or(Err(Unavailable));
+        let earlier = cache.take().and_then(|cached| cached.directory);
+
+        if answer.is_err() && earlier.is_none() {
+            remark(
+                "the node did not send its names, so a name such as m1 means a development key here. \
+                 If the network has names of its own, try again or use addresses.",
+            );
+        }
+
+        let directory = answer.ok().flatten().map(cleaned).or(earlier);
         *cache = Some(Cached { address: address.clone(), at: Instant::now(), directory });
     }
 
     cache.as_ref()?.directory.clone()
 }
 
-fn ask(global: &Global) -> Option<Directory> {
-    let endpoint = lookup::endpoint(global).ok()?;
-    let request = async { Directory::ask(&endpoint.connect().await.ok()?).await };
+fn ask(global: &Global) -> Result<Option<Directory>, Unavailable> {
+    // The command itself reports a wrong address, and a node that is down.
+    let Ok(endpoint) = lookup::endpoint(global) else { return Ok(None) };
+    let request = async {
+        let Ok(client) = endpoint.connect().await else { return Ok(None) };
+        Directory::ask(&client).await
+    };
 
-    let runtime = runtime::Builder::new_current_thread().enable_all().build().ok()?;
-    runtime.block_on(async { timeout(NAMES_TIMEOUT, request).await.ok()? })
+    let runtime = runtime::Builder::new_current_thread().enable_all().build().or(Err(Unavailable))?;
+    runtime.block_on(async { timeout(NAMES_TIMEOUT, request).await.unwrap_or(Err(Unavailable)) })
 }
 
 fn cleaned(mut directory: Directory) -> Directory {

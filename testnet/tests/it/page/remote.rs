@@ -2,7 +2,7 @@
 
 use super::{Server, assert_documented};
 use crate::{
-    home::{Home, TAONET, number, text, until},
+    home::{Home, TAONET, number, said, text, until},
     shared::{Background, free_address, level, run},
 };
 use std::{
@@ -94,4 +94,32 @@ fn a_class_sees_the_names_and_scores_of_a_shared_network_and_has_no_controls() {
     level(&teacher, &rpc);
     let scores = format!("explain scores -u 9 --rpc {rpc}");
     assert_eq!(run(&student, &scores)[0]["validator"], "teacher");
+}
+
+#[test]
+fn a_command_says_so_when_the_names_of_a_shared_network_do_not_arrive() {
+    let teacher = Home::new();
+    let address = free_address(98);
+    run(
+        &teacher,
+        &format!("up -d --name class --no-sync --bare --nodes 1 --blocks instant --listen {address}"),
+    );
+
+    let student = Home::new();
+    let guest = Background::start(&student, &["start", "--join", &address]);
+    let rpc = guest.after("RPC");
+    level(&teacher, &rpc);
+
+    let is_warned = || {
+        let output = student.taonet(&["wallet", "balance", "m1", "--rpc", &rpc]);
+        assert!(output.status.success(), "{output:?}");
+        said(&output).contains("did not send its names")
+    };
+    until("the names arrive", || !is_warned());
+
+    // The guest asks the teacher's node, which is first silent and then gone.
+    for line in ["net pause n0", "net kill n0"] {
+        run(&teacher, line);
+        assert!(is_warned(), "{line}");
+    }
 }
