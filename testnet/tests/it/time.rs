@@ -342,3 +342,12 @@ fn a_network_without_neurons_pauses_at_the_same_block_however_long_its_start_tak
         }
     }
 }
+
+#[test]
+fn until_epoch_says_that_it_needs_neurons() {
+    let home = Home::new();
+    let file = home.0.path().join("empty.toml");
+    fs::write(&file, "[[subnet]]\nname = 'see'").expect("written");
+
+    refused(&home, &["up", "--until-epoch", "1", "--setup", &file.to_string_lossy()], "has no neurons");
+}

@@ -122,10 +122,15 @@ impl From<&Subnet> for Pool {
     }
 }
 
+fn no_neurons() -> ApiError {
+    let remedy = "Add a validator and a miner to the network file, or leave out --until-epoch.";
+    ApiError::invalid("the network has no neurons, so its epochs cannot be checked", remedy)
+}
+
 /// Waits until epoch number `epoch` is final on all nodes, and returns the report.
 ///
 /// # Errors
-/// Fails if a node has stopped, is late, or has a different block.
+/// Fails if the network has no neurons, or if a node has stopped, is late, or has a different block.
 pub async fn until(
     nodes: &[Node],
     record: &NetworkRecord,
@@ -140,6 +145,10 @@ pub async fn until(
     let mut before = Vec::new();
     for netuid in record.netuids() {
         before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
+    }
+
+    if before.is_empty() {
+        return Err(no_neurons());
     }
 
     // Wait for the epoch on each subnet.
@@ -203,7 +212,7 @@ pub async fn until(
 
     let problems = subnets.iter().flat_map(|subnet| problems(subnet, record)).collect();
     let mut subnets = subnets.into_iter();
-    let subnet = subnets.next().ok_or_else(|| first.record.failure("the network has no neurons"))?;
+    let subnet = subnets.next().ok_or_else(no_neurons)?;
     let accounts = record.accounts.clone();
 
     Ok(Report {
