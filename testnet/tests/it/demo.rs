@@ -1,9 +1,6 @@
 //! `taonet up --preset demo`, and the README's test in Rust.
 
-use crate::{
-    home::{Home, said},
-    shared::run,
-};
+use crate::home::{Home, run, said};
 use taonet_simulator::harness::{HarnessError, Sim, SubnetSpec};
 
 #[test]
@@ -39,7 +36,7 @@ fn a_purchase_moves_each_subnets_emission_after_eight_hours() {
         let emission =
             || run(&home, "explain emission")["subnets"][index]["offered"].as_f64().expect("an amount");
         let before = emission();
-        run(&home, &format!("stake add -u {subnet} -H {validator} --amount 5000"));
+        run(&home, &format!("stake add -u {subnet} -H {validator} --amount 5000 -y"));
         run(&home, "dev mine 40");
         assert!(emission() > before * 1.05, "{subnet}: from {before} to {}", emission());
     }

@@ -1,6 +1,7 @@
 //! Runs `taonet top` and the server of the live web page as processes, and tests them. `tests/browser.js` tests the
 //! page itself.
 
+#[cfg(target_os = "linux")]
 mod remote;
 
 use crate::home::{Home, TAONET, number, text};

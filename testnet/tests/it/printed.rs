@@ -400,7 +400,8 @@ fn the_lesson_on_blocks_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-blocks.md");
 }
 
-/// The lesson's ports are fixed, so it runs on a loopback address that no other test uses.
+/// The lesson's ports are fixed, so it runs on a loopback address that no other test uses. macOS has only one.
+#[cfg(target_os = "linux")]
 #[test]
 fn the_lesson_on_building_a_network_has_its_numbers() {
     let ip = crate::shared::ip(97);
