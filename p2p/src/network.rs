@@ -182,7 +182,7 @@ async fn start(
     };
 
     let listening = swarm_loop.listen(&config.listen).await?;
-    for address in &config.peers {
+    for address in in_dialing_order(&config.peers, config.key.account()) {
         swarm_loop.add_target(address.clone());
     }
     let configured = swarm_loop.dialer.watch(config.peers);
@@ -193,4 +193,15 @@ async fn start(
         Network { commands, events, peers, listening, links, reports, configured, learned, ended },
         swarm_loop,
     ))
+}
+
+/// Orders the peers as a ring of their ids that begins after `me`. If all nodes of a large network dialed in the same
+/// order, the last ones would dial each other at the same moment, and keep two connections.
+fn in_dialing_order(peers: &[Address], me: NodeId) -> Vec<&Address> {
+    let mut ordered = Vec::from_iter(peers);
+    ordered.sort_by_key(|address| {
+        let node = address.node().unwrap_or(me);
+        (node <= me, node)
+    });
+    ordered
 }

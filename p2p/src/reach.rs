@@ -11,6 +11,7 @@
 //! 3. An announcement can be outdated or false. The votes that a node misses because of this are sent in response to
 //!    its `Status`. Proposals and transactions are always forwarded.
 //! 4. Only peers with this capability get announcements (`capability.rs`).
+//! 5. The first announcement goes with the node's first vote. Before that, nobody has a use for it.
 
 use crate::{
     address::node_id,
@@ -36,6 +37,7 @@ pub(crate) struct Reach {
     announced: HashMap<NodeId, HashSet<NodeId>>,
     /// The time of the next announcement.
     pub(crate) due: Option<Instant>,
+    has_voted: bool,
 }
 
 #[derive(Debug)]
@@ -47,8 +49,20 @@ struct Sent {
 impl Reach {
     /// Schedules an announcement.
     pub(crate) fn changed(&mut self) {
+        if !self.has_voted {
+            return;
+        }
+
         let pauses = self.listeners.len().div_ceil(ANNOUNCEMENTS_PER_PAUSE).max(1);
         self.due.get_or_insert_with(|| Instant::now() + REACH_PAUSE * pauses as u32);
+    }
+
+    /// Notes that this node sends a vote.
+    pub(crate) fn voted(&mut self) {
+        if !self.has_voted {
+            self.has_voted = true;
+            self.due = Some(Instant::now());
+        }
     }
 
     /// Adds a peer that understands announcements.

@@ -287,6 +287,10 @@ impl SwarmLoop {
         let Some(bytes) = self.encode(message) else { return };
         self.metrics.sent(message.lane(), bytes.len());
 
+        if matches!(message, Message::Vote(_)) {
+            self.reach.voted();
+        }
+
         let payload = if bytes.len() <= GOSSIP_BYTES {
             codec::inline(&bytes)
         } else {

@@ -44,3 +44,15 @@ async fn votes_are_forwarded_to_a_node_that_their_author_does_not_know() {
     let forwarded = within(vote_until(&mut nodes, 10_000.., true)).await;
     while observer.message().await.1 != forwarded {}
 }
+
+#[test]
+fn a_node_announces_nothing_before_its_first_vote() {
+    let mut reach = crate::reach::Reach::default();
+    reach.add_listener(libp2p::PeerId::random());
+    assert_eq!(reach.due, None);
+
+    reach.voted();
+    assert!(reach.due.take().is_some());
+    reach.voted();
+    assert_eq!(reach.due, None, "only a change is announced");
+}
