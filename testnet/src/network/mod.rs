@@ -345,8 +345,10 @@ impl Running {
         let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
         screen.done("nodes", format!("{} started", names.join(" ")));
 
-        if options.held {
+        if options.held || waits_at_genesis && self.connects_first() {
             screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
+        }
+        if options.held {
             return Ok(());
         }
 
@@ -361,10 +363,11 @@ impl Running {
         let agreement = node::agree(&self.nodes, first, time_limit);
         self.agreement = screen.waiting_for("the first block", agreement).await?;
 
+        let mode = if self.runs_neurons() { Production::Interval } else { new.production };
+
         // On a fast development network, mine the next blocks instead of waiting for their slots.
         if self.skips_slots(options).await? {
             first = genesis + node::HEIGHT;
-            let mode = if self.runs_neurons() { Production::Interval } else { new.production };
             let height = TimeControl::of(&self.record)
                 .await?
                 .skip_to(first, mode)
@@ -374,6 +377,8 @@ impl Running {
                 self.mode_set_at = height;
             }
             self.agreement = node::agree(&self.nodes, first, time_limit).await?;
+        } else if waits_at_genesis && mode == Production::Interval {
+            TimeControl::of(&self.record).await?.release(mode).await.map_err(node::request_failure)?;
         }
 
         let all = self.nodes.len();

@@ -265,9 +265,10 @@ impl Node {
         let others = Vec::from_iter(all.iter().filter(|other| other.name != self.record.name));
         let has_all = |peers: Vec<String>| others.iter().all(|other| peers.contains(&other.authority));
 
+        let begun = Instant::now();
         let waiting = async {
             while !has_all(self.client.status().await.map_err(failed)?.connected) {
-                sleep(POLL_INTERVAL).await;
+                pause_since(begun).await;
             }
             Ok(())
         };

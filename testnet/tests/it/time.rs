@@ -344,6 +344,22 @@ fn a_network_without_neurons_pauses_at_the_same_block_however_long_its_start_tak
 }
 
 #[test]
+#[ignore = "must run alone"]
+fn alone_a_large_network_connects_before_it_votes_and_then_goes_on() {
+    // The start mines its second block only with the shorter slot.
+    for slot in ["1s", "2s"] {
+        let home = Home::new();
+        let network = home.up(&["--bare", "--nodes", "17", "--blocks", slot]);
+
+        for node in nodes(&network) {
+            let log = fs::read_to_string(text(&node, "log")).expect("a log");
+            assert!(log.matches(": connected").count() >= 16, "{log}");
+        }
+        crate::home::until("a block after the start", || number(&standing(&home)[0], "height") > 2);
+    }
+}
+
+#[test]
 fn until_epoch_says_that_it_needs_neurons() {
     let home = Home::new();
     let file = home.0.path().join("empty.toml");

@@ -20,11 +20,21 @@ const MINERS_TIME: Duration = Duration::from_secs(1);
 /// The pause between two checks of the mempool.
 const POLL_INTERVAL: Duration = Duration::from_millis(4);
 
+/// With more nodes, votes that are sent while the nodes still connect are late, and slow down the handshakes.
+const FEW_NODES: usize = 16;
+
 impl Running {
+    /// Whether the nodes should connect to each other before they vote.
+    pub(crate) fn connects_first(&self) -> bool {
+        self.record.nodes.len() > FEW_NODES
+    }
+
     /// Whether the nodes make no block until all have started. A network that makes blocks on request then pauses at
     /// the same height, however long its start takes. Neurons rule this out, because they need blocks to get ready.
+    /// A large network waits too, for its connections.
     pub(crate) fn waits_at_genesis(&self, new: NewNetwork<'_>) -> Result<bool, ApiError> {
-        if new.production == Production::Interval || self.runs_neurons() {
+        let pauses = new.production != Production::Interval && !self.runs_neurons();
+        if !pauses && !self.connects_first() {
             return Ok(false);
         }
 
