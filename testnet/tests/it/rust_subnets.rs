@@ -6,6 +6,7 @@ mod commitments;
 #[expect(dead_code, reason = "the example's `main` is not called")]
 #[path = "../../testkit/examples/forecast.rs"]
 mod forecast;
+mod results;
 mod traits;
 
 use crate::home::TAONET;

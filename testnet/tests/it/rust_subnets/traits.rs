@@ -18,7 +18,7 @@ struct Floats;
 
 impl SerdeTask for Floats {
     type Challenge = ();
-    type Answer = Vec<f64>;
+    type Answer = (u128, Vec<f64>);
     const NAME: &'static str = "floats";
 }
 
@@ -29,7 +29,7 @@ struct Judge(Score);
 impl Validator<Floats> for Judge {
     fn forward(&mut self, _: u64) {}
 
-    fn score(&mut self, _: &(), answers: &[Option<Vec<f64>>]) -> Vec<Verdict> {
+    fn score(&mut self, _: &(), answers: &[Option<(u128, Vec<f64>)>]) -> Vec<Verdict> {
         let score = tokio::runtime::Runtime::new().expect("a runtime").block_on(async { self.0 });
         answers
             .iter()
@@ -45,7 +45,7 @@ struct Large {
 }
 
 impl Miner<Floats> for Large {
-    fn forward(&mut self, _: &()) -> Vec<f64> {
+    fn forward(&mut self, _: &()) -> (u128, Vec<f64>) {
         static QUESTIONS: AtomicUsize = AtomicUsize::new(0);
         static BOTH: Barrier = Barrier::new(2);
 
@@ -53,7 +53,7 @@ impl Miner<Floats> for Large {
             BOTH.wait();
             thread::sleep(Duration::from_secs(10));
         }
-        vec![std::f64::consts::PI; 5_000]
+        (u128::MAX, vec![std::f64::consts::PI; 5_000])
     }
 }
 
