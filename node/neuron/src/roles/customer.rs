@@ -18,6 +18,7 @@
 
 use super::{
     chain::{self, Chain, GrpcChain, Neuron},
+    json_text::JsonText,
     protocol::{
         MAX_BODY_BYTES, Offer, PAYMENT, Payment, Question, RECEIPT, Receipt, Reply, encode_header,
         may_connect, post, read_header,
@@ -29,7 +30,7 @@ use crate::{
 };
 use futures::future::{join_all, try_join_all};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::{collections::BTreeMap, time::Duration};
 use taonet_chain::{
     AccountId, Code, Keypair, Signature,
@@ -77,6 +78,12 @@ impl Purchase {
     }
 }
 
+/// A purchase, and its answer as the miner wrote it. [`Purchase::answer`] cannot hold every number.
+pub(super) struct Bought {
+    pub(super) purchase: Purchase,
+    pub(super) answer: Option<JsonText>,
+}
+
 /// An account that pays for answers.
 pub(super) struct Customer<'c, C> {
     pub(super) chain: &'c C,
@@ -110,7 +117,7 @@ impl<'c, C: Chain> Customer<'c, C> {
 
         let purchases = timeout(time, buying).await.ok()?;
         let purchases = purchases.inspect_err(|error| tracing::warn!("cannot buy: {error}")).ok()?;
-        purchases.into_iter().find_map(|purchase| Some(purchase.answer?.to_string()))
+        purchases.into_iter().find_map(|bought| Some(bought.answer?.as_str().to_owned()))
     }
 
     /// Buys up to `count` answers. Fails if no miner answers. The result lists failed attempts too. `buyer` is the
@@ -124,7 +131,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         buyer: Option<AccountId>,
         budget: Tao,
         time: Duration,
-    ) -> Result<Vec<Purchase>, ApiError> {
+    ) -> Result<Vec<Bought>, ApiError> {
         let (netuid, name) = find(&self.chain.names().await?, &order.subnet)?;
         let subnet = self.chain.subnet(netuid).await?;
         let is_dev = self.chain.is_dev().await?;
@@ -144,8 +151,8 @@ impl<'c, C: Chain> Customer<'c, C> {
                 break;
             }
 
-            answers += more.iter().filter(|purchase| purchase.answer.is_some()).count();
-            paid = more.iter().fold(paid, |sum, purchase| sum.saturating_add(purchase.price));
+            answers += more.iter().filter(|bought| bought.answer.is_some()).count();
+            paid = more.iter().fold(paid, |sum, bought| sum.saturating_add(bought.purchase.price));
             purchases.extend(more);
         }
 
@@ -156,6 +163,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         // Nobody has answered. The error of the best miner is the most useful one.
         let reason = purchases
             .first()
+            .map(|best| &best.purchase)
             .and_then(|best| Some(format!("{}: {}", chain::name(&best.hotkey), best.error.as_ref()?)));
         let Some(reason) = reason else {
             let sentence = format!("no miner runs on `{}`, or none can be asked yet", quoted(&name));
@@ -172,14 +180,15 @@ impl<'c, C: Chain> Customer<'c, C> {
     }
 
     /// Buys the answer of one miner, if its price is at most `limit`.
-    pub(super) async fn buy_from(&self, miner: &Neuron, question: &Question, limit: Tao) -> Purchase {
+    pub(super) async fn buy_from(&self, miner: &Neuron, question: &Question, limit: Tao) -> Bought {
         let Neuron { uid, hotkey, incentive, .. } = *miner;
         let mut purchase =
             Purchase { netuid: question.netuid, uid, hotkey, incentive, ..Purchase::default() };
         let question = Question { round: 0, payer: Some(self.key.account()), ..question.clone() };
-        purchase.error =
-            self.trade(miner, &question, limit, &mut purchase).await.err().map(|why| escaped(&why, 200));
-        purchase
+
+        let answer = self.trade(miner, &question, limit, &mut purchase).await;
+        purchase.error = answer.as_ref().err().map(|why| escaped(why, 200));
+        Bought { purchase, answer: answer.ok() }
     }
 
     /// The steps of a purchase. What has been deposited and paid is written to `purchase`, even if a later step fails.
@@ -189,9 +198,9 @@ impl<'c, C: Chain> Customer<'c, C> {
         question: &Question,
         limit: Tao,
         purchase: &mut Purchase,
-    ) -> Result<(), String> {
+    ) -> Result<JsonText, String> {
         // Ask for the price without the challenge. The challenge is sent later, together with the payment.
-        let blank = json!(Question { challenge: Value::Null, ..question.clone() }).to_string();
+        let blank = Question { challenge: JsonText::default(), ..question.clone() }.body();
         let offer = Offer::read(&post(miner, Vec::new(), &blank, question.timeout(), MAX_BODY_BYTES).await?)?;
         if offer.price > limit {
             return Err(format!("its price of {} τ is above the limit of {limit} τ", offer.price));
@@ -206,7 +215,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         }
 
         // The voucher raises the channel's total by the price. If the channel cannot cover that, deposit first.
-        let body = json!(question).to_string();
+        let body = question.body();
         let voucher = view.pay(&self.key, offer.last.as_ref(), offer.price, body.as_bytes());
         let mut height = view.height;
         if let Some(amount) = view.deposit_for(voucher.total) {
@@ -228,8 +237,8 @@ impl<'c, C: Chain> Customer<'c, C> {
         let receipt = receipt.filter(|receipt| receipt.verifies(&miner.hotkey, &voucher, response.body()));
         purchase.signature = Some(receipt.ok_or("the miner did not sign its answer")?.signature);
         purchase.method = reply.label();
-        purchase.answer = Some(reply.answer);
-        Ok(())
+        purchase.answer = Some(reply.answer.read().map_err(|error| format!("invalid answer: {error}"))?);
+        Ok(reply.answer)
     }
 }
 
@@ -327,7 +336,11 @@ impl Market {
         let key = self.key.clone();
         let max_price = self.args.max_price;
         let customer = Customer { chain: &self.chain, key, max_price, buying: Mutex::default() };
-        customer.buy(order, self.args.miners.into(), None, Tao::MAX, super::protocol::MAX_WORK_TIME).await
+
+        let all = customer
+            .buy(order, self.args.miners.into(), None, Tao::MAX, super::protocol::MAX_WORK_TIME)
+            .await?;
+        Ok(all.into_iter().map(|bought| bought.purchase).collect())
     }
 
     /// Buys beliefs (weighted guesses) from subnets, and combines them. Within a subnet, the miners' beliefs are

@@ -26,6 +26,7 @@ mod customer;
 mod gateway;
 #[doc(hidden)]
 pub mod hosted;
+mod json_text;
 mod miner;
 pub(crate) mod own;
 #[doc(hidden)]

@@ -13,7 +13,7 @@
 //! customer's first request with an `Offer` and status 402. The customer then repeats the request with a `Payment`.
 //! The headers and the fields of the offer are named as in the x402 payment protocol.
 
-use super::chain::Neuron;
+use super::{chain::Neuron, json_text::JsonText};
 use crate::{
     btauth::ErrorReply,
     system::connections::{
@@ -38,7 +38,10 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use taonet_chain::{AccountId, Domain, Keypair, Signature, call::Voucher, roles::payments::ChannelView};
+use taonet_chain::{
+    AccountId, Domain, Keypair, Signature, call::Voucher, encoding::expect_serialized,
+    roles::payments::ChannelView,
+};
 use taonet_subnets::amount::Tao;
 use tokio::{
     net::TcpListener,
@@ -98,7 +101,7 @@ pub(super) struct Question {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) payer: Option<AccountId>,
     #[serde(default)]
-    pub(super) challenge: Value,
+    pub(super) challenge: JsonText,
 }
 
 impl Question {
@@ -106,6 +109,10 @@ impl Question {
         let challenge = challenge.parse().unwrap_or_default();
         let timeout_ms = time.as_millis().try_into().ok();
         Question { task: task.to_owned(), netuid, round: 0, timeout_ms, payer: None, challenge }
+    }
+
+    pub(super) fn body(&self) -> String {
+        expect_serialized(serde_json::to_string(self))
     }
 
     pub(super) fn timeout(&self) -> Duration {
@@ -119,7 +126,7 @@ pub(super) struct Reply {
     /// The name of the miner's algorithm, for human readers.
     #[serde(default)]
     pub(super) method: String,
-    pub(super) answer: Value,
+    pub(super) answer: JsonText,
 }
 
 impl Reply {
@@ -417,7 +424,7 @@ mod tests {
 
     #[test]
     fn labels_are_short_and_harmless() {
-        let label = |method: &str| Reply { method: method.into(), answer: Value::Null }.label();
+        let label = |method: &str| Reply { method: method.into(), answer: JsonText::default() }.label();
         assert_eq!(label("two-opt"), "two-opt");
         assert_eq!(label("\u{1b}[2J<b>or\n-opt</b>"), "2Jbor-optb");
         assert_eq!(label(&"x".repeat(100)).len(), MAX_LABEL);
@@ -438,17 +445,17 @@ mod tests {
         fuzz(5_000, |random| {
             let text = damaged_text(random, &good, &words);
             if let Ok(question) = serde_json::from_str::<Question>(&text)
-                && let Ok(challenge) = Tour::read_challenge(&question.challenge.to_string())
+                && let Ok(challenge) = Tour::read_challenge(question.challenge.as_str())
             {
                 let written = Tour::write_challenge(&challenge);
                 assert_eq!(Tour::read_challenge(&written).ok(), Some(challenge), "{text}");
             }
             if let Ok(reply) = serde_json::from_str::<Reply>(&text) {
                 assert!(reply.label().len() <= MAX_LABEL && reply.label().is_ascii(), "{text}");
-                if let Ok(beliefs) = Beliefs::read_answer(&reply.answer.to_string()) {
+                if let Ok(beliefs) = Beliefs::read_answer(reply.answer.as_str()) {
                     assert_eq!(Beliefs::read_answer(&Beliefs::write_answer(&beliefs)), Ok(beliefs), "{text}");
                 }
-                if let Ok(answer) = Tour::read_answer(&reply.answer.to_string()) {
+                if let Ok(answer) = Tour::read_answer(reply.answer.as_str()) {
                     assert_eq!(Tour::read_answer(&Tour::write_answer(&answer)).ok(), Some(answer), "{text}");
                 }
             }

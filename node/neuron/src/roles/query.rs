@@ -2,12 +2,11 @@
 
 use super::{
     chain::{Chain, Neuron, name},
-    customer::Customer,
+    customer::{Bought, Customer},
     protocol::{ENVELOPE_BYTES, FORWARD, MAX_BODY_BYTES, NoResponse, Question, Reply, may_connect, post},
 };
 use crate::btauth::{Request, now_ns};
 use futures::future::{OptionFuture, join_all};
-use serde_json::json;
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 use taonet_chain::{Keypair, roles::payments::DEFAULT_MAX_PRICE};
 use tokio::sync::Semaphore;
@@ -84,8 +83,9 @@ impl Query {
                 && miner.incentive > 0
                 && may_connect(miner, self.is_dev)
             {
-                let purchase = customer.buy_from(miner, &question, DEFAULT_MAX_PRICE).await;
-                if let Some(answer) = purchase.answer {
+                let Bought { purchase, answer } =
+                    customer.buy_from(miner, &question, DEFAULT_MAX_PRICE).await;
+                if let Some(answer) = answer {
                     return Ok(Reply { method: purchase.method, answer });
                 }
                 tracing::info!(
@@ -106,8 +106,8 @@ impl Query {
         if miner.axon.is_some() && !may_connect(miner, self.is_dev) {
             return Err(NoResponse::Other("its address is not public".to_owned()));
         }
-        let body = json!(question).to_string();
-        if body.len() > self.max_bytes && question.challenge.to_string().len() > self.max_bytes {
+        let body = question.body();
+        if question.challenge.as_str().len() > self.max_bytes {
             return Err(NoResponse::QuestionTooLarge(self.max_bytes));
         }
 
@@ -123,7 +123,7 @@ impl Query {
             };
 
         let reply = Reply::read(&response).map_err(NoResponse::Other)?;
-        if response.body().len() > self.max_bytes && reply.answer.to_string().len() > self.max_bytes {
+        if reply.answer.as_str().len() > self.max_bytes {
             return Err(too_large);
         }
         Ok(reply)

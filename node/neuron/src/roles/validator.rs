@@ -399,7 +399,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         match response.result {
             Ok(reply) => {
                 self.notes.answered(response.uid, reply.label());
-                Some(reply.answer.to_string())
+                Some(reply.answer.as_str().to_owned())
             }
             Err(error) => {
                 let is_new = self.notes.error(response.uid).is_none();

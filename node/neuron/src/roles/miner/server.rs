@@ -25,6 +25,7 @@ use super::{
         activity::Activity,
         chain::{Chain, Neuron, Subnet},
         customer::Customer,
+        json_text::JsonText,
         own,
         protocol::{
             FORWARD, HttpRequest, MAX_OWN_WORK_TIME, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question,
@@ -44,7 +45,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::future::join_all;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{
     collections::BTreeMap,
     net::SocketAddr,
@@ -326,12 +327,12 @@ impl Server {
 
     /// Checks a challenge, and returns whether its answer needs the model server or suppliers.
     fn is_shared(&self, method: &str, question: &Question) -> Result<bool, ErrorReply> {
-        let challenge = question.challenge.to_string();
+        let challenge = question.challenge.as_str();
         let is_shared = match &self.source {
             Source::Methods(_, methods) => {
-                locked(methods)[method].orders(&challenge).map(|all| !all.is_empty())
+                locked(methods)[method].orders(challenge).map(|all| !all.is_empty())
             }
-            Source::Endpoint(_) => Endpoint::read(&challenge).map(|_| true),
+            Source::Endpoint(_) => Endpoint::read(challenge).map(|_| true),
             Source::Own(..) => Ok(false),
         };
         is_shared.map_err(bad_question)
@@ -386,7 +387,8 @@ impl Server {
 
         // The receipt proves that this miner gave this answer for this payment.
         let _protected = protect(request);
-        let body = json!(self.answer(buyer, method, question, permit, Some(price)).await?).to_string();
+        let reply = self.answer(buyer, method, question, permit, Some(price)).await?;
+        let body = serde_json::to_string(&reply).map_err(broken)?;
         let receipt = encode_header(&Receipt::sign(&self.key, &voucher, body.as_bytes()));
         Ok(([(CONTENT_TYPE.as_str(), "application/json"), (RECEIPT, &receipt)], body).into_response())
     }
@@ -400,7 +402,7 @@ impl Server {
         &self,
         miner: &own::Miner,
         method: &str,
-        request: own::Request<Value>,
+        request: own::Request<JsonText>,
     ) -> Result<Reply, ErrorReply> {
         if self.policy.slow_ms > 0 {
             tokio::time::sleep(Duration::from_millis(self.policy.slow_ms)).await;
@@ -440,7 +442,7 @@ impl Server {
     ) -> Result<Reply, ErrorReply> {
         // A fifth of the sender's timeout is left for sending the response.
         let time = question.timeout() * 4 / 5;
-        let challenge = question.challenge.to_string();
+        let challenge = question.challenge.as_str().to_owned();
         let learns = paid.is_none();
 
         let work = async {
@@ -479,7 +481,7 @@ impl Server {
 
         let limit = if learns && self.max_bytes.is_some() { MAX_OWN_WORK_TIME } else { MAX_WORK_TIME };
         let answer = timeout(limit, work).await.map_err(|_| too_slow(limit))??;
-        let json = answer.parse::<Value>().map_err(|error| {
+        let json = answer.parse::<JsonText>().map_err(|error| {
             broken(format!("its answer is not JSON ({error}): {}", escaped(&answer, 400)))
         })?;
         Ok(Reply { method: method.to_owned(), answer: json })

@@ -1,9 +1,9 @@
 //! A miner that is an async function.
 
 use super::{Hotkey, Result};
+use crate::roles::json_text::JsonText;
 use futures::{FutureExt, future::BoxFuture};
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::Value;
 use std::{fmt, sync::Arc};
 use taonet_chain::{
     call::Field,
@@ -35,7 +35,7 @@ pub struct Request<Q> {
     pub block: u64,
 }
 
-type Answer = dyn Fn(Request<Value>) -> BoxFuture<'static, Result<Value, Failure>> + Send + Sync;
+type Answer = dyn Fn(Request<JsonText>) -> BoxFuture<'static, Result<JsonText, Failure>> + Send + Sync;
 type Commit = dyn Fn(u64) -> BoxFuture<'static, Result<Vec<u8>>> + Send + Sync;
 
 /// Why a miner has no answer.
@@ -74,12 +74,11 @@ impl Miner {
         F: Future<Output = Result<A>> + Send + 'static,
     {
         let answer = move |Request { question, validator, block }| {
-            let answering = serde_json::from_value(question)
-                .map(|question| answer(Request { question, validator, block }));
+            let answering =
+                JsonText::read(&question).map(|question| answer(Request { question, validator, block }));
             async move {
                 let answer = answering.map_err(Failure::Question)?.await;
-                // By way of text, an `f32` keeps its short form.
-                let json = answer.and_then(|answer| Ok(serde_json::to_string(&answer)?.parse()?));
+                let json = answer.and_then(|answer| Ok(JsonText::of(&answer)?));
                 json.map_err(|error| Failure::Miner(error.to_string()))
             }
             .boxed()
@@ -98,7 +97,7 @@ impl Miner {
         self
     }
 
-    pub(crate) async fn answer(&self, request: Request<Value>) -> Result<Value, Failure> {
+    pub(crate) async fn answer(&self, request: Request<JsonText>) -> Result<JsonText, Failure> {
         let answer = Arc::clone(&self.answer);
         in_task(async move { answer(request).await }).await.map_err(Failure::Miner)?
     }

@@ -5,6 +5,7 @@ use crate::{
     api_error::escaped,
     roles::{
         chain::{Standing, Subnet},
+        json_text::JsonText,
         protocol::{NoResponse, Question},
         query::{MAX_ERROR, Permits, Query},
     },
@@ -178,7 +179,8 @@ impl Round {
         &self.0.miners
     }
 
-    /// Asks one miner.
+    /// Asks one miner. Numbers arrive exactly as they were sent, except for NaN and infinity, which JSON writes as
+    /// `null`.
     ///
     /// # Errors
     /// Fails if no answer of the type `A` comes within the limits of the [`Subnet`](super::Subnet).
@@ -187,10 +189,9 @@ impl Round {
         miner: &Neuron,
         question: impl Serialize,
     ) -> Result<A, AskError> {
-        let json = self.send(miner, serde_json::to_string(&question)).await;
-        let answer = json.and_then(|json| {
-            serde_json::from_value(json).map_err(|error| failed(format!("invalid answer: {error}")))
-        });
+        let json = self.send(miner, JsonText::of(&question)).await;
+        let answer =
+            json.and_then(|json| json.read().map_err(|error| failed(format!("invalid answer: {error}"))));
 
         if let Err(error) = &answer {
             locked(&self.0.errors).insert(miner.hotkey, error.clone());
@@ -212,15 +213,9 @@ impl Round {
         self.miners().iter().zip(answers).collect()
     }
 
-    async fn send(
-        &self,
-        miner: &Neuron,
-        json: serde_json::Result<String>,
-    ) -> Result<serde_json::Value, AskError> {
+    async fn send(&self, miner: &Neuron, json: serde_json::Result<JsonText>) -> Result<JsonText, AskError> {
         let Inner { query, blank, permits, .. } = &*self.0;
-        let challenge = json
-            .and_then(|json| json.parse())
-            .map_err(|error| failed(format!("invalid question: {error}")))?;
+        let challenge = json.map_err(|error| failed(format!("invalid question: {error}")))?;
 
         let _permits = permits.acquire(&miner.entry).await;
         match query.send(&miner.entry, &Question { challenge, ..blank.clone() }).await {

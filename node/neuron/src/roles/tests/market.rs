@@ -171,7 +171,8 @@ async fn a_miner_spends_no_more_for_a_customer_than_the_customer_paid() {
             price.set(asked);
             let purchase = Customer::of_neuron(&chain, &key(1))
                 .buy_from(&at(0, reseller.1), &question, DEFAULT_PRICE)
-                .await;
+                .await
+                .purchase;
             assert_eq!(spent.take(), expected);
             assert!(purchase.error.is_some_and(|error| error.contains("a supplier did not answer")));
         }
@@ -233,7 +234,7 @@ async fn a_miner_that_is_busy_with_customers_keeps_its_score_in_a_paid_round() {
     tokio::select! {
         () = protocol::serve(&listener, CONNECTION_TIME, busy) => panic!("the server stopped"),
         mut all = query.send_all(question, miners, Some(Customer::of_neuron(&chain, &key(0)))) => {
-            assert_eq!(all.remove(0).result.map(|reply| reply.answer), Ok(json!(42)));
+            assert_eq!(all.remove(0).result.expect("a reply").answer.as_str(), "42");
         }
     }
 }
@@ -267,7 +268,7 @@ async fn a_customer_who_waits_in_vain_for_the_model_pays_nothing() {
     let chain = World::new(Vec::new()).0.seen_by(&key(0));
     let buy = async |customer: u8, time| {
         let question = Question::new("beliefs", NETUID, r#"[{"input":"?","options":[]}]"#, time);
-        Customer::of_neuron(&chain, &key(customer)).buy_from(&miner, &question, DEFAULT_PRICE).await
+        Customer::of_neuron(&chain, &key(customer)).buy_from(&miner, &question, DEFAULT_PRICE).await.purchase
     };
     let second = async {
         let _unanswered = model.0.accept().await.expect("the first customer's prompt");
@@ -299,7 +300,11 @@ async fn a_model_works_for_one_customer_at_a_time() {
     let buy = async |customer: u8| {
         let challenge = json!(vec![json!({ "input": customer.to_string(), "options": [] }); 16]).to_string();
         let question = Question::new("beliefs", NETUID, &challenge, CONNECTION_TIME);
-        Customer::of_neuron(&chain, &key(customer)).buy_from(&miner, &question, DEFAULT_PRICE).await.error
+        Customer::of_neuron(&chain, &key(customer))
+            .buy_from(&miner, &question, DEFAULT_PRICE)
+            .await
+            .purchase
+            .error
     };
     tokio::select! {
         () = protocol::serve(&model.0, CONNECTION_TIME, note) => panic!("the server stopped"),
@@ -370,7 +375,7 @@ async fn a_miner_cannot_compute_the_seed_of_a_round() {
     let ((listener, address), (seeds, mut received)) = (listener().await, mpsc::unbounded_channel());
     let note = async |request: HttpRequest| {
         let question: Question = serde_json::from_slice(request.body()).expect("a question");
-        seeds.send(question.challenge.as_u64().expect("a seed")).expect("the test waits");
+        seeds.send(question.challenge.read::<u64>().expect("a seed")).expect("the test waits");
         StatusCode::OK.into_response()
     };
     let miner = Neuron { axon: Some(address), ..neuron(1, &key(1), false) };

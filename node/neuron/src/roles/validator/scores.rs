@@ -47,7 +47,7 @@ impl Sample {
         }
 
         let answer = |response: &Response| {
-            let beliefs = Beliefs::read_answer(&response.result.as_ref().ok()?.answer.to_string()).ok()?;
+            let beliefs = Beliefs::read_answer(response.result.as_ref().ok()?.answer.as_str()).ok()?;
             let miner = subnet.neurons.iter().find(|neuron| neuron.uid == response.uid)?;
             Some(SampleAnswer { hotkey: miner.hotkey, uid: miner.uid, belief: beliefs.into_iter().next()? })
         };
