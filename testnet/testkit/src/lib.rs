@@ -34,6 +34,7 @@
 //! ```
 
 mod backend;
+mod block_on;
 mod network_file;
 mod neuron;
 mod nodes;
@@ -41,6 +42,7 @@ mod sim;
 mod testnet;
 
 pub use backend::Backend;
+pub use block_on::block_on;
 pub use testnet::Testnet;
 
 /// Runs the examples in this tutorial as doc tests.

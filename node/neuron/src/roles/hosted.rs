@@ -47,7 +47,7 @@ impl Hosted {
 
         match role {
             Role::Miner(policy) => {
-                let (policy, source) = own_source(&subnet, policy)?;
+                let (policy, source) = own_source(&subnet, policy, key.account()).await?;
                 let (listener, address) = listen((Ipv4Addr::LOCALHOST, 0).into()).await?;
 
                 let mut server = Server::new(key, netuid, address, policy, source);

@@ -77,7 +77,12 @@ pub struct MinerArgs {
 impl MinerArgs {
     /// Returns the miner's policy, and the source from which the miner gets its answers. If the policy names no method,
     /// this function sets the method. `subnet` is the name of the subnet.
-    fn source(self, subnet: &str, work: Work) -> Result<(MinerPolicy, Source), Error> {
+    async fn source(
+        self,
+        subnet: &str,
+        work: Work,
+        hotkey: AccountId,
+    ) -> Result<(MinerPolicy, Source), Error> {
         let MinerArgs { mut policy, method, endpoint, model, .. } = self;
 
         // A language model answers.
@@ -120,7 +125,7 @@ impl MinerArgs {
         let task = match work {
             Work::BuiltIn => AnyTask::of_subnet(subnet, None).unwrap_or_else(|_| AnyTask::tour()),
             Work::Task(task) => task,
-            Work::Own { subnet, .. } => return own_source(&subnet, policy),
+            Work::Own { subnet, .. } => return own_source(&subnet, policy, hotkey).await,
         };
         if policy.method.is_empty() {
             task.default_method().clone_into(&mut policy.method);
@@ -132,10 +137,11 @@ impl MinerArgs {
     }
 }
 
-/// Like [`MinerArgs::source`], for an author's async miners.
-pub(super) fn own_source(
+/// Like [`MinerArgs::source`], for an author's async miners. Each method of the policy gets its own state.
+pub(super) async fn own_source(
     subnet: &own::Subnet,
     mut policy: MinerPolicy,
+    hotkey: AccountId,
 ) -> Result<(MinerPolicy, Source), Error> {
     let (first, _) = subnet
         .miners
@@ -149,7 +155,18 @@ pub(super) fn own_source(
     if let Some(method) = policy.methods().find(|method| !miners.contains_key(*method)) {
         return Err(unknown_method(method, miners.keys().map(String::as_str)));
     }
-    Ok((policy, Source::Own(subnet.name, miners)))
+
+    let mut started = BTreeMap::new();
+    for (method, miner) in miners {
+        if policy.methods().any(|used| used == method) {
+            let miner = miner.start(hotkey).await.map_err(|error| {
+                let remedy = "Check the function that creates its state.";
+                invalid(format!("the method `{method}` cannot start: {error}"), remedy)
+            })?;
+            started.insert(method, miner);
+        }
+    }
+    Ok((policy, Source::Own(subnet.name, started)))
 }
 
 fn unknown_method<'m>(method: &str, known: impl Iterator<Item = &'m str>) -> Error {
@@ -169,7 +186,7 @@ pub(super) async fn run(args: MinerArgs, access: &Access, work: Work) -> Result<
     // A node has answered, so there is a route to it.
     let published = args.external.unwrap_or_else(|| address::to_publish(address, &args.role.rpc));
     let max_bytes = work.max_bytes();
-    let (policy, source) = args.source(&subnet, work)?;
+    let (policy, source) = args.source(&subnet, work, key.account()).await?;
     tracing::info!(
         "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
         name(&key.account())
@@ -304,7 +321,7 @@ async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: 
 
 /// Publishes the commitment of an author's miner, unless the chain has it. Publishing it again after a restart would
 /// change its block, by which validators decide who was first.
-async fn commit<C: Chain>(chain: &C, server: &Server, miner: &own::Miner, height: u64) {
+async fn commit<C: Chain>(chain: &C, server: &Server, miner: &own::StartedMiner, height: u64) {
     let netuid = server.netuid;
     let committed: own::Result<()> = async {
         let fields = miner.commit(height).await?;

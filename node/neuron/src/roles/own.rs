@@ -3,9 +3,10 @@
 
 mod miner;
 mod round;
+mod thread;
 mod validator;
 
-pub(crate) use miner::Failure;
+pub(crate) use miner::{Failure, StartedMiner};
 pub use miner::{Miner, Request};
 pub use round::{AskError, Commitment, Neuron, Round};
 pub use validator::Validator;

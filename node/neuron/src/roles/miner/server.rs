@@ -90,7 +90,7 @@ pub(crate) enum Source {
     Methods(&'static str, Mutex<BTreeMap<String, Box<dyn AnyMiner>>>),
     Endpoint(Endpoint),
     /// The name of an author's subnet, and its miners by method.
-    Own(&'static str, BTreeMap<String, own::Miner>),
+    Own(&'static str, BTreeMap<String, own::StartedMiner>),
 }
 
 impl Source {
@@ -219,7 +219,7 @@ impl Server {
     }
 
     /// The author's miner that works at this height, if there is one.
-    pub(super) fn own_miner(&self, height: u64) -> Option<&own::Miner> {
+    pub(super) fn own_miner(&self, height: u64) -> Option<&own::StartedMiner> {
         let Source::Own(_, miners) = &self.source else { return None };
         miners.get(self.policy.method_at(height)).filter(|_| !self.policy.is_offline(height))
     }
@@ -400,7 +400,7 @@ impl Server {
 
     async fn answer_own(
         &self,
-        miner: &own::Miner,
+        miner: &own::StartedMiner,
         method: &str,
         request: own::Request<JsonText>,
     ) -> Result<Reply, ErrorReply> {
