@@ -169,6 +169,8 @@ pub struct ValidatorRole<T: Task, V> {
     open: Option<(T::Challenge, Vec<Neuron>)>,
     /// Whether new verdicts have arrived since the validator last set weights.
     unreported: bool,
+    /// Whether the ratings are weights that the validator has computed itself. They hold until it has newer ones.
+    has_own_weights: bool,
     /// Whether a transaction with weights has been sent, and has not settled yet.
     weights_pending: bool,
     /// The height at which the chain last accepted weights.
@@ -202,6 +204,7 @@ where
             next_round_at: 0,
             open: None,
             unreported: false,
+            has_own_weights: false,
             weights_pending: false,
             weights_set_at: None,
             retry_at: 0,
@@ -287,7 +290,7 @@ where
                 let verdict = Verdict::new(Score(weight), "the weight of the last round");
                 self.ratings.record(neuron.uid, neuron.registered_at, verdict, false);
             }
-            self.unreported = true;
+            self.has_own_weights = true;
         }
         self.set_weights(out);
     }
@@ -350,8 +353,9 @@ where
         let is_due = self.weights_set_at.is_none_or(|last| view.height >= window && last < window)
             || self.must_copy_again(window);
         let is_allowed = view.permitted.is_some() && view.height >= view.weights_from.max(self.retry_at);
-        // Weights need new verdicts, unless the validator asks rarely or never.
-        let has_weights = self.unreported || !self.policy.asks() || self.policy.lazy > 0;
+        // Weights need new verdicts, unless the validator computes them itself, or asks rarely or never.
+        let has_weights =
+            self.unreported || self.has_own_weights || !self.policy.asks() || self.policy.lazy > 0;
         if !is_due || !is_allowed || !has_weights || self.weights_pending {
             return;
         }

@@ -127,7 +127,7 @@ impl own::Subnet {
     /// The `main` function of the subnet's program, with the commands `miner` and `validator`. Pass [`std::env::args`].
     /// It starts its own runtime, so do not call it from async code.
     ///
-    /// The validator keeps its state in the folder `state`, or in that of `--state-dir`, with one file for each
+    /// The validator keeps its state in the folder `state`, or in that of `--state-dir`, separately for each
     /// network, subnet and hotkey.
     pub fn run(mut self, args: impl IntoIterator<Item = String>) -> ExitCode {
         const STATE_DIR: &str = "state-dir";

@@ -340,13 +340,14 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             }
             JobResult::OwnRound { weights, errors } => {
                 self.note_errors(&errors);
-                let weights = weights.and_then(|weights| {
-                    weights.map(|weights| own::scaled(weights, &self.subnet)).transpose()
-                });
                 if let Err(error) = &weights {
                     tracing::warn!("the round at block {} failed: {error}", self.asked_at);
                 }
-                self.end_round(|role, actions| role.end_own_round(weights.unwrap_or(None), actions));
+
+                let restored = self.own.as_mut().and_then(|own| own.restored.take());
+                let newest = weights.unwrap_or(None).or(restored);
+                let scaled = newest.map(|weights| own::scaled(weights, &self.subnet));
+                self.end_round(|role, actions| role.end_own_round(scaled, actions));
             }
             JobResult::WeightsSet { accepted } => {
                 self.doing.is_setting_weights = false;

@@ -1,25 +1,20 @@
-//! A validator that is an async function, and the file with its state.
+//! A validator that is an async function, and the files with its state and its newest weights.
 
-use super::{Result, Weights, round::Round};
-use crate::{
-    error::Error,
-    system::{connections::locked, files},
-};
+use super::{Result, Weights, round::Round, thread::on_thread};
+use crate::{error::Error, system::files};
+use futures::{FutureExt, future::LocalBoxFuture};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
     collections::BTreeMap,
     fmt, fs, panic,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 use taonet_chain::roles::Subnet;
-use tokio::{runtime::Handle, sync::oneshot};
+use tokio::sync::Mutex;
 
 /// The size limit for a validator's state, as JSON.
 const MAX_STATE_BYTES: u64 = 256 << 20;
-
-/// Runs one round, and blocks until it ends or the sender of the channel is dropped.
-type RunRound = dyn FnMut(Round, oneshot::Receiver<()>) -> Result<Option<Weights>> + Send;
 
 /// A way to score miners.
 ///
@@ -46,12 +41,13 @@ impl Validator {
     /// A validator that calls `validate` five times per tempo, and at least every 50 blocks, but never twice at once.
     /// The rounds begin when it has a permit, and the subnet has a miner.
     ///
-    /// `validate` returns new weights, or `None` if it has none yet. The first weights are set at once, and later the
-    /// newest ones shortly before each epoch. Nothing is averaged. An error is logged, and the next round comes as
-    /// usual. A panic ends the validator.
+    /// `validate` returns new weights, or `None` to keep the last ones. The first weights are set at once, and later
+    /// the newest ones shortly before each epoch. Nothing is averaged. With commit-reveal, they count `reveal_period`
+    /// epochs later, like those of the official SDK. An error is logged, and counts as `None`. A panic ends the
+    /// validator.
     ///
     /// The state starts as `S::default()`. It is saved as JSON after each round, up to 256 MiB, and is loaded after a
-    /// restart. Mark what cannot be saved with `#[serde(skip)]`.
+    /// restart, as are the newest weights. Mark what cannot be saved with `#[serde(skip)]`.
     pub fn new<S>(
         validate: impl AsyncFn(Round, &mut S) -> Result<Option<Weights>> + Send + Sync + 'static,
     ) -> Validator
@@ -61,24 +57,13 @@ impl Validator {
         let validate = Arc::new(validate);
 
         Validator(Arc::new(move |file| {
-            let validate = Arc::clone(&validate);
-            let mut state: S = load(&file)?;
+            // Without its state, a validator starts afresh, and its first round replaces the saved weights.
+            let restored: Option<Weights> = if file.exists() { load(&weights_file(&file))? } else { None };
+            let state: S = load(&file)?;
 
-            let run = move |round, cancelled: oneshot::Receiver<()>| {
-                let ended = Handle::current().block_on(async {
-                    tokio::select! {
-                        biased;
-                        _ = cancelled => None,
-                        weights = (*validate)(round, &mut state) => Some(weights),
-                    }
-                });
-                let Some(weights) = ended else { return Ok(None) };
-
-                save(&file, &state)
-                    .map_err(|error| format!("cannot save its state in {}: {error}", file.display()))?;
-                weights
-            };
-            Ok(Rounds(Arc::new(Mutex::new(run))))
+            let started =
+                Started { validate: Arc::clone(&validate), state, saved_weights: restored.clone(), file };
+            Ok(Rounds { validator: Arc::new(Mutex::new(started)), restored })
         }))
     }
 
@@ -95,17 +80,68 @@ impl fmt::Debug for Validator {
 }
 
 /// A validator together with its state.
+struct Started<F, S> {
+    validate: Arc<F>,
+    state: S,
+    saved_weights: Option<Weights>,
+    file: PathBuf,
+}
+
+/// A [`Started`] validator, without its types.
+trait RunRound: Send {
+    fn run(&mut self, round: Round) -> LocalBoxFuture<'_, Result<Option<Weights>>>;
+}
+
+impl<F, S> RunRound for Started<F, S>
+where
+    F: AsyncFn(Round, &mut S) -> Result<Option<Weights>> + Send + Sync + 'static,
+    S: Serialize + DeserializeOwned + Send + 'static,
+{
+    fn run(&mut self, round: Round) -> LocalBoxFuture<'_, Result<Option<Weights>>> {
+        async move {
+            let weights = (*self.validate)(round, &mut self.state).await.and_then(checked);
+
+            self.save(weights.as_ref().ok().and_then(Option::as_ref))
+                .map_err(|error| format!("cannot save its state in {}: {error}", self.file.display()))?;
+            weights
+        }
+        .boxed_local()
+    }
+}
+
+impl<F, S: Serialize + DeserializeOwned> Started<F, S> {
+    fn save(&mut self, weights: Option<&Weights>) -> Result<()> {
+        let state = to_json(&self.state)?;
+
+        // The weights come first, because the state may say that their work is done.
+        let newest = weights.or(self.saved_weights.as_ref()).cloned();
+        if newest != self.saved_weights || !self.file.exists() {
+            write(&weights_file(&self.file), &to_json(&newest)?)?;
+            self.saved_weights = newest;
+        }
+        write(&self.file, &state)
+    }
+}
+
+/// Runs the rounds of one validator.
 #[derive(Clone)]
-pub(crate) struct Rounds(Arc<Mutex<RunRound>>);
+pub(crate) struct Rounds {
+    validator: Arc<Mutex<dyn RunRound>>,
+    /// The newest weights from before a restart.
+    pub(crate) restored: Option<Weights>,
+}
 
 impl Rounds {
-    /// Runs a round on another thread, so that its future need not be `Send`, and may block.
     pub(crate) async fn run(self, round: Round) -> Result<Option<Weights>> {
-        let (_running, cancelled) = oneshot::channel();
-        let ended = tokio::task::spawn_blocking(move || locked(&self.0)(round, cancelled)).await;
+        let mut validator = self.validator.lock_owned().await;
+        let ended = on_thread(async move || validator.run(round).await).await;
 
         ended.unwrap_or_else(|error| panic::resume_unwind(error.try_into_panic()?))
     }
+}
+
+fn weights_file(state_file: &Path) -> PathBuf {
+    state_file.with_extension("weights")
 }
 
 fn load<S: Default + DeserializeOwned>(file: &Path) -> Result<S, Error> {
@@ -119,35 +155,44 @@ fn load<S: Default + DeserializeOwned>(file: &Path) -> Result<S, Error> {
     })
 }
 
-/// Saves a state only if the next start can load it.
-fn save<S: Serialize + DeserializeOwned>(file: &Path, state: &S) -> Result<()> {
+/// Fails unless the next start can load the result.
+fn to_json<S: Serialize + DeserializeOwned>(state: &S) -> Result<Vec<u8>> {
     let json = serde_json::to_vec(state)?;
     if json.len() as u64 > MAX_STATE_BYTES {
         return Err(format!("it has more than {MAX_STATE_BYTES} bytes").into());
     }
     serde_json::from_slice::<S>(&json)
         .map_err(|error| format!("it cannot be read back; JSON has no NaN or infinity: {error}"))?;
+    Ok(json)
+}
 
+fn write(file: &Path, json: &[u8]) -> Result<()> {
     if let Some(folder) = file.parent() {
         fs::create_dir_all(folder)?;
     }
-    Ok(files::replace(file, &json)?)
+    Ok(files::replace(file, json)?)
+}
+
+fn checked(weights: Option<Weights>) -> Result<Option<Weights>> {
+    for (hotkey, weight) in weights.iter().flatten() {
+        if !(0.0..f64::INFINITY).contains(weight) {
+            return Err(
+                format!("the weight of {hotkey} is {weight}; return finite numbers of at least 0").into()
+            );
+        }
+    }
+    Ok(weights)
 }
 
 /// The weights of the registered neurons as the chain takes them: the largest is 65,535.
-pub(crate) fn scaled(mut weights: Weights, subnet: &Subnet) -> Result<BTreeMap<[u8; 32], u16>> {
-    if let Some((hotkey, weight)) = weights.iter().find(|(_, weight)| !(0.0..f64::INFINITY).contains(*weight))
-    {
-        return Err(format!("the weight of {hotkey} is {weight}; return finite numbers of at least 0").into());
-    }
-
+pub(crate) fn scaled(mut weights: Weights, subnet: &Subnet) -> BTreeMap<[u8; 32], u16> {
     weights.retain(|hotkey, _| subnet.neuron(hotkey).is_some());
     let largest = weights.values().copied().fold(0.0, f64::max);
     if largest == 0.0 {
         tracing::warn!("no registered neuron has a weight above 0, so no weights are set");
-        return Ok(BTreeMap::new());
+        return BTreeMap::new();
     }
 
     let scale = |weight: f64| (weight / largest * f64::from(u16::MAX)).round() as u16;
-    Ok(weights.into_iter().map(|(hotkey, weight)| (hotkey.0, scale(weight))).collect())
+    weights.into_iter().map(|(hotkey, weight)| (hotkey.0, scale(weight))).collect()
 }
