@@ -18,6 +18,7 @@
 //! answers must be in the order of the action's UIDs, which ascend like `Subnet::neurons`.
 
 mod judges;
+mod reveal;
 pub(super) mod scores;
 
 use super::{
@@ -476,13 +477,18 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     fn set_weights(&self, weights: Vec<(Uid, u16)>) -> LocalBoxFuture<'c, JobResult> {
         let chain = self.chain;
         let rules = self.rules.unwrap_or_default();
-        let subnet = self.subnet.clone();
         let hotkey = self.query.key.account();
         let netuid = self.query.netuid;
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
 
+        // Judges keep the timing that they have in a simulation, whose results a revision fixes.
+        let round = match self.own {
+            Some(_) => reveal::round_of_sdk(&self.subnet, &rules),
+            None => self.subnet.sealed_to(&rules),
+        };
+
         async move {
-            let set = async { chain.execute(weights_call(ballot, chain, &rules, &subnet).await?).await };
+            let set = async { chain.execute(weights_call(ballot, chain, round).await?).await };
             let result = set.await;
             if let Err(error) = &result {
                 tracing::warn!("weights were not set: {error} {}", error.remedy);
@@ -507,15 +513,10 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     }
 }
 
-/// The call that sets weights. With commit-reveal, the weights are encrypted until the epoch that uses them.
-async fn weights_call<C: Chain>(
-    ballot: Ballot,
-    chain: &C,
-    rules: &Rules,
-    subnet: &Subnet,
-) -> Result<Call, ApiError> {
+/// The call that sets weights. With commit-reveal, the weights are encrypted until `round`.
+async fn weights_call<C: Chain>(ballot: Ballot, chain: &C, round: Option<u64>) -> Result<Call, ApiError> {
     // Without commit-reveal there is no round to encrypt to, and the weights are sent in the clear.
-    let Some(round) = subnet.sealed_to(rules) else { return Ok(ballot.open()) };
+    let Some(round) = round else { return Ok(ballot.open()) };
 
     let mut entropy = [0; 32];
     getrandom::fill(&mut entropy).map_err(|error| {
