@@ -1,6 +1,9 @@
 //! Miners and validators in Rust. You write each as an async function. This crate adds the keys, the signed requests
 //! and the connection to the chain, and needs neither RocksDB nor libp2p.
 //!
+//! **These neurons run only on taonet.** They use its gRPC API, which mainnet does not have. For mainnet, use the
+//! official Python SDK or subxt, and test against `taonet localnet`.
+//!
 //! ```no_run
 //! use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator, Weights};
 //!
@@ -22,7 +25,8 @@
 //! }
 //! ```
 //!
-//! The crate `taonet-testkit` tests a [`Subnet`] on a simulated chain and on real nodes.
+//! [`Miner::with_state`] gives each miner a state of its own. The crate `taonet-testkit` tests a [`Subnet`]
+//! on a simulated chain and on real nodes.
 
 // `taonet-node` exports these modules, or shares their code.
 #[doc(hidden)]
@@ -65,7 +69,10 @@ pub mod proto {
 mod fuzzing;
 
 pub use roles::{
-    own::{AskError, Commitment, Hotkey, Miner, Neuron, Request, Result, Round, Subnet, Validator, Weights},
+    own::{
+        AskError, Coldkey, Commitment, Hotkey, Miner, Neuron, Request, Result, Round, Subnet, Validator,
+        Weights,
+    },
     run_neuron,
 };
 

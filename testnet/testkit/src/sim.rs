@@ -21,7 +21,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, Call, Domain, Hash, beacon,
-    ledger::{channels::Channel, children, identities, params::settings},
+    ledger::{channels::Channel, children, identities, params::settings, stakes},
     roles::{self, Rules, Subnet, payments::ChannelView},
     state::MemoryState,
 };
@@ -205,6 +205,7 @@ impl Chain for SimChain {
     async fn standings(&self, netuid: u16) -> Result<BTreeMap<AccountId, Standing>, ApiError> {
         let state = &self.block().state;
         let standing = |hotkey| Standing {
+            coldkey: stakes::owner(state, &hotkey).unwrap_or_default(),
             stake: children::stake_weight(state, netuid, &hotkey),
             commitment: identities::commitment(state, netuid, &hotkey),
         };

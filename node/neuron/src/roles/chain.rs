@@ -54,6 +54,7 @@ pub struct Head {
 
 /// What an author's validator sees of a neuron, besides its entry in the [`Subnet`].
 pub struct Standing {
+    pub coldkey: AccountId,
     pub stake: u64,
     pub commitment: Option<Commitment>,
 }
@@ -258,7 +259,9 @@ impl Chain for GrpcChain {
             let commitment = stored
                 .map(|bytes| borsh::from_slice(&bytes).map_err(|_| bad_answer("a commitment")))
                 .transpose()?;
-            Ok((hotkey, Standing { stake: neuron.stake, commitment }))
+            // The text is empty for a hotkey without an owner, for which subtensor has the zero account.
+            let coldkey = neuron.coldkey.parse().unwrap_or_default();
+            Ok((hotkey, Standing { coldkey, stake: neuron.stake, commitment }))
         };
         metagraph.neurons.into_iter().map(standing).collect()
     }

@@ -21,10 +21,14 @@ pub type Result<T, E = Box<dyn Error + Send + Sync>> = std::result::Result<T, E>
 /// The public key of a neuron. Unlike a UID, it never passes to another neuron.
 pub type Hotkey = taonet_chain::AccountId;
 
+/// The public key that owns a neuron. One coldkey can own many.
+pub type Coldkey = taonet_chain::AccountId;
+
 /// What each neuron deserves. Only the ratios matter, and a missing neuron gets nothing.
 pub type Weights = BTreeMap<Hotkey, f64>;
 
 /// The code of a subnet: its validator, its miners and their limits. Tests and the subnet's program use the same value.
+/// It runs only on taonet, not on mainnet.
 ///
 /// ```
 /// use std::time::Duration;

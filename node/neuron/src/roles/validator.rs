@@ -468,7 +468,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
                 }
             };
 
-            let weights = if round.miners().is_empty() { Ok(None) } else { own.run(round.clone()).await };
+            let Some(round) = round.filter(|round| !round.miners().is_empty()) else {
+                return JobResult::OwnRound { weights: Ok(None), errors: BTreeMap::new() };
+            };
+
+            let weights = own.run(round.clone()).await;
             JobResult::OwnRound { weights, errors: round.take_errors() }
         }
         .boxed_local()

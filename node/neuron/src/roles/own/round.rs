@@ -1,6 +1,6 @@
 //! What a validator sees in a round, and how it asks miners.
 
-use super::Hotkey;
+use super::{Coldkey, Hotkey};
 use crate::{
     api_error::escaped,
     roles::{
@@ -22,7 +22,7 @@ use std::{
 use taonet_chain::{call::Field, ledger::identities, roles};
 use taonet_subnets::amount::Alpha;
 
-/// A miner, as a validator sees it.
+/// A miner or another member of the subnet, as a validator sees it.
 ///
 /// ```
 /// use taonet_neuron::{Commitment, Neuron};
@@ -38,6 +38,10 @@ use taonet_subnets::amount::Alpha;
 pub struct Neuron {
     /// Its identity. Remember a miner by this.
     pub hotkey: Hotkey,
+    /// Its owner.
+    pub coldkey: Coldkey,
+    /// The block in which it got its UID.
+    pub registered_at: u64,
     /// Its slot, which passes to a newcomer when it is deregistered.
     pub uid: u16,
     /// Its stake weight, in whole alpha.
@@ -119,6 +123,8 @@ pub struct Round(Arc<Inner>);
 struct Inner {
     block: u64,
     seed: u64,
+    validator: Neuron,
+    owner: Option<Neuron>,
     miners: Vec<Neuron>,
     query: Query,
     /// What all questions of this round have in common.
@@ -129,39 +135,51 @@ struct Inner {
 }
 
 impl Round {
+    /// `None` if the validator has just lost its UID.
     pub(in crate::roles) fn new(
         subnet: Subnet,
         mut standings: BTreeMap<Hotkey, Standing>,
         seed: u64,
         query: Query,
         blank: Question,
-    ) -> Round {
+    ) -> Option<Round> {
         let permits = Permits::new(&subnet.neurons);
 
-        let mut miners = Vec::new();
-        for entry in subnet.neurons.into_iter().filter(|entry| entry.hotkey != query.key.account()) {
-            let Some(Standing { stake, commitment }) = standings.remove(&entry.hotkey) else { continue };
-            if entry.axon.is_some() || commitment.is_some() {
-                let stake = stake as f64 / Alpha::whole(1).units() as f64;
-                miners.push(Neuron {
-                    hotkey: entry.hotkey,
-                    uid: entry.uid,
-                    stake,
-                    commitment: commitment.map(Commitment::of),
-                    entry,
-                });
-            }
+        let mut neurons = Vec::new();
+        for entry in subnet.neurons {
+            let Some(Standing { coldkey, stake, commitment }) = standings.remove(&entry.hotkey) else {
+                continue;
+            };
+            neurons.push(Neuron {
+                hotkey: entry.hotkey,
+                coldkey,
+                registered_at: entry.registered_at,
+                uid: entry.uid,
+                stake: stake as f64 / Alpha::whole(1).units() as f64,
+                commitment: commitment.map(Commitment::of),
+                entry,
+            });
         }
 
-        Round(Arc::new(Inner {
+        let find = |hotkey: Hotkey| neurons.iter().find(|neuron| neuron.hotkey == hotkey).cloned();
+        let validator = find(query.key.account())?;
+        let owner = subnet.owner.and_then(find);
+
+        let others = neurons.into_iter().filter(|neuron| neuron.hotkey != validator.hotkey);
+        let miners =
+            others.filter(|neuron| neuron.entry.axon.is_some() || neuron.commitment.is_some()).collect();
+
+        Some(Round(Arc::new(Inner {
             block: subnet.height,
             seed,
+            validator,
+            owner,
             miners,
             query,
             blank,
             permits,
             errors: Mutex::default(),
-        }))
+        })))
     }
 
     /// The last block when the round began. It goes back if a development network is reverted.
@@ -172,6 +190,16 @@ impl Round {
     /// A random number that miners cannot predict. On a simulated chain, it follows from the network's seed.
     pub fn seed(&self) -> u64 {
         self.0.seed
+    }
+
+    /// The validator whose round this is.
+    pub fn validator(&self) -> &Neuron {
+        &self.0.validator
+    }
+
+    /// The neuron of the subnet's owner, if it has one. Give it weight to burn that share of the miners' emissions.
+    pub fn owner(&self) -> Option<&Neuron> {
+        self.0.owner.as_ref()
     }
 
     /// The other neurons that have published an address or a commitment, by UID.
