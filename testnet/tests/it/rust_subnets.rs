@@ -6,7 +6,9 @@ mod commitments;
 #[expect(dead_code, reason = "the example's `main` is not called")]
 #[path = "../../testkit/examples/forecast.rs"]
 mod forecast;
+mod neurons;
 mod results;
+mod three_ways;
 mod traits;
 
 use crate::home::TAONET;
