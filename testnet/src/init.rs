@@ -192,7 +192,6 @@ pub type File = (&'static str, String);
 pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
     let fill = |text: &str| {
         text.replace("{{neuron}}", &origin.dependency("node/neuron"))
-            .replace("{{simulator}}", &origin.dependency("testnet/simulator"))
             .replace("{{testkit}}", &origin.dependency("testnet/testkit"))
             .replace("{{origin}}", &origin.about())
             .replace("my-subnet", &name.0)
@@ -301,7 +300,7 @@ mod tests {
     #[test]
     fn all_files_are_filled_in_and_taonet_comes_from_its_origin() {
         let table: [(Dependency, &str); 3] = [
-            (Dependency::Checkout("/check\"out".into()), "{ path = '/check\"out/testnet/simulator' }"),
+            (Dependency::Checkout("/check\"out".into()), "{ path = '/check\"out/testnet/testkit' }"),
             (git(None), "{ git = \"https://example.org/taonet\" }"),
             (git(Some("v1")), "{ git = \"https://example.org/taonet\", rev = \"v1\" }"),
         ];
@@ -313,7 +312,7 @@ mod tests {
                 assert!(path.ends_with("ci.yml") || !text.contains("{{"), "{path}");
             }
             let manifest = &files[0].1;
-            assert!(manifest.contains(&format!("taonet-simulator = {says}\n")), "{manifest}");
+            assert!(manifest.contains(&format!("taonet-testkit = {says}\n")), "{manifest}");
             assert!(manifest.parse::<toml::Table>().is_ok(), "{manifest}");
         }
     }

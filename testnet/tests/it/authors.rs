@@ -622,7 +622,7 @@ impl Subnet {
 
     fn passes_its_tests(&self) {
         let printed = self.cargo(&["test", "--offline", "--locked", "--", "--include-ignored"]);
-        assert_eq!(printed.matches("... ok").count(), 3, "{printed}");
+        assert_eq!(printed.matches("... ok").count(), 4, "{printed}");
     }
 
     fn builds_nothing_heavy(&self) {
@@ -723,4 +723,5 @@ fn json_names_the_files_and_quiet_prints_only_the_folder() {
     assert_eq!((quiet.stdout.as_slice(), quiet.stderr.as_slice()), (&b"two\n"[..], &b""[..]));
     let loud = taonet(here, &["init", "three", "--path", checkout()]);
     assert!(String::from_utf8_lossy(&loud.stderr).contains("next:  cd three && cargo test"));
+    assert!(String::from_utf8_lossy(&loud.stderr).contains("run only on taonet"));
 }

@@ -110,7 +110,7 @@ fn alone_init_offline_writes_a_crate_that_needs_no_checkout() {
         assert!(ours.iter().all(|line| line.contains(&*folder.to_string_lossy())), "{tree}");
     }
     let printed = cargo(&folder, &["test", "--offline", "--test", "subnet"]);
-    assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
+    assert_eq!(printed.matches("... ok").count(), 3, "{printed}");
 }
 
 #[test]

@@ -86,6 +86,7 @@ impl Init {
         let mut screen = output.screen();
         screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
         screen.done("taonet", from);
+        output.note("these neurons run only on taonet; for mainnet, use --python --sdk");
         if matches!(origin, Dependency::Checkout(_)) && !self.offline {
             output.note("the CI workflow cannot reach that folder: use --git URL, or see README.md");
         }

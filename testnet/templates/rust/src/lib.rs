@@ -19,7 +19,7 @@ use taonet_neuron::{Miner, Subnet, Validator};
 /// The validator of this subnet and the methods that its miners can use. The first method is the default.
 pub fn subnet() -> Subnet {
     Subnet::new("change", Validator::new(validator::validate))
-        .miner("thorough", Miner::new(miner::thorough))
+        .miner("thorough", Miner::with_state(miner::start, miner::thorough))
         .miner("greedy", Miner::new(miner::greedy))
         .timeout(Duration::from_secs(2))
 }

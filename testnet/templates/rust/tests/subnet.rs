@@ -1,8 +1,8 @@
 //! Tests the subnet with real blocks, epochs and payments, on a simulated chain and on real nodes.
 
-use taonet_neuron::Result;
-use taonet_simulator::harness::{Sim, SubnetSpec};
-use taonet_testkit::{Backend, Testnet};
+use my_subnet::{miner, task::Challenge};
+use taonet_neuron::{Hotkey, Request, Result};
+use taonet_testkit::{Backend, Sim, SubnetSpec, Testnet, block_on};
 
 fn start(backend: Backend) -> Result<Testnet> {
     let network = Sim::builder()
@@ -21,6 +21,7 @@ fn start(backend: Backend) -> Result<Testnet> {
 fn check_rewards(backend: Backend) -> Result<()> {
     let mut net = start(backend)?;
     net.run_epochs(3)?; // sixty blocks
+    net.check_rounds()?; // fails if a round of a validator has failed
 
     let neurons = net.metagraph()?;
     let [thinker, quick, flaky] = ["thinker", "quick", "flaky"].map(|name| neurons[name].incentive);
@@ -29,6 +30,18 @@ fn check_rewards(backend: Backend) -> Result<()> {
     assert!(thinker > 1.5 * flaky, "{why}");
 
     net.view().check_invariants()?; // checks the supply, the reserves and the stakes
+    Ok(())
+}
+
+#[test]
+fn the_thorough_miner_finds_the_fewest_coins() -> Result<()> {
+    let state = block_on(miner::start(Hotkey::default()))?;
+    let request = Request::new(Challenge {
+        amount: 30,
+        coins: vec![1, 10, 25],
+    });
+
+    assert_eq!(block_on(miner::thorough(request, &state))?, [10, 10, 10]);
     Ok(())
 }
 
@@ -50,6 +63,7 @@ fn a_miner_that_goes_offline_is_no_longer_paid() -> Result<()> {
 
     net.kill("thinker")?;
     net.run_epochs(4)?;
+    net.check_rounds()?;
 
     let neurons = net.metagraph()?;
     assert!(neurons["thinker"].incentive < 0.1, "{neurons}");
