@@ -6,6 +6,7 @@ mod commitments;
 #[expect(dead_code, reason = "the example's `main` is not called")]
 #[path = "../../testkit/examples/forecast.rs"]
 mod forecast;
+mod hosting;
 mod neurons;
 mod results;
 mod three_ways;
@@ -44,6 +45,7 @@ macro_rules! on_both_backends {
         }
     )*};
 }
+use on_both_backends;
 
 on_both_backends!(
     delayed_scores_follow_the_hotkey,
