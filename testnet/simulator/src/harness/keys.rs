@@ -28,7 +28,8 @@ const MAX_NAME: usize = 64;
 pub(super) const VALIDITY_BLOCKS: u64 = 512;
 
 /// The participant whose coldkey is the sudo key of every network under test.
-pub(crate) const SUDO: &str = "Alice";
+#[doc(hidden)]
+pub const SUDO: &str = "Alice";
 
 /// One of the two keys of a participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +112,8 @@ pub(super) fn signs(call: &Call) -> KeyName {
 }
 
 /// The call that sets a parameter of a subnet, or of the network.
-pub(crate) fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<Call, HarnessError> {
+#[doc(hidden)]
+pub fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<Call, HarnessError> {
     let invalid = || HarnessError::Param(value.to_owned(), name.to_owned());
     let (name, value) = names::own_setting(name, value);
     let param = Param::by_name(name).ok_or_else(invalid)?;

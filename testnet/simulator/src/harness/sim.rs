@@ -633,6 +633,15 @@ impl Builder {
     }
 }
 
+impl fmt::Debug for Builder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Builder")
+            .field("setup", &self.setup)
+            .field("error", &self.error)
+            .finish_non_exhaustive()
+    }
+}
+
 impl From<NetworkSpec> for Builder {
     fn from(setup: NetworkSpec) -> Builder {
         Builder { setup, ..Builder::default() }

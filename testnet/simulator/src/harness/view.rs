@@ -128,7 +128,11 @@ impl<'a> View<'a> {
     /// The subnet or the neuron does not exist, or the name is invalid.
     pub fn stake(&self, who: &str, subnet: &str, neuron: &str) -> Result<Alpha, HarnessError> {
         let netuid = self.netuid(subnet)?;
-        let hotkey = self.directory.neuron(subnet, neuron)?;
+
+        // A neuron that has registered later is not in the description.
+        let hotkey = self.directory.neuron(subnet, neuron).or_else(|unknown| {
+            self.metagraph(subnet)?.get(neuron).map(|later| later.info.hotkey).ok_or(unknown)
+        })?;
         Ok(stakes::stake(self.state, netuid, &hotkey, &self.account(who)?))
     }
 
