@@ -214,6 +214,21 @@ impl Verifier {
         Ok(proof.sender)
     }
 
+    /// Checks the receiver and the rate of a request that needs no signature, because it comes from this process.
+    pub(crate) fn admit_unsigned(
+        &mut self,
+        sender: AccountId,
+        receiver: AccountId,
+    ) -> Result<AccountId, ErrorReply> {
+        self.check_receiver(Some(receiver))?;
+
+        // The clock may show the same time twice, which is no replay.
+        let unused = self.seen.seen.last().map_or(0, |(nonce, _)| nonce.saturating_add(1));
+        let now = now_ns();
+        self.seen.remember(now.max(unused), sender, now.saturating_sub(MAX_AGE_NS))?;
+        Ok(sender)
+    }
+
     fn check_receiver(&self, receiver: Option<AccountId>) -> Result<(), ErrorReply> {
         match receiver {
             Some(receiver) if receiver == self.own_hotkey => Ok(()),

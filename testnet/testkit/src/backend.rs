@@ -3,16 +3,23 @@
 use crate::neuron::Neuron;
 use std::path::PathBuf;
 use taonet_chain::{AccountId, Call};
-use taonet_simulator::{HarnessError, harness::View};
+use taonet_simulator::{
+    HarnessError,
+    harness::{Done, View},
+};
 
 /// Where a [`Testnet`](crate::Testnet) runs its chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Backend {
     /// A [`Sim`](taonet_simulator::harness::Sim) inside the test.
+    ///
+    /// Questions reach the miners without a connection, and the timeout counts only the time in a miner's function and
+    /// its `slow:` policy. Validators take turns, unless one has had no answer for a second. So if the miners answer at
+    /// once, a seed gives the same result on a busy computer.
     Sim,
     /// Processes of the `taonet` on the `PATH`, which vote on each block. There are four, unless the network sets
-    /// `authorities`.
+    /// `authorities`. Questions are signed HTTP requests, as between programs.
     Nodes,
     /// The same, with this program.
     #[doc(hidden)]
@@ -38,7 +45,7 @@ pub(crate) trait Ledger: Send {
     fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError>;
 
     /// Sends a call, and makes blocks until it has succeeded or failed.
-    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<(), HarnessError>;
+    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<Done, HarnessError>;
 
     fn name(&mut self, account: AccountId, name: &str);
 

@@ -1,8 +1,9 @@
-//! A miner or a validator on a thread of the test, with a runtime and a log of its own.
+//! A miner or a validator on a thread of the test, with a log of its own.
 
+use crate::{log, runtime::Runtime};
 use std::{
     fs::File,
-    panic,
+    mem, panic,
     path::PathBuf,
     sync::{
         Arc,
@@ -16,16 +17,21 @@ use taonet_neuron::{
     roles::{
         Activity,
         chain::Chain,
-        hosted::{self, Hosted},
+        hosted::{Hosted, Role},
     },
 };
 use taonet_simulator::HarnessError;
-use tokio::sync::{oneshot, watch};
-use tracing::{Level, Subscriber};
-use tracing_subscriber::fmt::{TestWriter, writer::MakeWriterExt};
+use tokio::{
+    runtime::Handle,
+    sync::{oneshot, watch},
+};
+use tracing::dispatcher;
 
 /// How long a neuron may work on one block. That is longer than a miner may take for an answer.
 const WORK_TIME: Duration = Duration::from_secs(12 * 60);
+
+/// How long a validator may go without an answer before the next one begins beside it.
+const TURN_TIME: Duration = Duration::from_secs(1);
 
 const POLL_INTERVAL: Duration = Duration::from_micros(200);
 
@@ -33,6 +39,8 @@ pub(crate) struct Neuron {
     pub(crate) name: String,
     pub(crate) hosted: Hosted,
     pub(crate) log: PathBuf,
+    /// The runtime that it shares with others. Without one, each start gets its own.
+    shared_runtime: Option<Handle>,
     running: Option<Running>,
 }
 
@@ -52,8 +60,13 @@ pub(crate) fn failure(error: impl Into<ApiError>) -> HarnessError {
 }
 
 impl Neuron {
-    pub(crate) fn new(name: &str, hosted: Hosted, log: PathBuf) -> Neuron {
-        Neuron { name: name.to_owned(), hosted, log, running: None }
+    pub(crate) fn new(name: &str, hosted: Hosted, log: PathBuf, shared_runtime: Option<Handle>) -> Neuron {
+        log::name(hosted.key.account(), name);
+        Neuron { name: name.to_owned(), hosted, log, shared_runtime, running: None }
+    }
+
+    pub(crate) fn is_miner(&self) -> bool {
+        matches!(self.hosted.role, Role::Miner { .. })
     }
 
     pub(crate) fn start(
@@ -63,14 +76,20 @@ impl Neuron {
     ) -> Result<(), HarnessError> {
         self.stop();
 
+        File::options().create(true).append(true).open(&self.log).map_err(HarnessError::backend)?;
+        let logger = log::to_file(&self.name, self.log.clone());
+        let mut own_runtime = None;
+        let runtime = match &self.shared_runtime {
+            Some(shared) => shared.clone(),
+            None => own_runtime.insert(Runtime::new(&self.name, logger.clone())?).handle.clone(),
+        };
+
         let hosted = self.hosted.clone();
-        let log = File::options().create(true).append(true).open(&self.log).map_err(HarnessError::backend)?;
         let (doing, activity) = watch::channel(Activity::default());
         let (stop, stopped) = oneshot::channel();
 
         let run = move || {
-            let _logging = tracing::subscriber::set_default(logger(log));
-            let runtime = hosted::runtime().map_err(HarnessError::backend)?;
+            let _logging = dispatcher::set_default(&logger);
             let ended = runtime.block_on(async {
                 tokio::select! {
                     ended = hosted.run(&chain, doing) => ended.map_err(failure),
@@ -78,8 +97,8 @@ impl Neuron {
                 }
             });
 
-            // Do not wait for a miner that is still computing.
-            runtime.shutdown_background();
+            // This ends the tasks that the author's code has spawned.
+            drop(own_runtime);
             ended
         };
         let thread =
@@ -102,6 +121,23 @@ impl Neuron {
         self.running.as_ref()?.activity.borrow().height
     }
 
+    /// Waits for a validator's work on this block, as long as its miners keep answering.
+    pub(crate) fn wait_for_turn(&self, height: u64) {
+        let Some(running) = &self.running else { return };
+        let began = Instant::now();
+        let mut silence = Duration::ZERO;
+        let mut questions = self.hosted.axons.direct_questions();
+
+        while !running.is_idle(height) && silence < TURN_TIME && began.elapsed() < WORK_TIME {
+            // A pause of the whole test must not end the turn, so this adds up the intended times.
+            let pause = poll_interval(began);
+            thread::sleep(pause);
+
+            let before = mem::replace(&mut questions, self.hosted.axons.direct_questions());
+            silence = if questions == before { silence + pause } else { Duration::ZERO };
+        }
+    }
+
     /// Waits until the neuron has seen this block, and can do nothing more before the next. If it has panicked, so does
     /// the test.
     pub(crate) fn wait_until_idle(&mut self, height: u64) -> Result<(), HarnessError> {
@@ -118,7 +154,7 @@ impl Neuron {
                     "{name} has worked on block {height} for {WORK_TIME:?}; its code must not wait for a later block"
                 )));
             }
-            thread::sleep((began.elapsed() / 8).clamp(POLL_INTERVAL, 50 * POLL_INTERVAL));
+            thread::sleep(poll_interval(began));
         }
         Ok(())
     }
@@ -142,14 +178,7 @@ impl Drop for Neuron {
     }
 }
 
-/// Writes to `file`. Warnings also go to the output of the test, which Cargo shows if it fails.
-fn logger(file: File) -> impl Subscriber {
-    let writer = Arc::new(file).and(TestWriter::new().with_max_level(Level::WARN));
-    tracing_subscriber::fmt()
-        .with_writer(writer)
-        .with_ansi(false)
-        .with_target(false)
-        .with_thread_names(true)
-        .without_time()
-        .finish()
+/// Grows with the time that a wait has already taken.
+fn poll_interval(began: Instant) -> Duration {
+    (began.elapsed() / 8).clamp(POLL_INTERVAL, 50 * POLL_INTERVAL)
 }

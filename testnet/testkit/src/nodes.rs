@@ -1,24 +1,24 @@
 //! Connects neurons to real nodes. The test allows one more block at a time, and downloads the state after it.
 
+mod janitor;
 mod up;
 
 use crate::{
     backend::{Fault, Ledger},
-    network_file,
+    log, network_file,
     neuron::{Neuron, failure},
+    runtime::Runtime,
 };
 use futures::{
     FutureExt,
     future::{select_ok, try_join_all},
 };
 use std::{
-    panic,
     path::{Path, PathBuf},
     sync::Arc,
-    thread,
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Code, state::MemoryState};
+use taonet_chain::{AccountId, Call, Hash, state::MemoryState};
 use taonet_neuron::{
     api_error::ApiError,
     client::{Access, Client},
@@ -27,12 +27,9 @@ use taonet_neuron::{
 };
 use taonet_simulator::{
     HarnessError,
-    harness::{NetworkSpec, RemoteChain, View},
+    harness::{Done, NetworkSpec, RemoteChain, View},
 };
-use tokio::{
-    runtime::{Builder, Handle, Runtime},
-    time::timeout,
-};
+use tokio::time::timeout;
 use up::{NodeAddress, Up};
 
 /// The least time between two blocks, unless the description sets one.
@@ -59,28 +56,7 @@ pub(crate) struct Nodes {
     source: Client,
     height: u64,
     state: MemoryState,
-    requests: Requests,
-}
-
-/// Runs requests for a test that may be async itself, where a runtime can neither block nor be dropped as usual.
-struct Requests {
-    handle: Handle,
-    runtime: Option<Runtime>,
-}
-
-impl Requests {
-    fn run<T: Send>(&self, request: impl Future<Output = T> + Send) -> T {
-        let ended = thread::scope(|scope| scope.spawn(|| self.handle.block_on(request)).join());
-        ended.unwrap_or_else(|reason| panic::resume_unwind(reason))
-    }
-}
-
-impl Drop for Requests {
-    fn drop(&mut self) {
-        if let Some(runtime) = self.runtime.take() {
-            runtime.shutdown_background();
-        }
-    }
+    requests: Runtime,
 }
 
 impl Nodes {
@@ -92,13 +68,7 @@ impl Nodes {
         setup.network.slot_ms.get_or_insert(SLOT_MS);
         let file = network_file::text(&setup)?;
         let names = RemoteChain::new(setup)?;
-
-        let runtime = Builder::new_multi_thread()
-            .worker_threads(1)
-            .enable_all()
-            .build()
-            .map_err(HarnessError::backend)?;
-        let requests = Requests { handle: runtime.handle().clone(), runtime: Some(runtime) };
+        let requests = Runtime::new("nodes", log::to_output("nodes"))?;
 
         let mut up = Up::start(program, folder, &file).map_err(HarnessError::backend)?;
         let mut nodes = Vec::new();
@@ -142,6 +112,20 @@ impl Nodes {
             self.requests.run(self.source.signer(key).submit(call)).map_err(failure)?;
         }
         Ok(())
+    }
+
+    /// The result of a call, if the last block has it.
+    fn outcome(&self, who: &str, id: &Hash) -> Result<Option<Done>, HarnessError> {
+        let height = self.height;
+        let block = self.requests.run(self.source.raw_block(height)).map_err(failure)?;
+        let Some(&receipt) = block.receipts.iter().find(|receipt| receipt.transaction == *id) else {
+            return Ok(None);
+        };
+
+        match receipt.result {
+            Ok(()) => Ok(Some(Done { height, receipt, events: receipt.events(&block.events).to_vec() })),
+            Err(error) => Err(HarnessError::Failed { who: who.to_owned(), height, error, receipt }),
+        }
     }
 
     fn running(&self) -> Vec<Client> {
@@ -203,7 +187,7 @@ impl Ledger for Nodes {
         Ok(())
     }
 
-    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<(), HarnessError> {
+    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<Done, HarnessError> {
         // After a fault, only a new block shows which nodes still take part.
         if self.is_partitioned || self.nodes.iter().any(|node| !node.is_running) {
             self.make_block(neurons)?;
@@ -213,9 +197,8 @@ impl Ledger for Nodes {
         let id = self.requests.run(signer.submit(call)).map_err(failure)?.id;
         for _ in 0..CALL_BLOCKS {
             self.make_block(neurons)?;
-            match self.requests.run(self.source.transaction(&id)) {
-                Err(error) if error.code == Code::NotFound => {}
-                executed => return executed.map_err(failure)?.into_result().map(drop).map_err(failure),
+            if let Some(done) = self.outcome(who, &id)? {
+                return Ok(done);
             }
         }
         Err(HarnessError::NotExecuted { who: who.to_owned(), height: self.height })

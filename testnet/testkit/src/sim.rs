@@ -1,7 +1,7 @@
 //! Connects neurons to a [`Sim`]. Each gets a copy of the state after every block, and queues its calls for the next.
 //!
-//! Calls enter the mempool in the order of the neurons' names, and miners see a block before validators do. So a run
-//! repeats if the author's code is deterministic.
+//! Calls enter the mempool in the order of the neurons' names. Miners see a block first, and then the validators take
+//! turns. So a run repeats if the author's code is deterministic, even if an answer depends on earlier questions.
 
 use crate::{
     backend::{Fault, Ledger},
@@ -14,7 +14,7 @@ use futures::{
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicUsize, Ordering},
         mpsc,
     },
@@ -27,14 +27,11 @@ use taonet_chain::{
 };
 use taonet_neuron::{
     api_error::ApiError,
-    roles::{
-        chain::{Chain, Head, Standing},
-        hosted::Role,
-    },
+    roles::chain::{Chain, Head, Standing},
 };
 use taonet_simulator::{
     HarnessError,
-    harness::{Sim, View},
+    harness::{Done, Sim, View},
 };
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
 use tokio::sync::{oneshot, watch};
@@ -43,6 +40,7 @@ type Reply = oneshot::Sender<Result<(), HarnessError>>;
 
 pub(crate) struct SimLedger {
     sim: Sim,
+    last_block: Arc<Block>,
     links: BTreeMap<String, Link>,
 }
 
@@ -62,22 +60,48 @@ struct SimChain {
     waiting_calls: Arc<AtomicUsize>,
 }
 
+/// All neurons belong to one subnet, so each part of it is read only once per block.
 struct Block {
     head: Head,
     state: MemoryState,
+    subnet: OnceLock<Option<Subnet>>,
+    rows: OnceLock<Vec<PublishedWeights>>,
+    standings: OnceLock<BTreeMap<AccountId, Standing>>,
+}
+
+impl Block {
+    fn last_of(sim: &Sim) -> Arc<Block> {
+        // Validators draw their seeds from this hash. The real one depends on the miners' random ports.
+        let height = sim.height();
+        let hash = Hash::of_value(Domain::SEED, &("draws", sim.setup().seed, height));
+
+        Arc::new(Block {
+            head: Head { height, hash },
+            state: sim.state().clone(),
+            subnet: OnceLock::new(),
+            rows: OnceLock::new(),
+            standings: OnceLock::new(),
+        })
+    }
+
+    fn subnet(&self, netuid: u16) -> Result<&Subnet, ApiError> {
+        let subnet = self.subnet.get_or_init(|| Subnet::read(&self.state, self.head.height, netuid));
+        subnet
+            .as_ref()
+            .ok_or_else(|| ApiError::not_found("the subnet has been dissolved", "Start another network."))
+    }
 }
 
 impl SimLedger {
     pub(crate) fn new(sim: Sim) -> SimLedger {
-        SimLedger { sim, links: BTreeMap::new() }
+        SimLedger { last_block: Block::last_of(&sim), sim, links: BTreeMap::new() }
     }
 
-    fn last_block(&self) -> Arc<Block> {
-        // Validators draw their seeds from this hash. The real one depends on the miners' random ports.
-        let height = self.sim.height();
-        let hash = Hash::of_value(Domain::SEED, &("draws", self.sim.setup().seed, height));
-
-        Arc::new(Block { head: Head { height, hash }, state: self.sim.state().clone() })
+    fn show_last_block(&self, neuron: &mut Neuron) -> Result<(), HarnessError> {
+        // First it must have handled the results of its calls.
+        neuron.wait_until_idle(0)?;
+        self.links[&neuron.name].blocks.send_replace(Arc::clone(&self.last_block));
+        Ok(())
     }
 
     /// Makes a block with the neurons' calls, and tells them the results.
@@ -86,6 +110,7 @@ impl SimLedger {
             link.sent.extend(link.calls.try_iter().map(|(call, reply)| (self.sim.send(name, call), reply)));
         }
         self.sim.run_blocks(1);
+        self.last_block = Block::last_of(&self.sim);
 
         for (name, link) in &mut self.links {
             for (id, reply) in std::mem::take(&mut link.sent) {
@@ -107,7 +132,7 @@ impl Ledger for SimLedger {
     }
 
     fn start(&mut self, neuron: &mut Neuron) -> Result<(), HarnessError> {
-        let blocks = watch::Sender::new(self.last_block());
+        let blocks = watch::Sender::new(Arc::clone(&self.last_block));
         let (sender, calls) = mpsc::channel();
         let waiting_calls = Arc::default();
 
@@ -119,30 +144,31 @@ impl Ledger for SimLedger {
     }
 
     fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError> {
-        let before = self.sim.height();
         self.execute_calls();
+        let height = self.sim.height();
+        let (mut miners, mut validators): (Vec<_>, Vec<_>) =
+            neurons.iter_mut().partition(|neuron| neuron.is_miner());
 
-        let block = self.last_block();
-        let (miners, validators): (Vec<_>, Vec<_>) =
-            neurons.iter_mut().partition(|neuron| matches!(neuron.hosted.role, Role::Miner(_)));
-        for mut group in [miners, validators] {
-            for neuron in &mut group {
-                neuron.wait_until_idle(before)?;
-                self.links[&neuron.name].blocks.send_replace(Arc::clone(&block));
-            }
-            for neuron in group {
-                neuron.wait_until_idle(block.head.height)?;
-            }
+        for miner in &mut miners {
+            self.show_last_block(miner)?;
         }
-        Ok(())
+        for miner in miners {
+            miner.wait_until_idle(height)?;
+        }
+
+        for validator in &mut validators {
+            self.show_last_block(validator)?;
+            validator.wait_for_turn(height);
+        }
+        validators.into_iter().try_for_each(|validator| validator.wait_until_idle(height))
     }
 
-    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<(), HarnessError> {
+    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<Done, HarnessError> {
         let id = self.sim.send(who, call)?;
         self.make_block(neurons)?;
 
         let not_executed = HarnessError::NotExecuted { who: who.to_owned(), height: self.sim.height() };
-        self.sim.outcome(who, &id)?.map(drop).ok_or(not_executed)
+        self.sim.outcome(who, &id)?.ok_or(not_executed)
     }
 
     fn name(&mut self, account: AccountId, name: &str) {
@@ -189,9 +215,7 @@ impl Chain for SimChain {
     }
 
     async fn subnet(&self, netuid: u16) -> Result<Subnet, ApiError> {
-        let block = self.block();
-        Subnet::read(&block.state, block.head.height, netuid)
-            .ok_or_else(|| ApiError::not_found("the subnet has been dissolved", "Start another network."))
+        self.block().subnet(netuid).cloned()
     }
 
     async fn rules(&self, netuid: u16) -> Result<Rules, ApiError> {
@@ -199,23 +223,22 @@ impl Chain for SimChain {
     }
 
     async fn rows(&self, netuid: u16) -> Result<Vec<PublishedWeights>, ApiError> {
-        Ok(roles::rows(&self.block().state, netuid))
+        let block = self.block();
+        Ok(block.rows.get_or_init(|| roles::rows(&block.state, netuid)).clone())
     }
 
     async fn standings(&self, netuid: u16) -> Result<BTreeMap<AccountId, Standing>, ApiError> {
-        let state = &self.block().state;
+        let block = self.block();
+        let state = &block.state;
         let standing = |hotkey| Standing {
             coldkey: stakes::owner(state, &hotkey).unwrap_or_default(),
             stake: children::stake_weight(state, netuid, &hotkey),
             commitment: identities::commitment(state, netuid, &hotkey),
         };
-        Ok(self
-            .subnet(netuid)
-            .await?
-            .neurons
-            .iter()
-            .map(|neuron| (neuron.hotkey, standing(neuron.hotkey)))
-            .collect())
+
+        let neurons = &block.subnet(netuid)?.neurons;
+        let read = || neurons.iter().map(|neuron| (neuron.hotkey, standing(neuron.hotkey))).collect();
+        Ok(block.standings.get_or_init(read).clone())
     }
 
     async fn is_dev(&self) -> Result<bool, ApiError> {

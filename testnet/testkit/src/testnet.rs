@@ -2,50 +2,62 @@
 
 use crate::{
     backend::{Backend, Fault, Ledger},
+    description::OwnNeurons,
+    log,
     neuron::Neuron,
     nodes::Nodes,
+    runtime::Runtime,
     sim::SimLedger,
 };
-use std::{fmt, fs, mem, path::Path, time::Duration};
+use std::{fmt, fs, path::PathBuf, sync::Arc};
 use taonet_chain::{Call, query};
 use taonet_neuron::{
-    Subnet,
-    roles::hosted::{Hosted, Role},
+    Subnet, Validator,
+    roles::hosted::{Axons, Hosted, Role},
 };
 use taonet_simulator::{
     HarnessError,
     harness::{
-        Builder, Metagraph, SubnetSpec, View, joining,
-        keys::{KeyName, key},
+        Builder, Done, Metagraph, View, joining,
+        keys::{self, KeyName, key},
     },
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::{amount::Tao, neurons::MinerPolicy};
 use tempfile::TempDir;
 
 /// What an added miner gets, like every participant of a description.
 const BALANCE: Tao = Tao::whole(1_000);
 
-/// A chain with the neurons of your subnet. Dropping it stops everything, also if the test panics.
+/// How many miners get a runtime of their own. Each takes four of the files that a process may open.
+const MAX_MINER_RUNTIMES: usize = 32;
+
+/// A chain with the neurons of your subnet. Everything stops with it, also if the test panics or is killed.
 ///
 /// A method fails if a name is unknown, the chain refuses a call, a neuron cannot start, or real nodes decide no block
 /// for 30 seconds. If your validator panics, so does the method that made the block.
 ///
+/// Each validator, and each of the first 32 miners, has its own tokio runtime. The other miners share one, so a task
+/// that they spawn outlives [`Testnet::kill`], and logs only to the output of the test.
+///
 /// ```no_run
 /// # use taonet_testkit::{Backend, Testnet};
-/// # fn test(subnet: taonet_neuron::Subnet, network: taonet_simulator::harness::Builder) -> taonet_neuron::Result<()> {
+/// # fn test(subnet: taonet_neuron::Subnet, network: taonet_testkit::Builder) -> taonet_neuron::Result<()> {
 /// let mut net = Testnet::start(Backend::Nodes, subnet, network)?;
 /// net.kill("n0")?;
 /// net.run_epochs(1)?;
 /// net.restart("n0")?;
 ///
 /// net.partition(&[&["n0", "n1"], &["n2", "n3"]])?;
-/// assert!(net.run_blocks(1).is_err());
+/// assert!(net.run_blocks(1).is_err_and(|error| error.to_string().contains("not decided")));
 /// net.heal()?;
 /// # Ok(()) }
 /// ```
 pub struct Testnet {
     // Fields are dropped in this order.
     neurons: Vec<Neuron>,
+    /// Holds the miners' ports, and runs the miners that have no runtime of their own.
+    runtime: Runtime,
+    axons: Arc<Axons>,
     ledger: Box<dyn Ledger>,
     folder: TempDir,
     subnet: Subnet,
@@ -55,30 +67,56 @@ pub struct Testnet {
 impl Testnet {
     /// Starts `network`. The neurons of the subnet that has the name of `subnet` run its code, unless they have a
     /// command. A miner's policy begins with its method, as in `exact+offline:0..100`.
+    ///
+    /// Only real nodes run commands, and blocks do not wait for them. The test's own neurons start last, so a validator
+    /// with a command must be able to set its first weights without them.
     pub fn start(backend: Backend, subnet: Subnet, mut network: Builder) -> Result<Testnet, HarnessError> {
         let folder = TempDir::new().map_err(HarnessError::backend)?;
-        let described =
-            network.setup_mut().subnets.iter_mut().find(|described| described.name == subnet.name());
-        let roles = described.map(|described| take_roles(described, folder.path())).transpose()?;
+        let own = OwnNeurons::take(network.setup_mut(), subnet.name())?;
+        let axons = Axons::new(backend == Backend::Sim);
+        let runtime = Runtime::new("miners", log::to_output("miners"))?;
 
+        let start_nodes =
+            |program: PathBuf, setup| own.start_nodes(|| Nodes::start(program, setup, folder.path()));
         let ledger: Box<dyn Ledger> = match backend {
             Backend::Sim => Box::new(SimLedger::new(network.build()?)),
-            Backend::Nodes => Box::new(Nodes::start("taonet".into(), network.setup()?, folder.path())?),
-            Backend::NodesOf(program) => Box::new(Nodes::start(program, network.setup()?, folder.path())?),
+            Backend::Nodes => Box::new(start_nodes("taonet".into(), network.setup()?)?),
+            Backend::NodesOf(program) => Box::new(start_nodes(program, network.setup()?)?),
         };
         let netuid = ledger.view().netuid(subnet.name())?;
 
-        let mut net = Testnet { neurons: Vec::new(), ledger, folder, subnet, netuid };
-        for (name, role) in roles.unwrap_or_default() {
-            net.start_neuron(&name, role)?;
+        let mut net = Testnet { neurons: Vec::new(), runtime, axons, ledger, folder, subnet, netuid };
+        for (name, policy) in own.miners {
+            net.start_miner(&name, policy)?;
+        }
+        for (name, policy) in own.validators {
+            let state = net.folder.path().join(format!("{name}.json"));
+            net.start_neuron(&name, Role::Validator { policy, timeout: own.timeout, state })?;
         }
         Ok(net)
     }
 
+    fn start_miner(&mut self, name: &str, policy: MinerPolicy) -> Result<(), HarnessError> {
+        let role = Role::miner(policy, &self.subnet, &self.axons, &self.runtime.handle).map_err(|error| {
+            HarnessError::Backend(format!("cannot open a port for {name}: {error}; check `ulimit -n`"))
+        })?;
+        self.start_neuron(name, role)
+    }
+
     fn start_neuron(&mut self, name: &str, role: Role) -> Result<(), HarnessError> {
-        let hosted =
-            Hosted { subnet: self.subnet.clone(), key: key(name, KeyName::Hot)?, netuid: self.netuid, role };
-        let mut neuron = Neuron::new(name, hosted, self.folder.path().join(format!("{name}.log")));
+        let miners = self.neurons.iter().filter(|neuron| neuron.is_miner()).count();
+        let shares_runtime = matches!(role, Role::Miner { .. }) && miners >= MAX_MINER_RUNTIMES;
+
+        let hosted = Hosted {
+            subnet: self.subnet.clone(),
+            key: key(name, KeyName::Hot)?,
+            netuid: self.netuid,
+            role,
+            axons: Arc::clone(&self.axons),
+            first_failure: Arc::default(),
+        };
+        let log = self.folder.path().join(format!("{name}.log"));
+        let mut neuron = Neuron::new(name, hosted, log, shares_runtime.then(|| self.runtime.handle.clone()));
 
         self.ledger.start(&mut neuron)?;
         self.neurons.push(neuron);
@@ -107,6 +145,53 @@ impl Testnet {
             .ok_or(HarnessError::NoEpochs)
     }
 
+    /// Sends a call as the participant `who`, and makes blocks until it is executed: one on a `Sim`, and a few on real
+    /// nodes. The kind of call determines whether the hotkey or the coldkey signs.
+    pub fn submit(&mut self, who: &str, call: Call) -> Result<Done, HarnessError> {
+        self.ledger.execute(who, call, &mut self.neurons)
+    }
+
+    /// Sets a parameter of a subnet by governance.
+    pub fn set_param(
+        &mut self,
+        subnet: &str,
+        name: &str,
+        value: impl fmt::Display,
+    ) -> Result<Done, HarnessError> {
+        let netuid = Some(self.view().netuid(subnet)?);
+        self.submit(keys::SUDO, keys::set_param(netuid, name, &value.to_string())?)
+    }
+
+    /// Sets a parameter of the network by governance.
+    pub fn set_network_param(&mut self, name: &str, value: impl fmt::Display) -> Result<Done, HarnessError> {
+        self.submit(keys::SUDO, keys::set_param(None, name, &value.to_string())?)
+    }
+
+    /// Restarts a validator with other code. As after a real upgrade, that code must be able to load the saved state.
+    /// Before the first round there is none, so any type of state will do.
+    pub fn set_validator(&mut self, name: &str, code: Validator) -> Result<(), HarnessError> {
+        let mut validators = Vec::from_iter(self.neurons.iter_mut().filter(|neuron| !neuron.is_miner()));
+        let Some(validator) = validators.iter_mut().find(|validator| validator.name == name) else {
+            let names = Vec::from_iter(validators.iter().map(|validator| validator.name.as_str()));
+            let known = format!("the validators {}", names.join(", "));
+            return Err(HarnessError::Unknown { name: name.to_owned(), known });
+        };
+
+        validator.hosted.set_validator(code);
+        self.ledger.start(validator)
+    }
+
+    /// Fails if any round so far has returned an error or invalid weights, or could not save its state. The chain goes
+    /// on with older weights then, so other assertions may still hold.
+    pub fn check_rounds(&self) -> Result<(), HarnessError> {
+        for neuron in &self.neurons {
+            if let Some(failure) = neuron.hosted.first_failure.get() {
+                return Err(HarnessError::Backend(format!("{}: {failure}", neuron.name)));
+            }
+        }
+        Ok(())
+    }
+
     /// The neurons of your subnet, with their names and shares.
     pub fn metagraph(&self) -> Result<Metagraph, HarnessError> {
         self.view().metagraph(self.subnet.name())
@@ -122,7 +207,8 @@ impl Testnet {
         self.ledger.explain_epoch(self.subnet.name())
     }
 
-    /// What taonet has logged about a neuron, such as its errors, and why a miner's answer was missing.
+    /// A neuron's log: its errors, why a miner's answer was missing, and what your code has logged with `tracing` at
+    /// the level `INFO` or above. Warnings and errors also go to the output of the test.
     pub fn log(&self, neuron: &str) -> Result<String, HarnessError> {
         let found =
             self.neurons.iter().find(|known| known.name == neuron).ok_or_else(|| self.unknown(neuron))?;
@@ -131,37 +217,42 @@ impl Testnet {
 
     /// Funds, registers and starts a miner, which takes a few blocks.
     pub fn add_miner(&mut self, name: &str, policy: &str) -> Result<(), HarnessError> {
-        self.register(name, policy, None)
+        self.join(name, policy, None)
     }
 
     /// Like [`Testnet::add_miner`], but the newcomer takes the UID of `old`, as it would on a full subnet.
     pub fn replace_miner(&mut self, old: &str, name: &str, policy: &str) -> Result<(), HarnessError> {
         let uid = self.metagraph()?.get(old).ok_or_else(|| self.unknown(old))?.uid;
-        self.register(name, policy, Some(uid))
+        self.join(name, policy, Some(uid))
     }
 
-    fn register(&mut self, name: &str, policy: &str, uid: Option<u16>) -> Result<(), HarnessError> {
+    fn join(&mut self, name: &str, policy: &str, uid: Option<u16>) -> Result<(), HarnessError> {
         if self.neurons.iter().any(|neuron| neuron.name == name) {
             return Err(HarnessError::Twice(name.to_owned()));
         }
-        self.start_neuron(name, Role::Miner(policy.parse()?))?;
 
+        // A miner that cannot start must not take anybody's UID.
+        self.start_miner(name, policy.parse()?)?;
+        let registered = self.register(name, uid);
+        if registered.is_err() {
+            self.neurons.pop();
+        }
+        registered
+    }
+
+    fn register(&mut self, name: &str, uid: Option<u16>) -> Result<(), HarnessError> {
         let hotkey = key(name, KeyName::Hot)?.account();
         let coldkey = key(name, KeyName::Cold)?.account();
         self.ledger.name(hotkey, name);
         self.ledger.name(coldkey, name);
-        self.ledger.execute(
-            "Alice",
-            Call::DevFund { account: coldkey, amount: BALANCE },
-            &mut self.neurons,
-        )?;
+        self.submit(keys::SUDO, Call::DevFund { account: coldkey, amount: BALANCE })?;
 
         let view = self.view();
         let call = match uid {
             Some(uid) => Call::DevRegisterAt { netuid: self.netuid, uid, hotkey },
             None => joining::call(view.state(), view.height(), self.netuid, hotkey, coldkey),
         };
-        self.ledger.execute(name, call, &mut self.neurons)
+        self.submit(name, call).map(drop)
     }
 
     /// Stops a neuron, or kills one of the nodes `n0`, `n1` and so on. Neurons use the first node that runs.
@@ -173,8 +264,8 @@ impl Testnet {
         Ok(())
     }
 
-    /// Starts a neuron or a node again. A validator loads its saved state. Unlike a process, it also keeps whatever its
-    /// closure has captured.
+    /// Starts a neuron or a node again. A miner keeps its address, and a validator loads its saved state. Unlike a
+    /// process, a neuron also keeps whatever its closure has captured.
     pub fn restart(&mut self, name: &str) -> Result<(), HarnessError> {
         match self.neurons.iter_mut().find(|neuron| neuron.name == name) {
             Some(neuron) => self.ledger.start(neuron),
@@ -196,28 +287,6 @@ impl Testnet {
         let names = Vec::from_iter(self.neurons.iter().map(|neuron| neuron.name.as_str()));
         HarnessError::Unknown { name: name.to_owned(), known: format!("the neurons {}", names.join(", ")) }
     }
-}
-
-/// The roles of a subnet's neurons, by name. In the description they become idle, so that no built-in neuron runs.
-fn take_roles(subnet: &mut SubnetSpec, folder: &Path) -> Result<Vec<(String, Role)>, HarnessError> {
-    let mut roles = Vec::new();
-
-    for miner in subnet.miners.iter_mut().filter(|miner| miner.command.is_none()) {
-        miner.command = Some(String::new());
-        miner.sdk = Some(false);
-        roles.push((miner.name.clone(), Role::Miner(mem::take(&mut miner.policy))));
-    }
-
-    let timeout = Duration::from_millis(subnet.timeout_ms);
-    for validator in subnet.validators.iter_mut().filter(|validator| validator.command.is_none()) {
-        validator.command = Some(String::new());
-        validator.sdk = Some(false);
-        let policy = mem::take(&mut validator.policy)
-            .try_map(|name| key(&name, KeyName::Hot).map(|key| key.account().0))?;
-        let state = folder.join(format!("{}.json", validator.name));
-        roles.push((validator.name.clone(), Role::Validator { policy, timeout, state }));
-    }
-    Ok(roles)
 }
 
 impl fmt::Debug for Testnet {

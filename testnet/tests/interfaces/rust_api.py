@@ -28,6 +28,9 @@ FORMAT = 57
 # The marker traits of the compiler, except for Send and Sync, and traits whose names say nothing to users.
 IGNORED_TRAITS = {"Freeze", "RefUnwindSafe", "StructuralPartialEq", "Unpin", "UnsafeUnpin", "UnwindSafe"}
 GENERATED = "taonet.v1.rs"
+# The test kit exports items and whole modules of other crates. Their contents are recorded under those crates.
+TESTKIT = "taonet_testkit::"
+REPEATED_MODULES = (f"{TESTKIT}chain::", f"{TESTKIT}harness::")
 OPTIONS = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow"
 
 # An item of rustdoc, together with the crate whose index it refers to.
@@ -135,8 +138,9 @@ class Api:
         """The facts to record. The members of a type stand only under its shortest path."""
         found: set[Fact] = set()
         seen = set()
-        for path, (crate, item) in sorted(self.paths, key=lambda entry: (entry[0].count("::"), entry[0])):
-            if path not in self.hidden_paths:
+        paths = sorted(self.paths, key=lambda entry: (entry[0].startswith(TESTKIT), entry[0].count("::"), entry[0]))
+        for path, (crate, item) in paths:
+            if path not in self.hidden_paths and not path.startswith(REPEATED_MODULES):
                 facts = Writer(crate, with_hidden=False).describe(item)
                 found.update((path, fact) for fact in (facts[:1] if id(item) in seen else facts))
                 seen.add(id(item))

@@ -1,5 +1,6 @@
 //! Subnets in Rust pass the same tests on a simulated chain and on real nodes.
 
+mod calls;
 #[expect(dead_code, reason = "the example's `main` is not called")]
 #[path = "../../testkit/examples/commitments.rs"]
 mod commitments;

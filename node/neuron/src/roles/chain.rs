@@ -53,6 +53,7 @@ pub struct Head {
 }
 
 /// What an author's validator sees of a neuron, besides its entry in the [`Subnet`].
+#[derive(Clone)]
 pub struct Standing {
     pub coldkey: AccountId,
     pub stake: u64,

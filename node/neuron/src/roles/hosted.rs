@@ -1,25 +1,32 @@
 //! Runs an author's neurons inside a test, with the loops and the server of their processes.
 
+pub use super::axons::Axons;
+
 use super::{
     activity::Activity,
     chain::Chain,
     miner::{self, Server, own_source},
-    own::Subnet,
+    own::{Subnet, Validator},
     query::Query,
     validator::ValidatorLoop,
 };
-use crate::{error::Error, system::connections::listen};
-use std::{net::Ipv4Addr, path::PathBuf, time::Duration};
+use crate::error::Error;
+use std::{
+    io,
+    net::SocketAddr,
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 use taonet_chain::Keypair;
 use taonet_subnets::neurons::{MinerPolicy, Policy};
 use tokio::{
-    runtime::{Builder, Runtime},
+    runtime::{Builder, Handle, Runtime},
     sync::watch,
 };
 
-/// A runtime for an author's code. It has worker threads, so that `block_in_place` works, and a miner that computes for
-/// a while does not keep the others waiting.
-pub fn runtime() -> std::io::Result<Runtime> {
+/// A runtime for an author's program. It has worker threads, so that `block_in_place` works.
+pub fn runtime() -> io::Result<Runtime> {
     const MIN_WORKERS: usize = 4;
 
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
@@ -32,35 +39,54 @@ pub struct Hosted {
     pub key: Keypair,
     pub netuid: u16,
     pub role: Role,
+    pub axons: Arc<Axons>,
+    /// A validator's first round that has failed, and why.
+    pub first_failure: Arc<OnceLock<String>>,
 }
 
 #[derive(Clone)]
 pub enum Role {
-    Miner(MinerPolicy),
+    Miner { policy: MinerPolicy, address: SocketAddr },
     Validator { policy: Policy, timeout: Duration, state: PathBuf },
 }
 
+impl Role {
+    /// A miner with a new port, which stays open until `runtime` ends.
+    pub fn miner(
+        policy: MinerPolicy,
+        subnet: &Subnet,
+        axons: &Arc<Axons>,
+        runtime: &Handle,
+    ) -> io::Result<Role> {
+        Ok(Role::Miner { policy, address: Arc::clone(axons).open(subnet.max_bytes, runtime)? })
+    }
+}
+
 impl Hosted {
+    pub fn set_validator(&mut self, validator: Validator) {
+        self.subnet.validator = validator;
+    }
+
     /// Returns only if the neuron cannot start.
     pub async fn run(self, chain: &impl Chain, activity: watch::Sender<Activity>) -> Result<(), Error> {
-        let Hosted { subnet, key, netuid, role } = self;
+        let Hosted { subnet, key, netuid, role, axons, first_failure } = self;
 
         match role {
-            Role::Miner(policy) => {
+            Role::Miner { policy, address } => {
                 let (policy, source) = own_source(&subnet, policy, key.account()).await?;
-                let (listener, address) = listen((Ipv4Addr::LOCALHOST, 0).into()).await?;
 
                 let mut server = Server::new(key, netuid, address, policy, source);
                 server.max_bytes = Some(subnet.max_bytes);
                 server.activity = activity;
                 server.is_under_test = true;
-                miner::serve(chain, listener, &server).await;
+                miner::serve_jobs(chain, axons.requests(address), &server).await;
             }
             Role::Validator { policy, timeout, state } => {
-                let query = Query::new(key, netuid, timeout);
+                let query = Query { axons: Some(axons), ..Query::new(key, netuid, timeout) };
                 let mut validator =
                     ValidatorLoop::own(chain, &subnet, state, query, policy, watch::Sender::default())?;
                 validator.activity = activity;
+                validator.first_failure = first_failure;
                 validator.run().await;
             }
         }

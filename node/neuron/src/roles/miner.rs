@@ -23,7 +23,7 @@ use super::{
     chain::{Chain, HeadFollower, RoleArgs, Subnet, invalid, name, open, subnet_name},
     customer::Customer,
     own,
-    protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
+    protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, Job, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
     work::Work,
 };
 use crate::{
@@ -42,7 +42,7 @@ use std::{
 };
 use taonet_chain::{AccountId, Call, roles::axon_info};
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
-use tokio::net::TcpListener;
+use tokio::{net::TcpListener, sync::mpsc};
 
 /// The arguments of a miner.
 #[derive(Clone, Debug, clap::Args)]
@@ -210,6 +210,14 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
     tokio::join!(protocol::serve_up_to(max_bytes, &listener, time, handle), follow(chain, server));
 }
 
+/// Like [`serve`], for a miner whose port belongs to a test.
+pub(super) async fn serve_jobs<C: Chain>(chain: &C, jobs: mpsc::Receiver<Job>, server: &Server) {
+    let buyer = Customer::of_neuron(chain, &server.key);
+    let handle = async |request| server.handle(&buyer, request).await.into_response();
+
+    tokio::join!(protocol::respond(jobs, handle), follow(chain, server));
+}
+
 /// Passes each new state of the subnet to the server, publishes the miner's address, and collects the miner's payments.
 async fn follow<C: Chain>(chain: &C, server: &Server) {
     /// The maximum number of payments that are collected concurrently. Each collection needs a transaction.
@@ -308,6 +316,8 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
             let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
             tracing::info!("block {height}: {name} earns {percent:.1} % of the miners' emissions");
         }
+        // A test registers its miners itself.
+        None if server.is_under_test => tracing::info!("block {height}: {name} has no UID"),
         None => tracing::warn!("{name} has no UID: run `taonet subnets register -u {netuid} -H {name}`"),
     }
 }

@@ -20,6 +20,7 @@
 //!    for other failures.
 
 mod activity;
+mod axons;
 #[doc(hidden)]
 pub mod chain;
 mod customer;
@@ -33,6 +34,7 @@ pub(crate) mod own;
 pub mod protocol;
 mod query;
 pub mod questions;
+mod stopwatch;
 mod validator;
 mod work;
 

@@ -58,7 +58,7 @@ const MAX_LABEL: usize = 24;
 
 /// The maximum number of open connections: four for each of the 64 validators that a subnet can have by default. At
 /// this limit, a new connection replaces the connection that has been idle longest.
-const MAX_CONNECTIONS: usize = 256;
+pub(super) const MAX_CONNECTIONS: usize = 256;
 /// The maximum number of connections from one address. The limit leaves room for several validators behind one address.
 /// An attacker needs eight addresses to occupy all connections.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
@@ -218,7 +218,7 @@ pub(super) fn read_header<T: DeserializeOwned>(headers: &HeaderMap, name: &str) 
 }
 
 /// A request, and where its response goes.
-type Job = (HttpRequest, oneshot::Sender<Response>);
+pub(super) type Job = (HttpRequest, oneshot::Sender<Response>);
 
 /// Serves HTTP forever. Each connection carries one request, and is closed after `time` at the latest. `handle` runs in
 /// the task of the caller, and is cancelled when the client disconnects.
@@ -235,15 +235,20 @@ pub(super) async fn serve_up_to(
 ) {
     // Each connection runs in a task of its own, and passes its request to this task through the channel.
     let (jobs, received) = mpsc::channel::<Job>(MAX_CONNECTIONS);
-    let handling =
-        ReceiverStream::new(received).for_each_concurrent(MAX_CONNECTIONS, async |(request, mut reply)| {
+    let ipv6 = ipv6_listener(listener).await;
+    tokio::join!(respond(received, handle), receive(listener, ipv6, time, max_bytes, jobs));
+}
+
+/// Handles jobs concurrently, each for as long as its sender waits.
+pub(super) async fn respond(jobs: mpsc::Receiver<Job>, handle: impl AsyncFn(HttpRequest) -> Response) {
+    ReceiverStream::new(jobs)
+        .for_each_concurrent(MAX_CONNECTIONS, async |(request, mut reply)| {
             tokio::select! {
                 response = handle(request) => drop(reply.send(response)),
                 () = reply.closed() => (),
             }
-        });
-
-    tokio::join!(handling, receive(listener, time, max_bytes, jobs));
+        })
+        .await;
 }
 
 /// Protects the connection of a request. While the returned permit exists, the server does not close this connection to
@@ -253,7 +258,13 @@ pub fn protect(request: &HttpRequest) -> Option<RequestPermit> {
 }
 
 /// Accepts connections forever, and sends their requests to `jobs`.
-async fn receive(listener: &TcpListener, time: Duration, max_bytes: usize, jobs: mpsc::Sender<Job>) {
+pub(super) async fn receive(
+    listener: &TcpListener,
+    ipv6: Option<TcpListener>,
+    time: Duration,
+    max_bytes: usize,
+    jobs: mpsc::Sender<Job>,
+) {
     let limiter = ConnectionLimiter::new(Limits {
         connections: MAX_CONNECTIONS,
         connections_per_address: MAX_CONNECTIONS_PER_ADDRESS,
@@ -264,7 +275,6 @@ async fn receive(listener: &TcpListener, time: Duration, max_bytes: usize, jobs:
     });
 
     // Serve one request on each connection.
-    let ipv6 = ipv6_listener(listener).await;
     accept((listener, ipv6), &limiter, &mut JoinSet::new(), &|stream, connection| {
         let jobs = jobs.clone();
         let service =

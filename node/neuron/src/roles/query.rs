@@ -1,13 +1,18 @@
 //! Sends a validator's questions to miners.
 
 use super::{
+    axons::{Axons, Direct},
     chain::{Chain, Neuron, name},
     customer::{Bought, Customer},
     protocol::{ENVELOPE_BYTES, FORWARD, MAX_BODY_BYTES, NoResponse, Question, Reply, may_connect, post},
 };
 use crate::btauth::{Request, now_ns};
+use axum::{
+    body::Bytes,
+    http::{self, StatusCode},
+};
 use futures::future::{OptionFuture, join_all};
-use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
+use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 use taonet_chain::{Keypair, roles::payments::DEFAULT_MAX_PRICE};
 use tokio::sync::Semaphore;
 
@@ -59,11 +64,13 @@ pub(crate) struct Query {
     /// The longest challenge or answer.
     pub(super) max_bytes: usize,
     pub(super) is_dev: bool,
+    /// The miners of the test in which this validator runs.
+    pub(super) axons: Option<Arc<Axons>>,
 }
 
 impl Query {
     pub(crate) fn new(key: Keypair, netuid: u16, timeout: Duration) -> Query {
-        Query { key, netuid, timeout, max_bytes: MAX_BODY_BYTES, is_dev: false }
+        Query { key, netuid, timeout, max_bytes: MAX_BODY_BYTES, is_dev: false, axons: None }
     }
 
     /// Sends one question to all miners, and returns one response for each of them, in the same order.
@@ -111,21 +118,35 @@ impl Query {
             return Err(NoResponse::QuestionTooLarge(self.max_bytes));
         }
 
-        let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
-        let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());
         let too_large = NoResponse::TooLarge(self.max_bytes);
-        let response =
-            match post(miner, headers, &body, self.timeout, self.max_bytes.saturating_add(ENVELOPE_BYTES))
-                .await
-            {
-                Err(NoResponse::TooLarge(_)) => return Err(too_large),
-                response => response?,
-            };
+        let response = match self.post(miner, body).await {
+            Err(NoResponse::TooLarge(_)) => return Err(too_large),
+            response => response?,
+        };
+        // A test's miner reports its own timeout.
+        if self.axons.is_some() && response.status() == StatusCode::REQUEST_TIMEOUT {
+            return Err(NoResponse::TooSlow);
+        }
 
         let reply = Reply::read(&response).map_err(NoResponse::Other)?;
         if reply.answer.as_str().len() > self.max_bytes {
             return Err(too_large);
         }
         Ok(reply)
+    }
+
+    async fn post(&self, miner: &Neuron, body: String) -> Result<http::Response<Bytes>, NoResponse> {
+        let longest = self.max_bytes.saturating_add(ENVELOPE_BYTES);
+        if let Some(axons) = &self.axons
+            && let Some(address) = miner.axon
+            && axons.is_direct(address)
+        {
+            let direct = Direct { sender: self.key.account(), receiver: miner.hotkey };
+            return axons.post(address, direct, body, longest).await;
+        }
+
+        let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
+        let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());
+        post(miner, headers, &body, self.timeout, longest).await
     }
 }

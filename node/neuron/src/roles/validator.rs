@@ -52,6 +52,7 @@ use std::{
     collections::BTreeMap,
     net::SocketAddr,
     path::{Path, PathBuf},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
@@ -198,6 +199,8 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     doing: Activity,
     /// The author's own round, if that replaces the judge.
     own: Option<Rounds>,
+    /// The first of those rounds that has failed, and why. Tests read it.
+    pub(super) first_failure: Arc<OnceLock<String>>,
     /// The seed for a round that begins after the last block.
     seed: u64,
     /// The height at which the last round began.
@@ -260,6 +263,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             role: ValidatorRole::new(judge, policy),
             doing: Activity::default(),
             own: None,
+            first_failure: Arc::default(),
             seed: 0,
             subnet: Subnet::default(),
             rules: None,
@@ -342,7 +346,9 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             JobResult::OwnRound { weights, errors } => {
                 self.note_errors(&errors);
                 if let Err(error) = &weights {
-                    tracing::warn!("the round at block {} failed: {error}", self.asked_at);
+                    let failure = format!("the round at block {} failed: {error}", self.asked_at);
+                    tracing::warn!("{failure}");
+                    self.first_failure.get_or_init(|| failure);
                 }
 
                 let restored = self.own.as_mut().and_then(|own| own.restored.take());

@@ -1,5 +1,6 @@
 //! The command `taonet up`, which owns the nodes of a test, and the other commands for that network.
 
+use super::janitor::Janitor;
 use serde::Deserialize;
 use std::{
     env,
@@ -13,11 +14,15 @@ use std::{
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
+/// The user's variables that reach the network, because its errors recommend them.
+const PASSED_ON: [&str; 3] = ["TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT"];
+
 /// It runs in the foreground, so the nodes end with it, also after Ctrl-C.
 pub(super) struct Up {
     program: PathBuf,
     folder: PathBuf,
     process: Child,
+    _janitor: Janitor,
 }
 
 #[derive(Deserialize)]
@@ -30,11 +35,26 @@ pub(super) struct NodeAddress {
 fn command(program: &Path, folder: &Path) -> Command {
     let mut command = Command::new(program);
     for (name, _) in env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("TAONET_")) {
-        command.env_remove(name);
+        if !PASSED_ON.iter().any(|passed| name == *passed) {
+            command.env_remove(name);
+        }
+    }
+
+    // The logs that an error names must outlast the test's folder.
+    let home = env::var_os("TAONET_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
+    if let Some(home) = home.or_else(|| Some(env::home_dir()?.join(".taonet"))) {
+        command.env("TAONET_KEPT_LOGS", home.join("logs"));
     }
 
     command.env("TAONET_HOME", folder.join("home")).stdin(Stdio::null());
     command
+}
+
+/// The words of an error that a command has printed as JSON.
+fn in_words(printed: &str) -> Option<String> {
+    let json: serde_json::Value = printed.parse().ok()?;
+    let error = &json["error"];
+    Some(format!("{}\nhint: {}\n", error["sentence"].as_str()?, error["remedy"].as_str()?))
 }
 
 impl Up {
@@ -46,13 +66,14 @@ impl Up {
         up.args(["up", "--json", "--blocks", "manual", "--sdk-port", "0", "--no-sync", "--setup"]).arg(file);
         up.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
 
+        let janitor = Janitor::start(command(Path::new("/bin/sh"), folder), &mut up, folder)?;
         let process = up.spawn().map_err(|error| {
             io::Error::other(format!(
                 "cannot run {}: {error}; install taonet, and put it on the PATH",
                 program.display()
             ))
         })?;
-        Ok(Up { program, folder: folder.into(), process })
+        Ok(Up { program, folder: folder.into(), process, _janitor: janitor })
     }
 
     /// Waits until the nodes run. The command has time limits of its own.
@@ -62,7 +83,8 @@ impl Up {
             let printed = fs::read_to_string(self.folder.join("stdout"))?;
             if has_ended {
                 let errors = fs::read_to_string(self.folder.join("stderr"))?;
-                return Err(io::Error::other(format!("the nodes did not start: {printed}{errors}")));
+                let reason = in_words(&printed).unwrap_or(printed) + &errors;
+                return Err(io::Error::other(format!("the nodes did not start: {}", reason.trim_end())));
             }
 
             let first_line = printed.lines().next().and_then(|line| line.parse::<serde_json::Value>().ok());

@@ -23,7 +23,8 @@
 use super::{
     super::{
         activity::Activity,
-        chain::{Chain, Neuron, Subnet},
+        axons::Direct,
+        chain::{Chain, Subnet},
         customer::Customer,
         json_text::JsonText,
         own,
@@ -31,6 +32,7 @@ use super::{
             FORWARD, HttpRequest, MAX_OWN_WORK_TIME, MAX_WORK_TIME, Offer, PAYMENT, Payment, Question,
             RECEIPT, Receipt, Reply, encode_header, protect, read_header,
         },
+        stopwatch,
     },
     model::Endpoint,
 };
@@ -60,7 +62,7 @@ use taonet_chain::{
 use taonet_subnets::{
     amount::Tao,
     neurons::{
-        Caller, MinerPolicy, MinerRole, PublishedWeights,
+        MinerPolicy, MinerRole, PublishedWeights,
         beliefs::Beliefs,
         registry::{AnyMiner, AnyTask},
         task::Task,
@@ -143,7 +145,7 @@ pub(crate) struct Server {
 struct State {
     verifier: Verifier,
     role: MinerRole,
-    neurons: BTreeMap<AccountId, Caller>,
+    subnet: Subnet,
     /// The number of questions from each neuron. The policy may skip every n-th question. Each sender has its own
     /// count, so that no sender can cause the miner to skip another sender's question.
     questions: BTreeMap<AccountId, u64>,
@@ -164,7 +166,7 @@ impl Server {
         let state = State {
             verifier: Verifier::new(key.account()).starting_at(now_ns()),
             role: MinerRole::new(published),
-            neurons: BTreeMap::new(),
+            subnet: Subnet::default(),
             questions: BTreeMap::new(),
             quotas: BTreeMap::new(),
         };
@@ -190,14 +192,13 @@ impl Server {
 
     /// Sets the state of the subnet after a block. Returns the miner's address if the miner must publish it now.
     pub(crate) fn update(&self, subnet: &Subnet) -> Option<SocketAddr> {
-        let State { verifier, neurons, questions, role, .. } = &mut *locked(&self.state);
+        let State { verifier, subnet: known, questions, role, .. } = &mut *locked(&self.state);
         if self.is_under_test {
             *verifier = Verifier::new(self.key.account());
         }
 
-        let caller = |neuron: &Neuron| Caller { uid: neuron.uid, permit: neuron.permit };
-        *neurons = subnet.neurons.iter().map(|neuron| (neuron.hotkey, caller(neuron))).collect();
-        questions.retain(|sender, _| neurons.contains_key(sender));
+        known.clone_from(subnet);
+        questions.retain(|sender, _| subnet.neuron(sender).is_some());
         self.height.send_replace(subnet.height);
         self.knows_subnet.send_replace(true);
 
@@ -236,7 +237,8 @@ impl Server {
         request: HttpRequest,
     ) -> Result<Response, ErrorReply> {
         // A signed request comes from a validator.
-        let is_from_validator = request.headers().contains_key(header::HOTKEY);
+        let is_from_validator =
+            request.extensions().get::<Direct>().is_some() || request.headers().contains_key(header::HOTKEY);
         if is_from_validator {
             self.wait_for_subnet().await?;
         }
@@ -253,7 +255,8 @@ impl Server {
                 if let Some(miner) = self.own_miner(height) {
                     let request =
                         own::Request { question: question.challenge, validator: sender, block: height };
-                    return Ok(Json(self.answer_own(miner, method, request).await?).into_response());
+                    let answer = self.answer_own(miner, method, request);
+                    return Ok(Json(self.timed(question.timeout_ms, answer).await?).into_response());
                 }
 
                 let permit = acquire(&self.validators)?;
@@ -294,9 +297,14 @@ impl Server {
         let header = |name: &'static str| request.headers().get(name).and_then(|value| value.to_str().ok());
 
         // The sender must be a neuron that has signed this request, has a permit, and keeps the rate limit.
-        let State { verifier, neurons, questions, role, .. } = &mut *locked(&self.state);
-        let sender = verifier.verify_of(&signed, header, now_ns(), |sender| neurons.contains_key(sender))?;
-        match role.admit(neurons.get(&sender).copied()) {
+        let State { verifier, subnet, questions, role, .. } = &mut *locked(&self.state);
+        let sender = match request.extensions().get::<Direct>() {
+            Some(direct) => verifier.admit_unsigned(direct.sender, direct.receiver)?,
+            None => {
+                verifier.verify_of(&signed, header, now_ns(), |sender| subnet.neuron(sender).is_some())?
+            }
+        };
+        match role.admit(subnet.asker(&sender)) {
             // An author's validator may have many questions for each miner. The verifier limits their rate.
             Err(taonet_subnets::Error::TooManyRequests) if matches!(self.source, Source::Own(..)) => {}
             admitted => admitted?,
@@ -314,8 +322,8 @@ impl Server {
 
     /// Takes one free answer from a validator's quota.
     fn use_quota(&self, sender: &AccountId) -> Result<(), ErrorReply> {
-        let State { neurons, quotas, .. } = &mut *locked(&self.state);
-        let quota = neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid));
+        let State { subnet, quotas, .. } = &mut *locked(&self.state);
+        let quota = subnet.asker(sender).and_then(|caller| quotas.get_mut(&caller.uid));
 
         let Some(left) = quota.filter(|left| **left > 0) else {
             let message = "you have no free answers left; wait, or pay as a customer";
@@ -396,6 +404,20 @@ impl Server {
     async fn read_channel<C: Chain>(&self, chain: &C, payer: AccountId) -> Result<ChannelView, ErrorReply> {
         let _permit = self.reads.acquire().await;
         chain.channel(self.channel(payer)).await.map_err(|_| busy("this miner cannot reach its node"))
+    }
+
+    /// In a test, the miner enforces the validator's timeout, because only it knows how long it has really worked.
+    async fn timed(
+        &self,
+        timeout_ms: Option<u64>,
+        answer: impl Future<Output = Result<Reply, ErrorReply>>,
+    ) -> Result<Reply, ErrorReply> {
+        let Some(timeout_ms) = timeout_ms.filter(|_| self.is_under_test) else { return answer.await };
+
+        // If the policy's delay leaves no time, this ends at once.
+        let left = Duration::from_millis(timeout_ms.saturating_sub(self.policy.slow_ms));
+        let too_late = || ErrorReply::new(StatusCode::REQUEST_TIMEOUT, "too_slow", "no answer in time");
+        stopwatch::timeout(left, answer).await.ok_or_else(too_late)?
     }
 
     async fn answer_own(

@@ -1,0 +1,102 @@
+//! Takes the neurons that the test runs itself out of a network's description.
+
+use std::{mem, time::Duration};
+use taonet_simulator::{
+    HarnessError,
+    harness::{
+        NetworkSpec, SubnetSpec,
+        keys::{KeyName, key},
+    },
+};
+use taonet_subnets::neurons::{MinerPolicy, Policy};
+
+/// The neurons of a subnet that have no command, by name.
+pub(crate) struct OwnNeurons {
+    pub(crate) miners: Vec<(String, MinerPolicy)>,
+    pub(crate) validators: Vec<(String, Policy)>,
+    pub(crate) timeout: Duration,
+    /// A validator that is a program, and finds no miner while the nodes start.
+    early_validator: Option<String>,
+}
+
+impl OwnNeurons {
+    /// In the description they become idle, so that no built-in neuron runs.
+    pub(crate) fn take(setup: &mut NetworkSpec, name: &str) -> Result<OwnNeurons, HarnessError> {
+        for subnet in &mut setup.subnets {
+            choose_idle_keys(subnet);
+        }
+
+        let Some(subnet) = setup.subnets.iter_mut().find(|subnet| subnet.name == name) else {
+            let names = Vec::from_iter(setup.subnets.iter().map(|subnet| subnet.name.as_str()));
+            let listed = if names.is_empty() {
+                "no subnets".to_owned()
+            } else {
+                format!("the subnets {}", names.join(", "))
+            };
+            let known = format!("{listed}. Give `Subnet::new` and `SubnetSpec::named` the same name");
+            return Err(HarnessError::Unknown { name: name.to_owned(), known });
+        };
+
+        let mut miners = Vec::new();
+        for miner in subnet.miners.iter_mut().filter(|miner| miner.command.is_none()) {
+            miner.command = Some(String::new());
+            miner.sdk = Some(false);
+            miners.push((miner.name.clone(), mem::take(&mut miner.policy)));
+        }
+
+        let mut validators = Vec::new();
+        for validator in subnet.validators.iter_mut().filter(|validator| validator.command.is_none()) {
+            validator.command = Some(String::new());
+            validator.sdk = Some(false);
+            let policy = mem::take(&mut validator.policy)
+                .try_map(|name| key(&name, KeyName::Hot).map(|key| key.account().0))?;
+            validators.push((validator.name.clone(), policy));
+        }
+
+        let has_only_own_miners =
+            !miners.is_empty() && !subnet.miners.iter().any(|miner| is_program(&miner.command));
+        let program = subnet.validators.iter().find(|validator| is_program(&validator.command));
+        let early_validator = program.filter(|_| has_only_own_miners).map(|validator| validator.name.clone());
+
+        Ok(OwnNeurons {
+            miners,
+            validators,
+            timeout: Duration::from_millis(subnet.timeout_ms),
+            early_validator,
+        })
+    }
+
+    /// Calls `start`, unless the programs and the test's miners would wait for each other.
+    pub(crate) fn start_nodes<T>(
+        &self,
+        start: impl FnOnce() -> Result<T, HarnessError>,
+    ) -> Result<T, HarnessError> {
+        let Some(name) = &self.early_validator else { return start() };
+        let advice = format!(
+            "{name} runs a command, and the test's miners start only after it has set weights. Remove the command, \
+             or run all neurons as programs, with `taonet up --setup` or `taonet localnet`"
+        );
+
+        // Beside a validator of the test, the program may be one that asks nobody, such as a cheat.
+        if self.validators.is_empty() {
+            return Err(HarnessError::Backend(advice));
+        }
+        start().map_err(|error| HarnessError::Backend(format!("{error}\nnote: {advice}")))
+    }
+}
+
+fn is_program(command: &Option<String>) -> bool {
+    command.as_ref().is_some_and(|command| !command.is_empty())
+}
+
+/// Real nodes would give an idle neuron the SDK's keys, with which a test cannot sign.
+fn choose_idle_keys(subnet: &mut SubnetSpec) {
+    let miners = subnet.miners.iter_mut().map(|miner| (&miner.command, &mut miner.sdk));
+    let validators = subnet.validators.iter_mut().map(|validator| (&validator.command, &mut validator.sdk));
+
+    for (command, sdk) in miners.chain(validators) {
+        if command.as_deref() == Some("") {
+            sdk.get_or_insert(false);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! A test acts on the chain and on its validators, with imports from only two crates.
+
+use super::{assert_shares, nodes, on_both_backends};
+use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator};
+use taonet_testkit::{
+    Alpha, Backend, Builder, Call, HarnessError, Sim, SubnetSpec, Tao, Testnet,
+    chain::{Event, ledger::params},
+};
+
+on_both_backends!(stake_decides_between_validators_with_different_code, parameters_can_change);
+
+/// A validator that rewards the miners that name this colour. It counts its rounds.
+fn prefers(colour: &'static str) -> Validator {
+    Validator::new(async move |round: Round, rounds: &mut u64| {
+        *rounds += 1;
+        tracing::info!("round {rounds} is for {colour}");
+
+        let answers = round.ask_all::<_, String>(|_| ()).await;
+        let weights =
+            answers.iter().map(|(miner, answer)| (miner.hotkey, f64::from(answer.as_deref() == Ok(colour))));
+        Ok(Some(weights.collect()))
+    })
+}
+
+fn colours() -> Subnet {
+    Subnet::new("colours", prefers("red"))
+        .miner("red", Miner::new(async |_: Request<()>| Ok("red")))
+        .miner("blue", Miner::new(async |_: Request<()>| Ok("blue")))
+}
+
+fn network() -> Builder {
+    Sim::builder()
+        .authorities(1)
+        .subnet(SubnetSpec { timeout_ms: 60_000, ..SubnetSpec::named("colours").tempo(10) })
+        .validator("old", 6_000, "honest")
+        .validator("new", 5_000, "honest")
+        .miner("ann", "red")
+        .miner("ben", "blue")
+}
+
+fn stake_decides_between_validators_with_different_code(backend: Backend) -> Result<()> {
+    let mut net = Testnet::start(backend, colours(), network())?;
+    net.set_validator("new", prefers("blue"))?;
+    net.run_epochs(1)?;
+    assert_shares(&net, &[("ann", 1.0)]);
+
+    let hotkey = net.view().account("old.hot")?;
+    let netuid = net.view().netuid("colours")?;
+    let done = net.submit("old", Call::RemoveStake { hotkey, netuid, amount: Alpha::whole(3_000) })?;
+    assert_eq!(done.height, net.view().height());
+    assert!(done.events.iter().any(|event| matches!(event, Event::StakeRemoved { .. })), "{done:?}");
+
+    // The code stays after a restart.
+    net.restart("new")?;
+    net.run_epochs(2)?;
+    assert_shares(&net, &[("ben", 1.0)]);
+    Ok(net.check_rounds()?)
+}
+
+fn parameters_can_change(backend: Backend) -> Result<()> {
+    let mut net = Testnet::start(backend, colours(), network())?;
+    net.set_network_param("tx_rate_limit", 7)?;
+    assert_eq!(params::network(net.view().state()).tx_rate_limit, 7);
+    assert!(matches!(net.set_param("colours", "kapa", 1), Err(HarnessError::Param(..))));
+    assert!(matches!(net.set_param("colors", "kappa", 1), Err(HarnessError::Unknown { .. })));
+
+    net.set_param("colours", "registration_allowed", false)?;
+    assert!(matches!(net.add_miner("cleo", "red"), Err(HarnessError::Failed { .. })));
+    net.set_param("colours", "registration_allowed", true)?;
+    net.add_miner("cleo", "red")?;
+
+    let hotkey = net.view().account("cleo.hot")?;
+    let netuid = net.view().netuid("colours")?;
+    net.submit("ben", Call::AddStake { hotkey, netuid, amount: Tao::whole(1) })?;
+    assert!(net.view().stake("ben", "colours", "cleo")? > Alpha::ZERO);
+
+    net.run_epochs(2)?;
+    assert_shares(&net, &[("ann", 0.5), ("cleo", 0.5)]);
+    Ok(())
+}
+
+#[test]
+fn new_code_gets_the_saved_state() -> Result<()> {
+    let mut net = Testnet::start(Backend::Sim, colours(), network())?;
+    net.run_epochs(1)?;
+
+    let other_state = Validator::new(async |_, _: &mut String| Ok(None));
+    for (name, says) in [("ann", "the validators old, new"), ("new", "not the validator's state")] {
+        let error = net.set_validator(name, other_state.clone()).expect_err(says);
+        assert!(error.to_string().contains(says), "{error}");
+    }
+
+    net.set_validator("new", prefers("blue"))?;
+    net.run_epochs(1)?;
+    let log = net.log("new")?;
+    assert!(log.contains("is for blue") && !log.contains("round 1 is for blue"), "{log}");
+    Ok(())
+}
+
+#[test]
+fn a_failed_round_is_remembered() -> Result<()> {
+    let mut net = Testnet::start(Backend::Sim, colours(), network())?;
+    net.run_epochs(1)?;
+    net.check_rounds()?;
+
+    net.set_validator("new", Validator::new(async |_, _: &mut u64| Err("no feed".into())))?;
+    net.run_epochs(1)?;
+    net.set_validator("new", prefers("red"))?;
+
+    let error = net.check_rounds().expect_err("a failed round").to_string();
+    assert!(error.starts_with("new: the round at block") && error.ends_with("failed: no feed"), "{error}");
+    Ok(())
+}
