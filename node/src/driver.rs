@@ -360,9 +360,8 @@ impl Driver {
                 let origin = Origin::Network(message.lane(), id);
                 self.step(Incoming::Received { from, message }, origin).await
             }
-            Event::Refused { node, network } => {
+            Event::Refused { node, .. } => {
                 self.observer.refused(node);
-                tracing::warn!("refused the peer {node}: it belongs to the network {network}");
                 Ok(())
             }
             Event::Branch => Ok(()),

@@ -10,6 +10,7 @@
 //! servers.
 
 mod branches;
+mod external_address;
 mod known_peers;
 
 use crate::{
@@ -416,6 +417,7 @@ async fn join_peers(
     let discovery = taonet_p2p::Discovery {
         bootnodes: parse("bootnodes", &p2p.bootnodes)?,
         remembered: known_peers::read(&config.dir),
+        external_address: external_address::read(config).await?,
     };
     let settings = taonet_p2p::Config {
         key: config.key.clone(),

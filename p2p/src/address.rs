@@ -5,8 +5,8 @@
 //!    peer ids can be converted in both directions without a lookup.
 //! 2. `127.0.0.1:4000` and `/ip4/127.0.0.1/tcp/4000` are the same address. TCP is the only transport.
 //! 3. With the suffix `/p2p/PEER` an address is only valid for the node with that key.
-//! 4. A peer may have a host name: `/dns4/NAME/tcp/4000`. The name is resolved for every dial, because the host's IP
-//!    address can change.
+//! 4. A peer may have a host name: `/dns/NAME/tcp/4000`. The name is resolved for every dial, because the host's IP
+//!    address can change. `/dns6` takes only its IPv6 addresses. `/dns4` takes both families, as it always has.
 
 use crate::Error;
 use libp2p::{
@@ -15,11 +15,12 @@ use libp2p::{
     multiaddr::Protocol,
 };
 use std::{
-    fmt,
+    fmt, io,
     net::{Ipv4Addr, SocketAddr},
     str::FromStr,
 };
 use taonet_consensus::NodeId;
+use tokio::net::lookup_host;
 
 /// The multihash code of the identity hash. With this hash, the digest in a peer id is the encoded key itself.
 const IDENTITY_HASH: u64 = 0;
@@ -46,11 +47,26 @@ pub(crate) fn node_id(peer: &PeerId) -> Option<NodeId> {
     Some(taonet_chain::AccountId(key.to_bytes()))
 }
 
+/// A host name, by the protocol with which it was written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Host {
+    Any(String),
+    V4(String),
+    V6(String),
+}
+
+impl Host {
+    pub(crate) fn name(&self) -> &str {
+        let (Host::Any(name) | Host::V4(name) | Host::V6(name)) = self;
+        name
+    }
+}
+
 /// The address of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     socket: SocketAddr,
-    pub(crate) host: Option<String>,
+    pub(crate) host: Option<Host>,
     node: Option<NodeId>,
 }
 
@@ -65,7 +81,11 @@ impl Address {
         match host.parse() {
             Ok(ip) => Address::tcp(SocketAddr::new(ip, port)),
             Err(_) => {
-                Address { host: Some(host.to_owned()), ..Address::tcp((Ipv4Addr::UNSPECIFIED, port).into()) }
+                // Releases up to 0.7.0 read only `/dns4`.
+                Address {
+                    host: Some(Host::V4(host.to_owned())),
+                    ..Address::tcp((Ipv4Addr::UNSPECIFIED, port).into())
+                }
             }
         }
     }
@@ -85,9 +105,26 @@ impl Address {
         self.node
     }
 
+    /// The IP addresses that this address stands for, each with the port.
+    #[doc(hidden)]
+    pub async fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
+        let Some(host) = &self.host else { return Ok(vec![self.socket]) };
+
+        let mut sockets = Vec::from_iter(lookup_host((host.name(), self.socket.port())).await?);
+        if matches!(host, Host::V6(_)) {
+            sockets.retain(SocketAddr::is_ipv6);
+        }
+        Ok(sockets)
+    }
+
     /// The libp2p address, without the suffix `/p2p/PEER`.
     pub(crate) fn multiaddr(&self) -> Multiaddr {
-        let host = self.host.as_ref().map_or(self.socket.ip().into(), |host| Protocol::Dns4(host.into()));
+        let host = match &self.host {
+            Some(Host::Any(name)) => Protocol::Dns(name.into()),
+            Some(Host::V4(name)) => Protocol::Dns4(name.into()),
+            Some(Host::V6(name)) => Protocol::Dns6(name.into()),
+            None => self.socket.ip().into(),
+        };
         Multiaddr::from(host).with(Protocol::Tcp(self.socket.port()))
     }
 
@@ -98,8 +135,10 @@ impl Address {
         let (ip, host) = match parts.next() {
             Some(Protocol::Ip4(ip)) => (ip.into(), None),
             Some(Protocol::Ip6(ip)) => (ip.into(), None),
-            Some(Protocol::Dns4(host)) => (Ipv4Addr::UNSPECIFIED.into(), Some(host.into_owned())),
-            _ => return Err(invalid("it must begin with /ip4, /ip6 or /dns4")),
+            Some(Protocol::Dns(name)) => (Ipv4Addr::UNSPECIFIED.into(), Some(Host::Any(name.into_owned()))),
+            Some(Protocol::Dns4(name)) => (Ipv4Addr::UNSPECIFIED.into(), Some(Host::V4(name.into_owned()))),
+            Some(Protocol::Dns6(name)) => (Ipv4Addr::UNSPECIFIED.into(), Some(Host::V6(name.into_owned()))),
+            _ => return Err(invalid("it must begin with /ip4, /ip6, /dns, /dns4 or /dns6")),
         };
 
         let Some(Protocol::Tcp(port)) = parts.next() else {
@@ -177,6 +216,8 @@ mod tests {
         let table = [
             ("127.0.0.1:4000".to_owned(), "/ip4/127.0.0.1/tcp/4000".to_owned()),
             ("/dns4/n0/tcp/1".to_owned(), Address::of_host("n0", 1).to_string()),
+            ("/dns/n0/tcp/1".to_owned(), "/dns/n0/tcp/1".to_owned()),
+            ("/dns6/n0/tcp/1".to_owned(), "/dns6/n0/tcp/1".to_owned()),
             ("[::1]:4000".to_owned(), "/ip6/::1/tcp/4000".to_owned()),
             ("/ip4/127.0.0.1/tcp/0".to_owned(), "/ip4/127.0.0.1/tcp/0".to_owned()),
             (format!("/ip4/1.2.3.4/tcp/5/p2p/{peer}"), format!("/ip4/1.2.3.4/tcp/5/p2p/{peer}")),
@@ -203,7 +244,7 @@ mod tests {
             "localhost",
             "127.0.0.1",
             "127.0.0.1:99999",
-            "/dns/example.org/tcp/1",
+            "/dnsaddr/example.org/tcp/1",
             "/ip4/127.0.0.1",
             "/ip4/127.0.0.1/udp/1/quic-v1",
             "/ip4/127.0.0.1/tcp/1/ws",

@@ -126,6 +126,26 @@ pub(crate) const BODY_CACHE_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 /// The timeout of a handshake. After the handshake, a peer has the same time to prove that it belongs to this network.
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 
+/// The kernel closes a connection whose data the other host has not accepted for this long. That host's kernel accepts
+/// data even while the node is busy or paused, until its buffer is full. The time allows about six retransmissions.
+#[cfg(target_os = "linux")]
+pub(crate) const UNACKNOWLEDGED_TIME: Duration = Duration::from_secs(15);
+
+/// How often the kernel probes an idle connection, so that a vanished host is noticed without any messages too.
+pub(crate) const KEEPALIVE: Duration = Duration::from_secs(3);
+
+/// If two nodes dial each other at once, their connections are opened at most this far apart.
+pub(crate) const SAME_DIAL_TIME: Duration = HANDSHAKE_TIME;
+
+/// The delay between the dials to the IP addresses of one host name. A dead address must not use up the timeout.
+pub(crate) const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(200);
+
+/// An address must fail for this long to be reported, because the nodes of a network do not start at the same moment.
+pub(crate) const REPORT_AFTER: Duration = Duration::from_secs(3);
+
+/// The maximum number of refusals that are remembered, so that the log has each only once. The oldest is dropped first.
+pub(crate) const LOGGED_REFUSALS: usize = 256;
+
 /// How long a refused peer stays connected. The delay gives the peer time to see for itself that the two nodes are on
 /// different networks.
 pub(crate) const REFUSAL_GRACE: Duration = Duration::from_millis(200);

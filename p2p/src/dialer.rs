@@ -54,7 +54,19 @@ struct Target {
     learned: Option<Learned>,
 }
 
+/// A target, as the reports of failures need it.
+#[derive(Clone, Debug)]
+pub(crate) struct Dialed {
+    pub(crate) address: Address,
+    pub(crate) peer: Option<PeerId>,
+    pub(crate) is_learned: bool,
+}
+
 impl Target {
+    fn dialed(&self) -> Dialed {
+        Dialed { address: self.address.clone(), peer: self.peer, is_learned: self.learned.is_some() }
+    }
+
     fn wait(&mut self, now: Instant) {
         self.state = State::Waiting(now + self.pause);
         self.pause = (self.pause * 2).min(LAST_RETRY);
@@ -162,6 +174,16 @@ impl Dialer {
         }
 
         self.publish();
+    }
+
+    /// The target of a dial in progress.
+    pub(crate) fn dialed_by(&self, connection: ConnectionId) -> Option<Dialed> {
+        self.targets.iter().find(|target| target.state == State::Dialing(connection)).map(Target::dialed)
+    }
+
+    /// The targets at which a peer is expected, or was last found.
+    pub(crate) fn targets_of(&self, peer: PeerId) -> Vec<Dialed> {
+        self.targets.iter().filter(|target| target.peer == Some(peer)).map(Target::dialed).collect()
     }
 
     /// Sets the pause before the next dial of a peer.

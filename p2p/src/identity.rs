@@ -7,10 +7,8 @@
 //! 2. The name that says only that a node has an id. The ids then differ, and both nodes hang up.
 //! 3. The multiplexer's usual name. A node without an id, such as one of an earlier release, knows only this one.
 
-use std::{
-    io,
-    sync::{Arc, Once},
-};
+use crate::dial_error::Cause;
+use std::io;
 use taonet_chain::Hash;
 
 const PREFIX: &str = "/taonet/network";
@@ -20,13 +18,11 @@ const OTHER_ID: &str = "/taonet/network/other";
 #[derive(Clone)]
 pub(crate) struct Identity {
     id: Option<Hash>,
-    /// A peer is dialed again and again, so only the first refusal is a warning.
-    warning: Arc<Once>,
 }
 
 impl Identity {
     pub(crate) fn new(id: Option<Hash>) -> Identity {
-        Identity { id, warning: Arc::new(Once::new()) }
+        Identity { id }
     }
 
     /// The names under which this node offers the multiplexer, in the order of preference.
@@ -38,13 +34,7 @@ impl Identity {
     }
 
     /// Fails if the name on which two nodes have agreed shows that their ids differ.
-    pub(crate) fn check(&self, agreed: &str) -> io::Result<()> {
-        if agreed != OTHER_ID {
-            return Ok(());
-        }
-
-        let sentence = "refused a node of another network, or of another copy of this network";
-        self.warning.call_once(|| tracing::warn!("{sentence}"));
-        Err(io::Error::new(io::ErrorKind::ConnectionRefused, sentence))
+    pub(crate) fn check(agreed: &str) -> io::Result<()> {
+        if agreed == OTHER_ID { Err(Cause::OtherCopy.into()) } else { Ok(()) }
     }
 }

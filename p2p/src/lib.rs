@@ -41,8 +41,11 @@ mod branch;
 mod capability;
 mod codec;
 mod config;
+mod connections;
+mod dial_error;
 mod dialer;
 mod discovery;
+mod failures;
 mod faults;
 mod gossip;
 mod identity;
@@ -56,6 +59,7 @@ mod reach;
 mod reports;
 mod shaped_stream;
 mod swarm_loop;
+mod tcp;
 mod transport;
 
 // A dependency only for its features; the workspace's Cargo.toml says why.
@@ -65,6 +69,8 @@ pub use address::Address;
 pub use config::Limits;
 #[doc(hidden)]
 pub use discovery::Discovery;
+#[doc(hidden)]
+pub use failures::DialFailure;
 pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
 pub use network::{Config, Network, spawn};
 #[doc(hidden)]

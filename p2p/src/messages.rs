@@ -236,7 +236,11 @@ impl SwarmLoop {
             Event::Message { peer, message: Message::Response { request_id, response }, .. } => {
                 self.on_response(peer, request_id, response);
             }
-            Event::OutboundFailure { peer, request_id, error, .. } => {
+            Event::OutboundFailure { peer, connection_id, request_id, error } => {
+                if matches!(error, OutboundFailure::Timeout) && self.connections.is_superseded(connection_id)
+                {
+                    self.disconnect(&peer);
+                }
                 self.on_failure(peer, request_id, &error);
             }
             Event::InboundFailure { .. } | Event::ResponseSent { .. } => {}

@@ -4,11 +4,13 @@
 //! each other without waking another thread.
 
 use crate::{
-    Address, Discovery, Error, Events, FaultControl, Limits, NodeFaults,
+    Address, DialFailure, Discovery, Error, Events, FaultControl, Limits, NodeFaults,
     address::keypair,
     codec::Names,
     config::{COMMAND_QUEUE, IDLE_TIME},
+    connections::Connections,
     dialer::Dialer,
+    failures::Failures,
     identity::Identity,
     messages::BodyCache,
     metrics::Metrics,
@@ -17,6 +19,7 @@ use crate::{
     reach::Reach,
     reports::{Reporting, Reports},
     swarm_loop::{Behaviour, Command, SwarmLoop},
+    tcp::{Resolved, Tcp},
     transport::{self, Throttle},
 };
 use libp2p::{Swarm, core::upgrade::Version, swarm};
@@ -80,6 +83,9 @@ pub struct Network {
     /// The learned addresses that have worked, for [`Discovery::remembered`] of the next run.
     #[doc(hidden)]
     pub learned: watch::Receiver<Vec<Address>>,
+    /// The addresses to which this node cannot connect.
+    #[doc(hidden)]
+    pub failures: watch::Receiver<Vec<DialFailure>>,
     /// The sender is dropped when the network has stopped and its ports are free.
     pub(crate) ended: oneshot::Receiver<()>,
 }
@@ -144,7 +150,7 @@ async fn start(
     let key = keypair(&config.key)?;
     let names = Names::of(&config.network)?;
     let links = FaultControl::new(config.link_faults)?;
-    let behaviour = Behaviour::new(&key, &names, &config.limits, !extras.discovery.bootnodes.is_empty())?;
+    let behaviour = Behaviour::new(&key, &names, &config.limits, &extras.discovery)?;
 
     // Each direct message opens a stream. `V1Lazy` sends the message without waiting until the protocol is confirmed.
     let swarm_config = swarm::Config::with_tokio_executor()
@@ -153,8 +159,10 @@ async fn start(
 
     let throttle = Throttle::new(&config.limits);
     let identity = Identity::new(extras.network_id);
+    let resolved = Resolved::default();
+    let tcp = Tcp::new(&config.listen, resolved.clone());
     let transport =
-        transport::build(&key, identity, &links, Arc::clone(&throttle), config.limits.unread_time)?;
+        transport::build(tcp, &key, identity, &links, Arc::clone(&throttle), config.limits.unread_time)?;
 
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);
     let (sender, events) = event_queue();
@@ -171,6 +179,9 @@ async fn start(
         links: links.watch(),
         peers: Peers::new(&config.limits),
         dialer: Dialer::default(),
+        connections: Connections::default(),
+        failures: Failures::default(),
+        resolved,
         remote_addresses: HashMap::new(),
         reach: Reach::default(),
         reporting,
@@ -188,9 +199,10 @@ async fn start(
     let configured = swarm_loop.dialer.watch(config.peers);
     swarm_loop.start_discovery(extras.discovery);
     let learned = swarm_loop.dialer.watch_confirmed();
+    let failures = swarm_loop.failures.watch();
 
     Ok((
-        Network { commands, events, peers, listening, links, reports, configured, learned, ended },
+        Network { commands, events, peers, listening, links, reports, configured, learned, failures, ended },
         swarm_loop,
     ))
 }

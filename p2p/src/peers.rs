@@ -280,6 +280,11 @@ impl Peers {
         self.connected.get(id).is_some_and(|peer| !peer.refused)
     }
 
+    /// Whether this node still waits for a peer to show that it belongs to the network.
+    pub(crate) fn is_awaited(&self, id: &PeerId) -> bool {
+        self.connected.get(id).is_some_and(|peer| !peer.refused && peer.deadline.is_some())
+    }
+
     pub(crate) fn is_admitted(&self, id: &PeerId) -> bool {
         self.connected.get(id).is_some_and(|peer| peer.admitted)
     }

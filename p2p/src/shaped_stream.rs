@@ -22,7 +22,9 @@
 //! stream's `Pipe`, and `ShapedConnection::poll` sends it later through `LinkState::pump`. `pump` locks the list of
 //! pipes and then each pipe, so a pipe must be unlocked before `pump_later` is called.
 
-use crate::{FaultControl, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays};
+use crate::{
+    FaultControl, NodeFaults, address::node_id, config::CLOSE_TIME, dial_error::Cause, faults::Delays,
+};
 use futures::{
     AsyncRead, AsyncWrite, StreamExt,
     stream::{self, BoxStream},
@@ -215,7 +217,7 @@ pub(crate) fn connect(
     let node = node_id(&peer).unwrap_or_default();
     let state = LinkState::new(node, link_faults.clone());
     if state.link().status != LinkStatus::Open {
-        return Err(cut());
+        return Err(Cause::LinkClosed.into());
     }
 
     // A stream that yields whenever the faults change, so that the connection's task wakes up.

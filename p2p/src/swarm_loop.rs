@@ -9,19 +9,21 @@
 //! 4. A broadcast above [`GOSSIP_BYTES`] is kept in the [`BodyCache`], and only its hash and length are gossiped. Peers
 //!    then fetch the message.
 //! 5. A peer of another network is refused. The refusal is logged, reported as an event and counted in the metrics.
-//! 6. If a ping times out, the connection is closed, and the dialer opens a new connection.
+//! 6. If a ping times out, the connection is closed, and the dialer opens a new connection. Pings are slow, so
+//!    `connections.rs` notices sooner that a host has vanished.
 //!
 //! Read `SwarmLoop::run` first. The node's commands go to `on_command`, libp2p's events to `on_swarm_event`, and timers
 //! to `handle_deadlines`. A received message makes a round trip: `messages.rs` queues it for the node, the node
 //! validates it and returns a *verdict* in `Command::Batch`, and `on_verdict` tells gossip whether to forward it.
 //!
-//! Five other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
+//! Six other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
 //! `batch.rs` packs transactions into gossip messages, and owns `batches`. `reach.rs` tells peers whom this node
 //! reaches directly, so that they need not forward its votes. `branch.rs` marks messages with the branch, which changes
-//! at a revert. `discovery.rs` finds peers. `peers` and `dialer` only keep records, on which this loop acts.
+//! at a revert. `discovery.rs` finds peers, and `failures.rs` reports those that cannot be reached. `peers`, `dialer`
+//! and `connections` only keep records, on which this loop acts.
 
 use crate::{
-    Address, Error, Limits, NodeFaults,
+    Address, Discovery, Error, Limits, NodeFaults,
     address::{node_id, peer_id},
     admission::Admission,
     batch::Batch,
@@ -31,7 +33,10 @@ use crate::{
         DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, HEALING_BACKLOG, REFUSED_RETRY,
         STATUS_BACKLOG,
     },
+    connections::Connections,
+    dial_error::Cause,
     dialer::Dialer,
+    failures::Failures,
     gossip::{self, Gossip, GossipEvent},
     kademlia::Kademlia,
     messages::{BodyCache, Fetch},
@@ -40,6 +45,7 @@ use crate::{
     queue::{Event, EventSender, GossipId},
     reach::Reach,
     reports::Reporting,
+    tcp::Resolved,
     transport::Throttle,
 };
 use futures::StreamExt;
@@ -52,7 +58,7 @@ use libp2p::{
     metrics::Recorder,
     ping,
     request_response::{self, OutboundRequestId},
-    swarm::{ConnectionError, DialError, NetworkBehaviour, SwarmEvent},
+    swarm::{ConnectionError, NetworkBehaviour, SwarmEvent},
 };
 use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
 use taonet_chain::Transaction;
@@ -117,11 +123,12 @@ impl Behaviour {
         key: &Keypair,
         names: &Names,
         limits: &Limits,
-        discovers: bool,
+        discovery: &Discovery,
     ) -> Result<Behaviour, Error> {
+        let discovers = !discovery.bootnodes.is_empty();
         let identify = identify::Config::new(names.network.clone(), key.public())
             .with_agent_version(capability::agent_version())
-            .with_hide_listen_addrs(!discovers)
+            .with_hide_listen_addrs(!discovers || discovery.external_address.is_some())
             .with_cache_size(0);
         Ok(Behaviour {
             banned: allow_block_list::Behaviour::default(),
@@ -165,6 +172,9 @@ pub(crate) struct SwarmLoop {
     pub(crate) links: watch::Receiver<NodeFaults>,
     pub(crate) peers: Peers,
     pub(crate) dialer: Dialer,
+    pub(crate) connections: Connections,
+    pub(crate) failures: Failures,
+    pub(crate) resolved: Resolved,
     /// The other end of the newest connection to each peer.
     pub(crate) remote_addresses: HashMap<PeerId, Address>,
     pub(crate) reach: Reach,
@@ -251,6 +261,7 @@ impl SwarmLoop {
             Command::Authorities(nodes) => {
                 let peers = nodes.iter().filter_map(peer_id).collect();
                 self.throttle.set_authorities(&peers);
+                self.failures.set_authorities(&peers);
                 self.swarm.behaviour_mut().admission.authorities = peers;
             }
             Command::Branch(branch) => self.begin_branch(branch),
@@ -414,6 +425,13 @@ impl SwarmLoop {
 /// Finds out why this node cannot listen. libp2p's error hides the cause, so this function tries to bind the port
 /// itself.
 fn listen_error(address: &Address, error: TransportError<io::Error>) -> Error {
+    if address.host.is_some() {
+        return Error::Listen {
+            address: address.to_string(),
+            reason: "it must be an IP address, not a name".into(),
+        };
+    }
+
     let retry = TcpListener::bind(address.socket());
     if retry.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse) {
         return Error::PortTaken { address: address.to_string() };
@@ -433,26 +451,23 @@ impl SwarmLoop {
                 if let Ok(address) = Address::from_multiaddr(endpoint.get_remote_address()) {
                     self.remote_addresses.insert(peer_id, address);
                 }
+                self.connections.opened(peer_id, connection_id, Instant::now());
                 self.dialer.connected(connection_id, peer_id);
                 self.on_connected(peer_id);
             }
-            SwarmEvent::ConnectionClosed { peer_id, num_established: 0, cause, .. } => {
-                self.on_disconnected(peer_id, cause);
-            }
-            SwarmEvent::OutgoingConnectionError {
-                connection_id,
-                error: DialError::LocalPeerId { .. },
-                ..
-            } => {
-                self.dialer.forget(connection_id);
-            }
-            SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
-                if let Some(address) = self.dialer.failed(connection_id, Instant::now()) {
-                    tracing::debug!(%address, %error, "peer not reached");
+            SwarmEvent::ConnectionClosed { peer_id, connection_id, num_established, cause, .. } => {
+                let was_first = self.connections.closed(peer_id, connection_id);
+                if num_established == 0 {
+                    self.on_disconnected(peer_id, cause);
+                } else if was_first {
+                    self.disconnect(&peer_id);
                 }
             }
-            SwarmEvent::IncomingConnectionError { error, .. } => {
-                tracing::debug!(%error, "incoming connection failed");
+            SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
+                self.on_dial_error(connection_id, &error);
+            }
+            SwarmEvent::IncomingConnectionError { send_back_addr, error, .. } => {
+                self.on_listen_error(&send_back_addr, &error);
             }
             SwarmEvent::ListenerError { error, .. } => tracing::warn!(%error, "connection not accepted"),
             _ => {}
@@ -480,9 +495,11 @@ impl SwarmLoop {
 
     fn on_connected(&mut self, peer: PeerId) {
         match node_id(&peer) {
+            // An address that has failed so far may lead to a peer that is connected already.
+            Some(_) if self.peers.is_admitted(&peer) => self.clear_failures(peer),
             Some(node) => self.peers.opened(peer, node, Instant::now()),
             None => {
-                tracing::warn!(%peer, "peer refused: its key is not an ed25519 key");
+                self.note_refusal(peer, &Cause::OtherKeyType);
                 self.metrics.refused(RefusalReason::OtherKey);
                 self.disconnect(&peer);
             }
@@ -490,6 +507,10 @@ impl SwarmLoop {
     }
 
     fn on_disconnected(&mut self, peer: PeerId, cause: Option<ConnectionError>) {
+        if self.peers.is_awaited(&peer) {
+            self.note_failed_greeting(peer, &Cause::TurnedAway);
+        }
+
         self.dialer.disconnected(peer, Instant::now());
         self.bodies.forget_peer(&peer);
         self.reach.forget(&peer);
@@ -505,6 +526,7 @@ impl SwarmLoop {
     pub(crate) fn admit(&mut self, peer: PeerId) {
         if let Some(node) = self.peers.admit(&peer) {
             tracing::info!(%node, "connected");
+            self.clear_failures(peer);
             self.dialer.set_pause(peer, FIRST_RETRY);
             self.reach.changed();
             self.publish_peers(Event::Connected(node));
@@ -546,8 +568,7 @@ impl SwarmLoop {
         let Some(node) = self.peers.refuse(&peer, Instant::now()) else { return };
 
         let theirs: String = network.chars().take(SHOWN_NAME).flat_map(char::escape_debug).collect();
-        let ours = &self.names.network;
-        tracing::warn!(%node, %theirs, %ours, "peer refused: it belongs to another network");
+        self.note_refusal(peer, &Cause::of_network(&theirs, &self.names.network));
         self.metrics.refused(RefusalReason::OtherNetwork);
         self.dialer.set_pause(peer, REFUSED_RETRY);
         self.events.push(Lane::Agreement, Event::Refused { node, network: theirs }, 0);
@@ -588,7 +609,8 @@ impl SwarmLoop {
         while let Some(Overdue { peer, node, is_refused }) = self.peers.overdue(now) {
             // A silent peer may only be busy, as at the start of a large network, so it gets no longer pause.
             if !is_refused {
-                tracing::warn!(%node, "peer refused: it did not answer in time");
+                tracing::debug!(%node, "no greeting");
+                self.note_refusal(peer, &Cause::Silent);
                 self.metrics.refused(RefusalReason::Silent);
             }
             self.disconnect(&peer);
@@ -603,8 +625,7 @@ impl SwarmLoop {
             let connection = dial.connection_id();
             self.metrics.dials.inc();
             if let Err(error) = self.swarm.dial(dial) {
-                tracing::debug!(%error, "cannot dial a peer");
-                self.dialer.failed(connection, now);
+                self.on_dial_error(connection, &error);
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Tests with real nodes and real sockets on 127.0.0.1. Nothing sleeps: the tests wait for events, and a timeout is
 //! always a failure.
 
+mod dials;
 mod hostile;
 mod reach;
 

@@ -1,9 +1,5 @@
 //! The transport: TCP, encrypted with noise, multiplexed with yamux, with link faults and rate limits.
 //!
-//! This module replaces libp2p's TCP transport, for two reasons. libp2p's transport watches the network interfaces,
-//! which adds ten dependencies. It also turns on port reuse, in order to dial from the listening port. With port reuse,
-//! two processes could bind the same port without noticing.
-//!
 //! Rules for handshakes:
 //! 1. A handshake that takes longer than [`HANDSHAKE_TIME`] fails.
 //! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, the node finds the IP address with the
@@ -27,16 +23,14 @@
 //! `admission.rs`, and the swarm loop tells the throttle who the authorities are.
 
 use crate::{
-    Address, Error, FaultControl, Limits,
-    config::{ACCEPT_PAUSE, BURST_TIME, HANDSHAKE_TIME, HANDSHAKES, STREAMS, TURN_BYTES},
+    Error, FaultControl, Limits,
+    config::{BURST_TIME, HANDSHAKE_TIME, HANDSHAKES, STREAMS, TURN_BYTES},
+    dial_error::Cause,
     identity::Identity,
     shaped_stream::{self, lock},
+    tcp::Tcp,
 };
-use futures::{
-    AsyncRead, AsyncWrite, FutureExt, Stream, StreamExt,
-    future::BoxFuture,
-    stream::{self, BoxStream, SelectAll},
-};
+use futures::{AsyncRead, AsyncWrite, FutureExt, future::BoxFuture};
 use libp2p::{
     Multiaddr, PeerId, Transport,
     core::{
@@ -51,20 +45,18 @@ use libp2p::{
 use std::{
     collections::{HashSet, VecDeque},
     convert::Infallible,
-    future::{Ready, ready},
+    future::ready,
     io,
-    net::{IpAddr, Ipv6Addr, SocketAddr},
+    net::{IpAddr, Ipv6Addr},
     pin::Pin,
     sync::{Arc, Mutex},
     task::{Context, Poll},
     time::Duration,
 };
 use tokio::{
-    net::{TcpListener, TcpSocket, TcpStream},
     sync::oneshot,
     time::{Instant, Sleep, sleep, timeout},
 };
-use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 
 /// The usual name of the multiplexer.
 const YAMUX: &str = "/yamux/1.0.0";
@@ -74,6 +66,7 @@ type Connected = (PeerId, StreamMuxerBox);
 
 /// The transport of the node with `key`.
 pub(crate) fn build(
+    tcp: Tcp,
     key: &Keypair,
     identity: Identity,
     links: &FaultControl,
@@ -84,7 +77,7 @@ pub(crate) fn build(
     let mut yamux = yamux::Config::default();
     yamux.set_max_num_streams(STREAMS);
 
-    let tcp = Tcp::default()
+    let tcp = tcp
         .upgrade(upgrade::Version::V1Lazy)
         .authenticate(noise)
         .multiplex_ext(move |&peer, _| ThrottledYamux { yamux, identity, throttle, peer })
@@ -95,102 +88,6 @@ pub(crate) fn build(
     let shaped =
         tcp.and_then(move |(peer, muxer), _| ready(shaped_stream::connect(peer, muxer, &links, unread_time)));
     Ok(Handshakes { transport: shaped.boxed(), incoming: Incoming::default() }.boxed())
-}
-
-/// How many incoming connections the operating system queues until they are accepted.
-const BACKLOG: u32 = 1024;
-
-/// TCP as a libp2p transport. The field merges the event streams of all listening sockets. A listening socket is never
-/// removed.
-#[derive(Default)]
-struct Tcp(SelectAll<BoxStream<'static, TcpEvent>>);
-
-type TcpEvent = TransportEvent<Ready<io::Result<Compat<TcpStream>>>, io::Error>;
-
-impl Transport for Tcp {
-    type Output = Compat<TcpStream>;
-    type Error = io::Error;
-    type ListenerUpgrade = Ready<io::Result<Self::Output>>;
-    type Dial = BoxFuture<'static, io::Result<Self::Output>>;
-
-    fn listen_on(&mut self, id: ListenerId, address: Multiaddr) -> Result<(), TransportError<io::Error>> {
-        let socket = listen(socket_of(address)?).map_err(TransportError::Other)?;
-        let address = multiaddr(socket.local_addr().map_err(TransportError::Other)?);
-        self.0.push(listener_events(id, socket, address).boxed());
-        Ok(())
-    }
-
-    fn remove_listener(&mut self, _: ListenerId) -> bool {
-        false
-    }
-
-    fn dial(&mut self, address: Multiaddr, _: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
-        let address =
-            Address::from_multiaddr(&address).map_err(|_| TransportError::MultiaddrNotSupported(address))?;
-        let connect = async move {
-            without_delay(match address.host.as_deref() {
-                Some(host) => TcpStream::connect((host, address.socket().port())).await?,
-                None => TcpStream::connect(address.socket()).await?,
-            })
-        };
-        Ok(connect.boxed())
-    }
-
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<TcpEvent> {
-        match self.0.poll_next_unpin(cx) {
-            Poll::Ready(Some(event)) => Poll::Ready(event),
-            Poll::Ready(None) | Poll::Pending => Poll::Pending,
-        }
-    }
-}
-
-/// Reports the address of a listening socket, and then accepts connections.
-fn listener_events(
-    listener_id: ListenerId,
-    socket: TcpListener,
-    address: Multiaddr,
-) -> impl Stream<Item = TcpEvent> {
-    let listening = TransportEvent::NewAddress { listener_id, listen_addr: address.clone() };
-    let accepted = stream::unfold((socket, address), move |(socket, address)| async move {
-        let event = match socket.accept().await {
-            Ok((stream, from)) => TransportEvent::Incoming {
-                listener_id,
-                upgrade: ready(without_delay(stream)),
-                local_addr: address.clone(),
-                send_back_addr: multiaddr(from),
-            },
-            Err(error) => {
-                // The usual cause is a lack of file descriptors. Pause, so that some can be freed.
-                sleep(ACCEPT_PAUSE).await;
-                TransportEvent::ListenerError { listener_id, error }
-            }
-        };
-        Some((event, (socket, address)))
-    });
-    stream::once(ready(listening)).chain(accepted)
-}
-
-fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // Allow a quick restart, while connections of the previous process are still in TIME_WAIT.
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    socket.listen(BACKLOG)
-}
-
-/// Disables Nagle's algorithm, because votes are small and urgent.
-fn without_delay(stream: TcpStream) -> io::Result<Compat<TcpStream>> {
-    stream.set_nodelay(true)?;
-    Ok(stream.compat())
-}
-
-fn socket_of(address: Multiaddr) -> Result<SocketAddr, TransportError<io::Error>> {
-    let read = Address::from_multiaddr(&address).ok().filter(|address| address.host.is_none());
-    read.map(|address| address.socket()).ok_or(TransportError::MultiaddrNotSupported(address))
-}
-
-fn multiaddr(address: SocketAddr) -> Multiaddr {
-    Address::tcp(address).multiaddr()
 }
 
 /// Wraps a transport, and limits the duration and the number of its handshakes.
@@ -240,7 +137,7 @@ impl Transport for Handshakes {
 
 /// Fails a handshake that takes longer than [`HANDSHAKE_TIME`].
 async fn with_timeout<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    timeout(HANDSHAKE_TIME, handshake).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+    timeout(HANDSHAKE_TIME, handshake).await.unwrap_or_else(|_| Err(Cause::Silent.into()))
 }
 
 /// Runs a handshake, but aborts it as soon as `evicted` resolves.
@@ -363,7 +260,7 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> InboundConnectionUpgrad
     type Future = futures::future::Ready<io::Result<Self::Output>>;
 
     fn upgrade_inbound(self, socket: C, info: Self::Info) -> Self::Future {
-        match self.identity.check(&info) {
+        match Identity::check(&info) {
             Ok(()) => {
                 self.yamux.upgrade_inbound(Throttled::new(socket, Some((self.throttle, self.peer))), YAMUX)
             }
@@ -381,7 +278,7 @@ impl<C: AsyncRead + AsyncWrite + Send + Unpin + 'static> OutboundConnectionUpgra
         let is_learned = lock(&self.throttle.learned).contains(&self.peer);
         let limit = is_learned.then_some((self.throttle, self.peer));
 
-        match self.identity.check(&info) {
+        match Identity::check(&info) {
             Ok(()) => self.yamux.upgrade_outbound(Throttled::new(socket, limit), YAMUX),
             Err(error) => futures::future::err(error),
         }

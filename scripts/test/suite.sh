@@ -44,7 +44,10 @@ page)
     within 10 sh scripts/test/page.sh "$@" ;;
 python | launch | sdk | contracts) within 15 sh "scripts/test/$suite.sh" "$@" ;;
 lessons) within 15 sh scripts/test/python.sh lessons ;;
-hosts | model | image | cluster) within 20 sh "scripts/test/$suite.sh" "$@" ;;
+hosts)
+    within 20 sh scripts/test/hosts.sh "$@"
+    within 10 sh scripts/test/hosts-vanish.sh ;;
+model | image | cluster) within 20 sh "scripts/test/$suite.sh" "$@" ;;
 install | arm) within 120 sh "scripts/test/$suite.sh" "$@" ;;
 localnet)
     # shellcheck disable=SC2046 # root needs no word

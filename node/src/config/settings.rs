@@ -57,12 +57,15 @@ pub struct Settings {
 pub struct P2pTable {
     /// Multiaddresses to listen on.
     pub listen: Vec<String>,
-    /// Multiaddresses of the peers to stay connected to, also as `/dns4/NAME/tcp/30333`. Each may end in
+    /// Multiaddresses of the peers to stay connected to, also as `/dns/NAME/tcp/30333`. Each may end in
     /// `/p2p/PEER_ID`.
     pub peers: Vec<String>,
     /// Multiaddresses of nodes to ask for more peers. Without any, the node dials only its `peers`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub bootnodes: Vec<String>,
+    /// The multiaddress at which others can reach this node, if it runs in a container or behind a forwarded port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub external_address: Option<String>,
 }
 
 /// How a node serves its clients.
@@ -132,7 +135,12 @@ impl Default for Settings {
 
 impl Default for P2pTable {
     fn default() -> P2pTable {
-        P2pTable { listen: vec!["/ip4/127.0.0.1/tcp/30333".into()], peers: Vec::new(), bootnodes: Vec::new() }
+        P2pTable {
+            listen: vec!["/ip4/127.0.0.1/tcp/30333".into()],
+            peers: Vec::new(),
+            bootnodes: Vec::new(),
+            external_address: None,
+        }
     }
 }
 

@@ -47,13 +47,15 @@ impl Hostile {
     async fn changed(n: u8, victim: &Node, change: impl FnOnce(&mut Behaviour)) -> Hostile {
         let key = keypair(&Keypair::from_seed([n; 32])).unwrap();
         let names = Names::of(&NETWORK).unwrap();
-        let mut behaviour = Behaviour::new(&key, &names, &Limits::default(), false).unwrap();
+        let mut behaviour =
+            Behaviour::new(&key, &names, &Limits::default(), &crate::Discovery::default()).unwrap();
         behaviour.gossip =
             Gossip::new(&names, gossip::config(&names).max_transmit_size(HOSTILE_FRAME)).unwrap();
         behaviour.direct = direct(&names, Frames::unlimited());
         change(&mut behaviour);
         let links = FaultControl::new(NodeFaults::default()).unwrap();
         let transport = transport::build(
+            crate::tcp::Tcp::default(),
             &key,
             crate::identity::Identity::new(None),
             &links,

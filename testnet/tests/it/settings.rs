@@ -23,6 +23,7 @@ check_invariants = true
 p2p.listen = []
 p2p.peers = ['/ip4/127.0.0.1/tcp/#', '/dns4/localhost/tcp/#']
 p2p.bootnodes = ['/ip6/::1/tcp/#']
+p2p.external_address = '/dns/localhost/tcp/#'
 rpc.address = '[::1]:#'
 rpc.token = 'token#'
 rpc.insecure = true

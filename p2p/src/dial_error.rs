@@ -1,0 +1,139 @@
+//! The ways in which a dial or a handshake can fail, and what the operator can do about each.
+
+use libp2p::{PeerId, TransportError, swarm::DialError};
+use std::{
+    error::Error,
+    io::{self, ErrorKind},
+    iter,
+};
+
+/// Why there is no connection to a peer, in the order of the steps of a dial.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Cause {
+    #[error("its host name cannot be resolved")]
+    UnknownHost,
+    #[error("this computer cannot open a connection: {0}")]
+    System(String),
+    #[error("there is no route to that host")]
+    NoRoute,
+    #[error("that host does not answer")]
+    NoAnswer,
+    #[error("nothing listens on that port")]
+    PortClosed,
+    /// The port is open, but the handshake or the greeting after it has timed out.
+    #[error("it did not answer in time")]
+    Silent,
+    #[error("the program on that port does not answer as a peer")]
+    OtherProtocol,
+    #[error("it belongs to another network, or to another copy of this network")]
+    OtherCopy,
+    #[error("the link is cut or muted")]
+    LinkClosed,
+    #[error("the node at that address has another key, with the peer id {0}")]
+    OtherKey(PeerId),
+    #[error("that is this node itself, or another node with its key")]
+    OwnKey,
+    #[error("its key is not an ed25519 key")]
+    OtherKeyType,
+    #[error("it is banned for a minute, because it sent invalid messages")]
+    Banned,
+    #[error("it closes the connection after the handshake")]
+    TurnedAway,
+    #[error("its genesis is {theirs}, and this node's is {ours}")]
+    OtherGenesis { theirs: String, ours: String },
+    #[error("it speaks the protocol {0}")]
+    OtherVersion(String),
+}
+
+/// Carries a cause through the layers of libp2p. They hide the errors that they wrap, but not the sources of those.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct Wrapped(#[source] Cause);
+
+impl From<Cause> for io::Error {
+    fn from(cause: Cause) -> io::Error {
+        io::Error::other(Wrapped(cause))
+    }
+}
+
+impl Cause {
+    /// `None` if the dial was given up or was not needed, which says nothing about the address.
+    pub(crate) fn of_dial(error: &DialError) -> Option<Cause> {
+        match error {
+            DialError::LocalPeerId { .. } => Some(Cause::OwnKey),
+            DialError::WrongPeerId { obtained, .. } => Some(Cause::OtherKey(*obtained)),
+            // Only the list of bans denies outgoing connections.
+            DialError::Denied { .. } => Some(Cause::Banned),
+            DialError::Transport(errors) => errors.first().map(|(_, error)| Cause::of_transport(error)),
+            DialError::NoAddresses | DialError::DialPeerConditionFalse(_) | DialError::Aborted => None,
+        }
+    }
+
+    /// This crate's layers name their causes. Any other error comes from libp2p's handshake.
+    pub(crate) fn of_transport(error: &TransportError<io::Error>) -> Cause {
+        let mut sources = iter::successors(error.source(), |&error| error.source());
+        sources.find_map(|error| error.downcast_ref::<Cause>()).cloned().unwrap_or(Cause::OtherProtocol)
+    }
+
+    /// Why a TCP connection could not be opened.
+    pub(crate) fn of_socket(error: &io::Error) -> Cause {
+        match error.kind() {
+            ErrorKind::ConnectionRefused => Cause::PortClosed,
+            ErrorKind::ConnectionReset => Cause::OtherProtocol,
+            ErrorKind::TimedOut | ErrorKind::HostUnreachable => Cause::NoAnswer,
+            ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown => Cause::NoRoute,
+            _ => Cause::System(error.to_string()),
+        }
+    }
+
+    /// How two names of networks differ. A name is `/taonet/VERSION/GENESIS/BRANCH`.
+    pub(crate) fn of_network(theirs: &str, ours: &str) -> Cause {
+        let genesis = |name: &str| Some(format!("{:.8}", name.strip_prefix("/taonet/")?.split('/').nth(1)?));
+
+        match (genesis(theirs), genesis(ours)) {
+            (Some(theirs), Some(ours)) if theirs != ours => Cause::OtherGenesis { theirs, ours },
+            _ => Cause::OtherVersion(theirs.to_owned()),
+        }
+    }
+
+    /// Whether one failure proves a mistake. The other causes also occur while a peer starts or is busy.
+    pub(crate) fn is_certain(&self) -> bool {
+        matches!(
+            self,
+            Cause::OtherCopy
+                | Cause::OtherKey(_)
+                | Cause::OwnKey
+                | Cause::OtherKeyType
+                | Cause::OtherGenesis { .. }
+                | Cause::OtherVersion(_)
+        )
+    }
+
+    /// What to do. A node cannot know which side is wrong, so no hint asks anybody to give up data.
+    pub(crate) fn hint(&self) -> &'static str {
+        match self {
+            Cause::UnknownHost => "check the name, and this computer's DNS",
+            Cause::System(_) => "check its network, its firewall and its limit on open files",
+            Cause::NoRoute => "check the address, and this computer's network",
+            Cause::NoAnswer => "check the address, that the host is on, and that no firewall blocks the port",
+            Cause::PortClosed => "start that node, or compare the address with p2p.listen in its node.toml",
+            Cause::Silent => "check the port, and whether that node is paused or overloaded",
+            Cause::OtherProtocol | Cause::OtherKeyType => {
+                "use the port of p2p.listen in that node's node.toml, not that of its API"
+            }
+            Cause::OtherCopy => "check the address, and which network runs there",
+            Cause::LinkClosed => "taonet net heal opens it",
+            Cause::OtherKey(_) => {
+                "check the address, and if that is the right node, correct the id after /p2p/"
+            }
+            Cause::OwnKey => "to join a network, a node needs its own key and the address of another node",
+            Cause::Banned | Cause::OtherVersion(_) => {
+                "check that both nodes run compatible versions of taonet"
+            }
+            Cause::TurnedAway => "see its log: it may be full, or have banned this node or cut the link",
+            Cause::OtherGenesis { .. } => {
+                "to join its network, use its genesis file, which taonet query genesis prints there"
+            }
+        }
+    }
+}
