@@ -6,6 +6,7 @@
 //! reads from their folders and processes ([`Recorded`]). The [`Verdict`] lists each [`Problem`] with a way to fix it.
 
 mod absences;
+mod dials;
 mod distant;
 mod facts;
 mod lost_quorum;
@@ -35,6 +36,9 @@ use std::{fs, io::ErrorKind, path::Path};
 /// The paths at which a node's API serves an encoded [`HealthSnapshot`]. The first has only the node's own facts, and
 /// the second also those of its peers.
 pub(crate) const FACTS_PATHS: [&str; 2] = ["/health/own-facts", "/health/all-facts"];
+
+/// The path of [`Facts::dial_failures`]. They are served separately, so that earlier releases can decode the facts.
+const DIAL_FAILURES_PATH: &str = "/health/dial-failures";
 
 /// A marker file in a node's folder. It exists if the node's last run ended because its database is unusable.
 const NEEDS_SYNC: &str = "needs-sync";

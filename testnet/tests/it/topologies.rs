@@ -1,5 +1,6 @@
 //! Starts nodes by hand, with keys of their own, in networks that are not a full mesh.
 
+mod addresses;
 mod bootnodes;
 
 use crate::home::{Home, TAONET, number, run, text, until};

@@ -230,11 +230,7 @@ impl HealthSnapshot {
 
         // A node without facts gets here only if it was refused for its genesis.
         if self.facts(account).is_none_or(|facts| facts.genesis != node.genesis) {
-            let remedy = format!(
-                "start {name} from the same network file or genesis as {other}, whose genesis is {}. If it then \
-                 refuses its database, move its folder db aside",
-                node.genesis.short()
-            );
+            let remedy = self.fix_for_other_genesis(account, node);
             return Problem::passing(
                 ErrorName::OtherGenesis,
                 format!("{name} has another genesis than {other}"),
@@ -245,5 +241,30 @@ impl HealthSnapshot {
         let sentence = format!("{name} is cut off from {other}, so blocks and transactions do not pass");
         let remedy = format!("{}; if that does not help, {CHECK_ADDRESSES}", self.restart(account));
         Problem::passing(ErrorName::CutOff, sentence, remedy).with_restart(self.is_member(account))
+    }
+
+    /// Which of two nodes should take the other's genesis. That `node` was asked does not make its genesis right.
+    fn fix_for_other_genesis(&self, account: &AccountId, node: &Facts) -> String {
+        let name = self.name(account);
+        let own = self.name(&node.account);
+        let has_quorum = node.authorities.is_quorum(power_of(node, &self.group_of(node)));
+        let is_other_empty = self.facts(account).is_some_and(|other| !other.has_blocks());
+
+        let restart = |wrong: &str, right: &str, is_empty: bool| {
+            let mut advice = format!("start {wrong} from the same network file or genesis as {right}");
+            if is_empty {
+                advice += &format!(". {wrong} has no blocks, so move its folder db aside");
+            }
+            advice
+        };
+        let advice = if has_quorum {
+            format!("A quorum has that of {own}, so {}", restart(&name, &own, is_other_empty))
+        } else if node.has_blocks() {
+            "Then correct the one that is wrong, and keep both databases".to_owned()
+        } else {
+            format!("If that of {own} is wrong, {}", restart(&own, "that node", true))
+        };
+
+        format!("compare their genesis files, which taonet query genesis prints. {advice}")
     }
 }

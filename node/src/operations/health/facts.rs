@@ -9,6 +9,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::time::UNIX_EPOCH;
 use taonet_chain::{AccountId, Authority, AuthoritySet, Hash, genesis::Timing};
 use taonet_consensus::Production;
+use taonet_p2p::DialFailure;
 
 /// How long a block may be overdue before that is a problem, on top of the timeouts of [`PATIENT_ROUNDS`] rounds. A
 /// heavily loaded computer needs a part of this time.
@@ -69,6 +70,9 @@ pub struct Facts {
     pub closed: Vec<AccountId>,
     /// The authorities that it has lately refused, because they have another genesis.
     pub refused: Vec<AccountId>,
+    /// The addresses to which it cannot connect. A node tells these to its clients, but not to its peers.
+    #[borsh(skip)]
+    pub dial_failures: Vec<DialFailure>,
 }
 
 /// A valid transaction, and how long it has waited.

@@ -14,7 +14,8 @@
 //! `verdict.rs` judges them. A *follower* is a peer that is not an authority.
 
 use super::{
-    FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, snapshot::HealthSnapshot, tail::Tail,
+    DIAL_FAILURES_PATH, FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict,
+    snapshot::HealthSnapshot, tail::Tail,
 };
 use crate::operations::telemetry::Metrics;
 use axum::{
@@ -30,7 +31,7 @@ use futures::future::{BoxFuture, FutureExt, join_all};
 use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
 use taonet_chain::{AccountId, encoding::to_borsh};
 use taonet_consensus::LinkStatus;
-use taonet_p2p::{FaultControl, Network, Reports};
+use taonet_p2p::{DialFailure, FaultControl, Network, Reports};
 use tokio::{
     sync::{Mutex, watch},
     time::{Instant, sleep, sleep_until, timeout, timeout_at},
@@ -64,6 +65,7 @@ struct FactSources {
     peers: watch::Receiver<Vec<AccountId>>,
     /// The nodes at the addresses in the settings; `None` for one that has never been reached.
     configured: watch::Receiver<Vec<Option<AccountId>>>,
+    dial_failures: watch::Receiver<Vec<DialFailure>>,
     links: FaultControl,
 }
 
@@ -78,7 +80,14 @@ impl FactSources {
         let is_reached = |peer: AccountId| peer == facts.account || connected.contains(&peer);
         let misses_configured_peer =
             !self.configured.borrow().iter().all(|peer| peer.is_some_and(is_reached));
-        Some(Facts { name: self.name.clone(), connected, closed, misses_configured_peer, ..facts })
+        Some(Facts {
+            name: self.name.clone(),
+            connected,
+            closed,
+            misses_configured_peer,
+            dial_failures: self.dial_failures.borrow().clone(),
+            ..facts
+        })
     }
 }
 
@@ -153,6 +162,7 @@ impl Monitor {
             observer: Observer::default(),
             peers: network.peers.clone(),
             configured: network.configured.clone(),
+            dial_failures: network.failures.clone(),
             links: network.links.clone(),
         };
 
@@ -328,11 +338,15 @@ impl Monitor {
         let monitor = Arc::clone(self);
         let all_facts = move || async move { to_borsh(&monitor.survey().await) };
 
+        let failures = self.own.dial_failures.clone();
+        let dial_failures = move || std::future::ready(to_borsh(&*failures.borrow()));
+
         Router::new()
             .route("/health", get(health))
             .route("/metrics", get(metrics))
             .route(FACTS_PATHS[0], get(own_facts))
             .route(FACTS_PATHS[1], get(all_facts))
+            .route(DIAL_FAILURES_PATH, get(dial_failures))
     }
 }
 

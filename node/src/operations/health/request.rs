@@ -1,6 +1,6 @@
 //! Asks a node for the facts that a health check needs.
 
-use super::{FACTS_PATHS, facts::Facts, snapshot::HealthSnapshot};
+use super::{DIAL_FAILURES_PATH, FACTS_PATHS, facts::Facts, snapshot::HealthSnapshot};
 use crate::{ApiError, Client, client::other_version, proto::Control};
 
 /// Lets a [`Client`] ask for a node's facts.
@@ -14,7 +14,14 @@ impl AskFacts for Client {
     async fn facts(&self, of_peers: bool) -> Result<HealthSnapshot, ApiError> {
         let page = self.get(FACTS_PATHS[usize::from(of_peers)]).await;
         let snapshot = page.and_then(|bytes| borsh::from_slice::<HealthSnapshot>(&bytes).ok());
-        if let Some(snapshot) = snapshot.filter(|snapshot| !snapshot.nodes.is_empty()) {
+        if let Some(mut snapshot) = snapshot
+            && let Some(own) = snapshot.nodes.first_mut()
+        {
+            // The nodes of a local network are asked often, and rarely lack a peer.
+            if of_peers || own.misses_configured_peer {
+                let page = self.get(DIAL_FAILURES_PATH).await;
+                own.dial_failures = page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
+            }
             return Ok(snapshot);
         }
 

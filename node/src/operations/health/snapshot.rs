@@ -136,7 +136,12 @@ impl HealthSnapshot {
         self.asked.extend(other.nodes.first().map(|node| node.account));
 
         for node in other.nodes {
-            if self.facts(&node.account).is_none() && self.member(&node.account).is_none() {
+            if let Some(known) = self.nodes.iter_mut().find(|known| known.account == node.account) {
+                // Facts that came by way of a peer lack these.
+                if known.dial_failures.is_empty() {
+                    known.dial_failures = node.dial_failures;
+                }
+            } else if self.member(&node.account).is_none() {
                 self.silent.retain(|account| *account != node.account);
                 self.nodes.push(node);
             }

@@ -5,6 +5,7 @@ use super::{Facts, HealthSnapshot, Member, Problem, Process, facts::Waiting};
 use crate::ErrorName;
 use taonet_chain::{AccountId, AuthoritySet, Hash};
 use taonet_consensus::Production;
+use taonet_p2p::DialFailure;
 
 fn id(index: u8) -> AccountId {
     AccountId([index + 1; 32])
@@ -267,4 +268,52 @@ fn nobody_is_advised_to_give_up_blocks_that_a_slow_peer_has_claimed() {
         borsh::from_slice(&borsh::to_vec(&snapshot).expect("bytes")).expect("a snapshot");
     let Problem { sentence, remedy, .. } = sent.lost_quorum_problem();
     assert!(sentence.ends_with("claims block 3000") && !remedy.contains("recover"), "{sentence}; {remedy}");
+}
+
+#[test]
+fn no_database_is_given_up_because_the_asking_node_differs() {
+    let cases: [(&str, Change); 4] = [
+        ("stop n4 on its computer", |snapshot| snapshot.nodes[4].branch = 1),
+        ("no quorum is known to have the chain of n0, so first agree", |snapshot| {
+            snapshot.nodes[0].branch = 1
+        }),
+        // Only two nodes are at the height at which they can be compared.
+        ("no quorum is known to have the chain of n0, so first agree", |snapshot| {
+            snapshot.nodes[0].hash = Hash([9; 32]);
+            for node in &mut snapshot.nodes[2..] {
+                node.height = 101;
+            }
+        }),
+        ("keep both databases", |snapshot| {
+            disconnect(snapshot, 0);
+            snapshot.nodes[0].genesis = Hash([9; 32]);
+        }),
+    ];
+    for (advice, change) in cases {
+        let mut snapshot = sound();
+        change(&mut snapshot);
+        let remedy = &snapshot.verdict().problems[0].remedy;
+        assert!(remedy.contains(advice), "{remedy}");
+    }
+}
+
+#[test]
+fn a_failed_dial_gets_a_note_unless_its_cause_is_known() {
+    let cases: [(u8, bool, Change); 5] = [
+        (3, true, |_| {}),
+        (3, false, |snapshot| snapshot.nodes[3].closed = vec![id(0)]),
+        (3, false, |snapshot| {
+            remove(snapshot, 3);
+            snapshot.recorded.members = vec![member(0)];
+        }),
+        (0, false, |_| {}),
+        (0, true, |snapshot| disconnect(snapshot, 0)),
+    ];
+    for (index, (peer, has_note, change)) in cases.into_iter().enumerate() {
+        let mut snapshot = sound();
+        snapshot.nodes[0].dial_failures =
+            vec![DialFailure { node: Some(id(peer)), ..DialFailure::default() }];
+        change(&mut snapshot);
+        assert_eq!(snapshot.verdict().notes.concat().contains("n0 cannot connect"), has_note, "case {index}");
+    }
 }

@@ -27,7 +27,7 @@ use taonet_consensus::Production;
 impl HealthSnapshot {
     /// Judges the network.
     pub fn verdict(&self) -> Verdict {
-        let mut verdict = Verdict::default();
+        let mut verdict = Verdict { notes: self.notes_about_dials(), ..Verdict::default() };
         let Some(best) = self.best() else {
             return Verdict { problems: self.process_problems(), lacks_voters: true, ..verdict };
         };
@@ -187,7 +187,36 @@ impl HealthSnapshot {
             let remedy = format!("run {}", self.command(&format!("dev revert {name}")));
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
-        Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &others))
+
+        // A follower can revert on its own. That is no reason for a quorum to give up its chain.
+        let reverted =
+            Vec::from_iter(self.trusted().filter(|node| node.shares_chain(best)).map(|node| node.account));
+        if !self.is_local()
+            && power_of(best, &reverted) == 0
+            && best.authorities.is_quorum(power_of(best, &others))
+        {
+            let sentence = format!("{} reverted without the authorities", self.names_of(&reverted));
+            return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
+        }
+
+        let problem = self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &others);
+        Some(self.leave_choice_open(problem, &reverted, best))
+    }
+
+    /// Turns a fix that keeps only the chain of the nodes `kept` into a choice, unless they are a quorum. From afar,
+    /// only a part of a network may be in sight, and the databases may belong to other people.
+    fn leave_choice_open(&self, problem: Problem, kept: &[AccountId], best: &Facts) -> Problem {
+        if self.is_local() || best.authorities.is_quorum(power_of(best, kept)) {
+            return problem;
+        }
+
+        let names = self.names_of(kept);
+        let remedy = format!(
+            "no quorum is known to have the chain of {names}, so first agree with the other operators which chain to \
+             keep; for that chain, {}; only if you choose another, do that with {names} instead",
+            problem.remedy
+        );
+        Problem { remedy, ..problem }
     }
 
     /// A problem whose fix is that the nodes of `accounts` fetch the chain again.
@@ -236,9 +265,10 @@ impl HealthSnapshot {
         let sentence = format!("block {height} differs: it is {}", Vec::from_iter(each).join(", and "));
 
         // The side with the most power keeps its block. All others must sync again.
-        sides.pop();
+        let (_, kept) = sides.pop().unwrap_or_default();
         let others = Vec::from_iter(sides.into_iter().flat_map(|(_, side)| side));
-        self.fixed_by_sync(ErrorName::Fork, Kind::Lasting, sentence, &others)
+        let problem = self.fixed_by_sync(ErrorName::Fork, Kind::Lasting, sentence, &others);
+        self.leave_choice_open(problem, &kept, best)
     }
 
     /// The problem that authorities or members use different modes of block production.
