@@ -6,6 +6,7 @@ import json
 import math
 import os
 import socket
+import sys
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
@@ -111,13 +112,16 @@ def checked_score(uid: int, score: float) -> float:
 
 
 def _own_ip() -> str:
-    """The address from which this computer reaches its node. Validators on other computers can reach it too."""
-    node = os.environ.get("TAONET_RPC", "").split(",")[0].strip()
-    with suppress(OSError, ValueError), socket.socket(type=socket.SOCK_DGRAM) as probe:
-        url = urlsplit(node if "://" in node else f"http://{node}")
-        # Connecting a UDP socket chooses a route, and sends nothing.
-        probe.connect((url.hostname or "127.0.0.1", url.port or 80))
-        return str(probe.getsockname()[0])
+    """The address from which this computer reaches other nodes. Validators on other computers can reach it too."""
+    own_node = os.environ.get("TAONET_RPC", "").split(",")[0].strip()
+    for node in [own_node, *os.environ.get("TAONET_NODE_HOSTS", "").split(",")]:
+        with suppress(OSError, ValueError), socket.socket(type=socket.SOCK_DGRAM) as probe:
+            url = urlsplit(node if "://" in node else f"http://{node}")
+            # Connecting a UDP socket chooses a route, and sends nothing.
+            probe.connect((url.hostname or "127.0.0.1", url.port or 80))
+            ip = str(probe.getsockname()[0])
+            if not ip.startswith("127."):
+                return ip
     return "127.0.0.1"
 
 
@@ -159,6 +163,8 @@ class Chain(GovernanceQueries):
 
     def serve(self, ip: str, port: int) -> None:
         """Publishes this miner's axon, and waits for the block."""
+        if str(ip).startswith("127.") and not os.environ.get("TAONET_LISTEN"):
+            print(f"note: only validators on this computer can reach {ip}; see TAONET_LISTEN", file=sys.stderr)
         self._send("axon", "set", self.netuid, "--ip", ip, "--port", port)
 
     def commit(self, data: str | bytes, *, reveal_at: int | None = None) -> None:

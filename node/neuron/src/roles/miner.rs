@@ -184,7 +184,7 @@ pub(super) async fn run(args: MinerArgs, access: &Access, work: Work) -> Result<
     let subnet = subnet_name(&chain, netuid).await;
 
     // A node has answered, so there is a route to it.
-    let published = args.external.unwrap_or_else(|| address::to_publish(address, &args.role.rpc));
+    let published = address::to_publish(address, &args, &chain).await;
     let max_bytes = work.max_bytes();
     let (policy, source) = args.source(&subnet, work, key.account()).await?;
     tracing::info!(

@@ -38,6 +38,7 @@ const VARIABLES: &str = "\
 | `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
 | `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md) of Python programs, such as `1s` |
 | `TAONET_MAY_CRASH` | a comma-separated list of neurons that are allowed to exit |
+| `TAONET_NODE_HOSTS` | a comma-separated list of hosts; by default, a miner listens where they can reach it |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) that a miner sends to its model |
 | `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the URL and API key of a miner's model server |
 | `BT_DEFAULT_TOKEN_WALLET` | an address that [`taonet localnet`](localnet.md) funds |

@@ -1,52 +1,79 @@
 //! Chooses a miner's address so that validators on other computers can reach it.
 //!
 //! A miner whose node runs on another computer uses the address from which it reaches that node, because the
-//! validators are in that network too.
+//! validators are in that network too. A miner beside its own node listens only on this computer, unless
+//! [`NODE_HOSTS`] names the other nodes' hosts. Validators publish no address, so the addresses of the other miners are
+//! the only sign on chain that the subnet spans several computers.
 
-use super::MinerArgs;
+use super::{Chain, MinerArgs};
 use axum::http::Uri;
 use clap::{ArgMatches, parser::ValueSource};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
+use std::{
+    env,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket},
+};
+
+/// The variable that lists hosts of the network, separated by commas. The scripts of `export nodes` set it.
+const NODE_HOSTS: &str = "TAONET_NODE_HOSTS";
 
 impl MinerArgs {
-    /// Replaces the default of `--listen`, which is a loopback address, if the node runs on another computer. `matches`
+    /// Replaces the default of `--listen`, which is a loopback address, if a node runs on another computer. `matches`
     /// are the parsed arguments of this miner.
     #[doc(hidden)]
     pub fn listen_where_reachable(&mut self, matches: &ArgMatches) {
         let is_default = matches.value_source("listen") == Some(ValueSource::DefaultValue);
         if is_default
             && self.external.is_none()
-            && let Some(ip) = own_ips(&self.role.rpc).next().filter(|ip| !ip.is_loopback())
+            && let Some(ip) = own_ips(&self.role.rpc).find(|ip| !ip.is_loopback())
         {
             self.listen.set_ip(ip);
         }
     }
 }
 
-/// The address to publish for a miner that listens on `address`, and uses the nodes at these URLs.
-pub(super) fn to_publish(address: SocketAddr, nodes: &[String]) -> SocketAddr {
-    let Some(own_ip) = own_ips(nodes).find(|ip| ip.is_ipv4() || address.is_ipv6()) else {
+/// The address to publish for a miner that listens on `address`.
+pub(super) async fn to_publish(address: SocketAddr, args: &MinerArgs, chain: &impl Chain) -> SocketAddr {
+    if let Some(external) = args.external {
+        return external;
+    }
+    if !address.ip().is_unspecified() && !address.ip().is_loopback() {
         return address;
-    };
+    }
+
+    // If the subnet cannot be read, the miner reports that when it follows the chain.
+    let neurons = chain.subnet(args.role.netuid).await.map(|subnet| subnet.neurons).unwrap_or_default();
+    let axons = neurons.iter().filter_map(|neuron| neuron.axon).filter(|axon| !axon.ip().is_loopback());
+    let reachable = own_ips(&args.role.rpc)
+        .chain(axons.filter_map(own_ip_towards))
+        .find(|ip| !ip.is_loopback() && (ip.is_ipv4() || address.is_ipv6()))
+        .map(|ip| SocketAddr::new(ip, address.port()));
+
+    if address.ip().is_loopback() {
+        if let Some(reachable) = reachable {
+            tracing::warn!("validators on other computers cannot reach {address}; use --listen {reachable}");
+        } else {
+            tracing::info!("only validators on this computer can reach {address}; for others, use --listen");
+        }
+        return address;
+    }
 
     // Others cannot connect to 0.0.0.0.
-    if address.ip().is_unspecified() {
-        return SocketAddr::new(own_ip, address.port());
-    }
-
-    if address.ip().is_loopback() && !own_ip.is_loopback() {
+    reachable.unwrap_or_else(|| {
+        let local = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), address.port());
         tracing::warn!(
-            "validators on other computers cannot reach {address}; use --listen {}",
-            SocketAddr::new(own_ip, address.port())
+            "this miner knows of no other computer, so it publishes {local}; if validators run elsewhere, give \
+             --listen the address at which they reach this computer"
         );
-    }
-    address
+        local
+    })
 }
 
 /// This computer's address on the route to each node. A node with an unknown name or without a route is skipped: the
 /// miner reports that when it connects.
 fn own_ips(nodes: &[String]) -> impl Iterator<Item = IpAddr> {
-    nodes.iter().filter_map(|url| resolve(url)).filter_map(own_ip_towards)
+    let hosts = env::var(NODE_HOSTS).unwrap_or_default();
+    let urls = Vec::from_iter(nodes.iter().cloned().chain(hosts.split(',').map(str::to_owned)));
+    urls.into_iter().filter_map(|url| resolve(&url)).filter_map(own_ip_towards)
 }
 
 /// The address in a URL. IPv4 is preferred, because shared networks listen only there.
