@@ -222,10 +222,12 @@ fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
     }
     for (line, part, stops) in [
         ("authorities set-mode stake --dry-run", "too few candidates", false),
+        ("authorities join -k //Ferdie --dry-run", "see no node for //Ferdie", false),
         ("authorities join -k //Bob", "", false),
         ("authorities set-mode stake", "the authorities will be //Bob (100.0 %)", false),
         ("authorities join -k //Ferdie --dry-run", "No node is connected for //Ferdie", true),
         ("dev mine 80", "", false),
+        ("authorities set --authority //Ferdie --dry-run", "elections ignore this list", false),
         ("authorities leave -k //Bob", "these seats stay, and their nodes must keep running: //Bob", false),
         ("authorities set-mode authority", "the authorities will be //Bob", false),
         ("dev mine 80", "", false),

@@ -403,16 +403,28 @@ fn the_lesson_on_blocks_has_its_numbers() {
 
 /// The lesson's ports are fixed, so it runs on a loopback address that no other test uses. macOS has only one.
 #[cfg(target_os = "linux")]
-#[test]
-fn the_lesson_on_building_a_network_has_its_numbers() {
-    let ip = crate::shared::ip(97);
+fn builds_a_network(page: &str, nodes: usize, ip: &str) {
     let reader = Reader::exact();
-    let page = reader.open("docs/book/lesson-network.md").replace("127.0.0.1", &ip);
-    let page = page.replace("export nodes net", &format!("export nodes net --hosts {ip},{ip},{ip},{ip}"));
+    let hosts = vec![ip; nodes].join(",");
+    let page = reader.open(page).replace("127.0.0.1", ip).replace(&format!(" --nodes {nodes}"), "");
 
-    for step in &steps(&page) {
+    for step in &steps(&page.replace("export nodes net ", &format!("export nodes net --hosts {hosts} "))) {
         reader.takes(step);
     }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_lesson_on_building_a_network_has_its_numbers() {
+    builds_a_network("docs/book/lesson-network.md", 3, &crate::shared::ip(97));
+}
+
+/// That lesson edits the exported files with `sed`, as its readers' scripts may still do.
+#[cfg(target_os = "linux")]
+#[test]
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_lesson_on_building_a_network_of_0_7_0_still_works() {
+    builds_a_network("testnet/tests/interfaces/lesson-network-0.7.0.txt", 4, &crate::shared::ip(207));
 }
 
 #[test]

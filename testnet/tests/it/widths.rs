@@ -111,6 +111,7 @@ fn the_commands_that_change_a_network_fit() {
             "status",
             "save lab.taonet",
             "export nodes net",
+            "export nodes my-node --genesis net/genesis.toml --bootnode 127.0.0.1:30333",
             "down lab",
         ] {
             show(&home, line, width);

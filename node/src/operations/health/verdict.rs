@@ -92,12 +92,18 @@ impl HealthSnapshot {
         verdict.lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
 
         voters.retain(|account| self.facts(account).is_none() && best.authorities.power(account) > 0);
-        if !voters.is_empty() {
-            let names = self.names_of(&voters);
-            verdict
-                .notes
-                .push(format!("{names} could not be asked; only links, votes and blocks were checked"));
-        }
+        let unasked = match voters.len() {
+            0 => return,
+            _ if voters
+                .iter()
+                .any(|account| self.nodes.first().is_some_and(|own| own.connected.contains(account))) =>
+            {
+                format!("{} could not be asked", self.names_of(&voters))
+            }
+            1 => "1 more authority is not a direct peer".to_owned(),
+            count => format!("{count} more authorities are not direct peers"),
+        };
+        verdict.notes.push(format!("{unasked}; only links, votes and blocks were checked"));
     }
 
     /// A note if a guest is connected to both ends of a link that was cut or muted. Injected faults do not cover it.

@@ -11,8 +11,9 @@ use crate::{
         input::{lookup, names::Names},
         output::for_stderr,
     },
-    network::{faults::links::Quorum, stored::seats::dependence},
+    network::{faults::links::Quorum, health::node_requests::in_time, stored::seats::dependence},
 };
+use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, AuthoritySet, BlockContext, Call, ConsensusMode, Hash, dispatch,
     ledger::{authorities, subnets::ROOT},
@@ -21,6 +22,7 @@ use taonet_chain::{
 };
 use taonet_node::{
     ApiError,
+    health::AskFacts,
     proto::{GetTeamRequest, Status},
 };
 
@@ -29,12 +31,14 @@ struct FutureAuthorities {
     set: AuthoritySet,
     /// Whether the set is newly chosen. If no set can be chosen, the current authorities keep their seats.
     is_chosen: bool,
+    mode: ConsensusMode,
 }
 
 fn future_authorities(state: &dyn StateRead) -> FutureAuthorities {
+    let mode = authorities::era(state).next_mode;
     match authorities::lasting_choice(state) {
-        Some(set) => FutureAuthorities { set, is_chosen: true },
-        None => FutureAuthorities { set: authorities::authorities(state), is_chosen: false },
+        Some(set) => FutureAuthorities { set, is_chosen: true, mode },
+        None => FutureAuthorities { set: authorities::authorities(state), is_chosen: false, mode },
     }
 }
 
@@ -42,6 +46,9 @@ fn future_authorities(state: &dyn StateRead) -> FutureAuthorities {
 fn is_about_seats(call: &Call) -> bool {
     use Call::*;
     match call {
+        Batch { calls, .. } => {
+            calls.iter().any(|inner| is_about_seats(inner.call()) || moves_root_stake(inner.call()))
+        }
         SetParam { param, .. } | DevSetParam { param, .. } => {
             [ParamId::min_authorities, ParamId::max_authorities, ParamId::authority_min_stake].contains(param)
         }
@@ -96,32 +103,75 @@ pub(super) async fn foresee(
         session.output.warn(for_stderr("note: ", &note).trim_end());
     }
 
-    // Blocks need a quorum of the voting power, and only authorities with a connected node can vote.
-    let has_node =
-        |id: &AccountId| status.connected.iter().chain([&status.node_id]).any(|node| *node == id.to_string());
-    let quorum = |set: &AuthoritySet| {
-        Quorum::count(set.iter().map(|authority| (authority.power, has_node(&authority.id))))
-    };
-    let stops_chain = quorum(&before.set).suffices() && !quorum(&after.set).suffices();
-    if stops_chain {
-        let missing = Vec::from_iter(
-            after
-                .set
-                .iter()
-                .filter(|authority| !has_node(&authority.id))
-                .map(|authority| names.show(&authority.id)),
-        );
-        let text = format!(
-            "this stops the chain when the new authorities take their seats: {}. No node is connected for {}. \
-             Start their nodes first.",
-            quorum(&after.set),
-            missing.join(", ")
-        );
-        session.output.warn(for_stderr("warning: ", &text).trim_end());
-    }
-
+    let stops_chain = warn_of_missing_nodes(session, status, call, &before.set, &after.set).await;
     let depends_on_guests = warn_of_guests(session, &before.set, &after.set, is_dry_run).await;
     Ok(depends_on_guests || stops_chain)
+}
+
+/// Warns of future authorities and of candidates that have no node. Returns whether the call will stop the chain.
+async fn warn_of_missing_nodes(
+    session: &Session,
+    status: &Status,
+    call: &Call,
+    before: &AuthoritySet,
+    after: &AuthoritySet,
+) -> bool {
+    // A candidate matters whatever its stake is, because anybody can add to that.
+    let mut newcomers =
+        BTreeSet::from_iter(after.iter().map(|seat| seat.id).filter(|id| before.power(id) == 0));
+    if let Call::JoinAuthorities { hotkey } | Call::UnjailAuthority { authority: hotkey } = call {
+        newcomers.insert(*hotkey);
+    }
+
+    let seated = before.iter().chain(after.iter()).map(|seat| seat.id);
+    let missing = without_node(session, status, seated.chain(newcomers.iter().copied()).collect()).await;
+    let names_of_missing = |is_meant: &dyn Fn(&AccountId) -> bool| {
+        Vec::from_iter(missing.iter().filter(|id| is_meant(id)).map(|id| session.names.show(id))).join(", ")
+    };
+
+    // Blocks need a quorum of the voting power, and only authorities with a node can vote.
+    let quorum =
+        |set: &AuthoritySet| Quorum::count(set.iter().map(|seat| (seat.power, !missing.contains(&seat.id))));
+    let stops_chain = quorum(before).suffices() && !quorum(after).suffices();
+
+    let text = if stops_chain {
+        format!(
+            "this stops the chain when the new authorities take their seats: {}. No node is connected for {}. \
+             Start their nodes first.",
+            quorum(after),
+            names_of_missing(&|id| after.power(id) > 0)
+        )
+    } else if missing.is_disjoint(&newcomers) {
+        return false;
+    } else {
+        format!(
+            "this node and its peers see no node for {}. Make sure that one runs: the chain stops once absent \
+             authorities have a third of the power.",
+            names_of_missing(&|id| newcomers.contains(id))
+        )
+    };
+    session.output.warn(for_stderr("warning: ", &text).trim_end());
+    stops_chain
+}
+
+/// Those of `accounts` whose nodes are not connected to this node, not even through others.
+async fn without_node(
+    session: &Session,
+    status: &Status,
+    mut accounts: BTreeSet<AccountId>,
+) -> BTreeSet<AccountId> {
+    accounts
+        .retain(|id| status.connected.iter().chain([&status.node_id]).all(|node| *node != id.to_string()));
+
+    // As in `taonet status`, the peers name their own peers, and authorities beyond those are judged by their votes.
+    if !accounts.is_empty()
+        && let Ok(snapshot) = in_time(session.client.address(), session.client.facts(true)).await
+        && let Some(own) = snapshot.nodes.first()
+    {
+        let group = snapshot.group_of(own);
+        accounts.retain(|id| !group.contains(id));
+    }
+    accounts
 }
 
 /// Warns if guest nodes gain the power to stop a shared network, and returns whether they do. Unless this is a dry run,
@@ -177,6 +227,12 @@ fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, name
             "too few candidates qualify for an election, so these seats stay, and their nodes must keep running: \
              {seats}. To give the seats to the appointed authorities: taonet authorities set-mode authority"
         ))
+    } else if after.mode == ConsensusMode::Stake && matches!(call, Call::SetAuthorities { .. }) {
+        Some(
+            "elections ignore this list. It applies after `taonet authorities set-mode authority`. An elected \
+             authority that stays away loses its seat through the parameter max_missed_slots"
+                .to_owned(),
+        )
     } else {
         None
     }

@@ -67,7 +67,11 @@ pub(crate) struct ChainCommand {
     /// Whether the command takes `--block`.
     reads_state: bool,
     needs_ed25519: bool,
+    offline_answer: Option<OfflineAnswer>,
 }
+
+/// Prints what a query can say without a network. Returns `false` if it can say nothing about these arguments.
+type OfflineAnswer = fn(Output, &ArgMatches, &Names) -> Result<bool, ApiError>;
 
 /// The future that an asynchronous [`Action`] returns.
 type Task<'a, T> = Pin<Box<dyn Future<Output = Result<T, ApiError>> + 'a>>;
@@ -102,6 +106,7 @@ impl ChainCommand {
             arguments,
             reads_state: matches!(action, Action::Query(_)),
             needs_ed25519: false,
+            offline_answer: None,
             action,
         }
     }
@@ -115,6 +120,11 @@ impl ChainCommand {
     /// block.
     pub(crate) fn without_block(self) -> ChainCommand {
         ChainCommand { reads_state: false, ..self }
+    }
+
+    /// Sets what a query prints if the user names no network, and none is found.
+    pub(crate) fn without_network(self, answer: OfflineAnswer) -> ChainCommand {
+        ChainCommand { offline_answer: Some(answer), ..self }
     }
 
     /// Resolves the signer's name to its ed25519 key. `taonet ask` opens payment channels with that key.
@@ -196,7 +206,16 @@ impl ChainCommand {
                 return run(output, matches, names);
             }
 
-            let mut client = lookup::endpoint(global)?.connect().await?;
+            let endpoint = lookup::endpoint(global);
+            if endpoint.is_err()
+                && global.network.is_none()
+                && let Some(answer) = self.offline_answer
+                && answer(output, matches, names)?
+            {
+                return Ok(());
+            }
+
+            let mut client = endpoint?.connect().await?;
             if self.reads_state
                 && let Some(height) = read::<BlockOption>(matches)?.after_block
             {

@@ -13,7 +13,7 @@
 
 use super::{
     calls,
-    commands::{ChainCommand, query, query_part, stream},
+    commands::{self, ChainCommand, query, query_part, stream},
     event_names, history,
     market_note::{self, MarketNote},
     proof::prove,
@@ -27,9 +27,9 @@ use crate::cli::{
         names::{self, Names},
     },
     networks::stall_reports,
-    output::stdout,
+    output::{Output, stdout},
 };
-use clap::Args;
+use clap::{ArgMatches, Args};
 use serde::Serialize;
 use serde_json::{Value, json};
 use taonet_chain::{
@@ -65,7 +65,7 @@ fn about_the_chain() -> Vec<ChainCommand> {
             .without_block(),
         query("economy", screens::economy, economy)
             .about("Show the issuance, the block emission and the cost of a new subnet"),
-        query("authorities", screens::authorities, async |client, (), _| client.authorities().await)
+        stream("authorities", authorities)
             .about("List the authorities, the candidates, and who is jailed")
             .also("authorities list"),
     ]
@@ -111,7 +111,10 @@ fn about_accounts() -> Vec<ChainCommand> {
         .also("channel show"),
         query("coldkey", screens::coldkey, coldkey)
             .about("Show a coldkey's settings: claim type, automatic stake, locks, pending swap, identity")
-            .also("wallet show|get-identity|swap-check, stake auto, lock show"),
+            .also("stake auto, lock show"),
+        query("wallet show|get-identity|swap-check", screens::coldkey, coldkey)
+            .about("Show a key's address, and its settings as a coldkey if a network runs")
+            .without_network(key_file_address),
         query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey, names| {
             client.hotkey(&of.account(names)?, of.netuid).await
         })
@@ -185,6 +188,16 @@ fn about_subnets() -> Vec<ChainCommand> {
     ]
 }
 
+async fn authorities(session: &Session, (): ()) -> Result<(), ApiError> {
+    let answer = session.client.authorities().await?;
+    let read = |state: &dyn StateRead, _| taonet_chain::ledger::params::network(state).max_missed_slots;
+    let max_missed_slots =
+        if session.output.json { 0 } else { session.read_at(Some(answer.height), read).await? };
+
+    session.output.result(&json!(answer), || screens::authorities(&answer, max_missed_slots, &session.names));
+    Ok(())
+}
+
 async fn economy(client: &Client, (): (), _: &Names) -> Result<proto::Economy, ApiError> {
     client.economy().await
 }
@@ -220,6 +233,21 @@ async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Acc
 
 async fn coldkey(client: &Client, of: Account, names: &Names) -> Result<proto::Coldkey, ApiError> {
     client.coldkey(&of.account(names)?).await
+}
+
+/// Prints the address in a key file. A genesis needs it before any network can exist.
+fn key_file_address(output: Output, matches: &ArgMatches, names: &Names) -> Result<bool, ApiError> {
+    let Account { account, key } = commands::read(matches)?;
+    let is_file = |text: &String| {
+        !names::is_secret(text)
+            && (text.contains('/') || names.locate(text).is_ok_and(|place| !names::is_secret(&place)))
+    };
+    let Some(file) = account.or(key).filter(is_file) else { return Ok(false) };
+
+    let address = names.account(&file)?.to_string();
+    output.result(&json!({ "coldkey": address }), || format!("coldkey  {address}"));
+    output.warn("note: no network was asked, so the key's settings are not shown");
+    Ok(true)
 }
 
 async fn metagraph(client: &Client, of: Subnet, names: &Names) -> Result<proto::Metagraph, ApiError> {

@@ -1,25 +1,29 @@
-//! `taonet export nodes`: checks what the user asks for, lets `network::remote::export` write the network, and prints
-//! the commands that start it.
+//! `taonet export nodes`: checks what the user asks for, lets `network::remote::export` write a new network or one more
+//! node for an existing one, and prints the commands that start it.
 
 use crate::{
     cli::{
         input::lookup::Source,
-        output::{CliError, CommandResult, Output, system},
+        output::{CliError, CommandResult, EXIT_USAGE, Output, system},
     },
     network::{
         plan::{Options, limits::MAX_NODES},
-        remote::export::{self, Exported, loopback},
+        remote::{
+            P2P_PORT,
+            export::{self, Exported, loopback, newcomer},
+        },
     },
 };
 use clap::Args;
 use std::{
     fs, io,
-    net::Ipv4Addr,
+    net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
     process::ExitCode,
 };
 use taonet_chain::{ConsensusMode, text::quoted};
-use taonet_node::files;
+use taonet_node::{config::load_genesis, files};
+use taonet_p2p::Address;
 use taonet_simulator::harness::{NetworkSpec, Preset};
 use taonet_subnets::values;
 
@@ -38,6 +42,9 @@ const MAX_SLOT_MS: u64 = 3_600_000;
 
 /// How many neurons' commands are printed.
 const SHOWN_NEURONS: usize = 8;
+
+/// The flags that describe a new network.
+const NETWORK_FLAGS: [&str; 5] = ["nodes", "hosts", "setup", "consensus", "blocks"];
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportNodes {
@@ -60,6 +67,13 @@ pub(crate) struct ExportNodes {
     /// The time between two blocks, such as 250ms [default: `slot_ms` of the network file, or 12s]
     #[arg(long, value_name = "TIME", value_parser = block_time)]
     blocks: Option<u64>,
+    /// Write only one node, which joins the existing network with this genesis
+    #[arg(long, value_name = "FILE", requires = "bootnode", conflicts_with_all = NETWORK_FLAGS)]
+    genesis: Option<PathBuf>,
+    /// A node of that network, as HOST:PORT or a multiaddress; up to 64, separated by commas
+    #[arg(long, value_name = "ADDRESS", value_delimiter = ',', value_parser = bootnode)]
+    #[arg(requires = "genesis", conflicts_with_all = NETWORK_FLAGS)]
+    bootnode: Vec<Address>,
 }
 
 /// Parses a host name or an IPv4 address.
@@ -82,6 +96,24 @@ fn peer_host(text: &str) -> Result<String, &'static str> {
     Ok(if host == "localhost" { Ipv4Addr::LOCALHOST.to_string() } else { host })
 }
 
+fn bootnode(text: &str) -> Result<Address, String> {
+    const HINT: &str = "use a node's host and its port for peers, such as 10.0.0.1:30333";
+
+    let address = if text.starts_with('/') || text.parse::<SocketAddr>().is_ok() {
+        text.parse::<Address>().map_err(|error| error.to_string())?
+    } else {
+        let (host, port) = text.split_once(':').ok_or(HINT)?;
+        Address::of_host(&peer_host(host).or(Err(HINT))?, port.parse().or(Err(HINT))?)
+    };
+
+    // A node's log shows where it listens, but nobody can dial 0.0.0.0.
+    let socket = address.socket();
+    if socket.port() == 0 || (socket.ip().is_unspecified() && address.to_string().starts_with("/ip")) {
+        return Err(HINT.to_owned());
+    }
+    Ok(address)
+}
+
 fn block_time(text: &str) -> Result<u64, String> {
     match values::millis(text, None).map_err(|error| error.to_string())? {
         slot_ms @ 1..=MAX_SLOT_MS => Ok(slot_ms),
@@ -92,6 +124,48 @@ fn block_time(text: &str) -> Result<u64, String> {
 impl ExportNodes {
     pub(crate) fn run(self, output: Output) -> CommandResult {
         self.check_folder()?;
+        let exported = match &self.genesis {
+            Some(genesis) => self.write_newcomer(genesis)?,
+            None => self.write_network()?,
+        };
+
+        if exported.is_open && exported.nodes.iter().any(|node| loopback(&node.host).is_none()) {
+            output.warn(
+                "warning: the genesis lacks `restrict_dev = true`. Until governance sets that parameter, any \
+                 participant can create TAO, change parameters and act as any other account.",
+            );
+        }
+        output.verbatim(&exported, || match self.genesis {
+            Some(_) => newcomer_instructions(&exported),
+            None => instructions(&self.folder, &exported),
+        });
+        Ok(ExitCode::SUCCESS)
+    }
+
+    fn write_newcomer(&self, file: &Path) -> Result<Exported, CliError> {
+        const HINT: &str =
+            "Get genesis.toml from somebody who runs a node; `taonet query genesis` prints it.";
+        if self.bootnode.len() > MAX_NODES {
+            return Err(CliError::usage(format!("the limit is {MAX_NODES} bootnodes"), "One is enough."));
+        }
+        if !file.exists() {
+            return Err(CliError::usage(format!("there is no file {}", file.display()), HINT));
+        }
+
+        // An edited genesis would be that of another network, so the usual hint to correct the file does not apply.
+        let genesis = load_genesis(file).map_err(|error| {
+            let mut error = CliError { error: error.into(), exit_code: EXIT_USAGE };
+            error.error.remedy = format!("{HINT} If this is that file, update taonet.");
+            error
+        })?;
+
+        newcomer::write(&self.folder, &genesis, &self.bootnode).map_err(|error| match error.kind() {
+            io::ErrorKind::InvalidInput => CliError::usage(format!("{}: {error}", file.display()), HINT),
+            _ => system(format!("cannot write the node into {}", self.folder.display()), &error).into(),
+        })
+    }
+
+    fn write_network(&self) -> Result<Exported, CliError> {
         let source = match &self.setup {
             Some(file) => Source::read(file)?,
             None => Source::new("the default network", DEFAULT_NETWORK),
@@ -109,21 +183,11 @@ impl ExportNodes {
         let options = Options { folder: source.folder.clone(), ..Options::of(setup.clone()) };
         let neurons = options.check_processes().and_then(|()| options.neurons()).map_err(invalid)?;
 
-        let exported =
-            export::write(&self.folder, &setup, &neurons, &hosts).map_err(|error| match error.kind() {
-                io::ErrorKind::InvalidInput => invalid(error.to_string()),
-                _ => system(format!("cannot write the whole network into {}", self.folder.display()), &error)
-                    .into(),
-            })?;
-
-        if hosts.iter().any(|host| loopback(host).is_none()) {
-            output.warn(
-                "warning: this is a development network, so anyone who reaches a node can create TAO and change \
-                 parameters. Outside a private network, write `dev = false` in genesis.toml before the first start.",
-            );
-        }
-        output.verbatim(&exported, || instructions(&self.folder, &exported));
-        Ok(ExitCode::SUCCESS)
+        export::write(&self.folder, &setup, &neurons, &hosts).map_err(|error| match error.kind() {
+            io::ErrorKind::InvalidInput => invalid(error.to_string()),
+            _ => system(format!("cannot write the whole network into {}", self.folder.display()), &error)
+                .into(),
+        })
     }
 
     fn check_folder(&self) -> Result<(), CliError> {
@@ -204,6 +268,29 @@ fn instructions(folder: &Path, exported: &Exported) -> String {
     }
     if exported.neurons.len() > SHOWN_NEURONS {
         lines.push(format!("  # and {} more in that folder", exported.neurons.len() - SHOWN_NEURONS));
+    }
+
+    if let Some(first) = exported.nodes.first() {
+        let (heading, genesis) = if is_local {
+            ("To add a node later:", word(&exported.genesis))
+        } else {
+            ("A newcomer needs genesis.toml and this command:", "genesis.toml".to_owned())
+        };
+        lines.push(format!("\n{heading}\n  taonet export nodes my-node --genesis {genesis} \\"));
+        lines.push(format!("    --bootnode {}:{P2P_PORT}", first.host));
+    }
+    lines.join("\n") + "\n"
+}
+
+/// What a newcomer does next.
+fn newcomer_instructions(exported: &Exported) -> String {
+    let mut lines = Vec::new();
+    for node in &exported.nodes {
+        let dir = quoted(&node.dir.to_string_lossy());
+        lines.push(format!("Wrote a node with a new secret key to {dir}"));
+        lines.push(format!("Account: {}", node.account));
+        lines.push(format!("\nStart it:\n  taonet node --dir {dir}"));
+        lines.push(format!("\nCheck that it has joined:\n  taonet status --rpc {}", node.rpc));
     }
     lines.join("\n") + "\n"
 }

@@ -9,14 +9,17 @@
 //!
 //! Rules:
 //! 1. The genesis is that of a network file, with a new secret key in place of each public one (`keyring.rs`).
-//! 2. It stays that of a development network, because other networks do not use miners at private addresses. Clients of
-//!    such a network can stop and revert a node, so the API listens only on a loopback address.
+//! 2. It stays that of a development network, because other networks do not use miners at private addresses. But
+//!    development calls are reserved for governance, or else the secret keys would protect nothing.
 //! 3. A node knows that it is new from `never-signed`, which its first start removes. With `trust_empty`, it would also
 //!    vote at once after it has lost its database.
 //! 4. Everything is checked before the first file is written, and no file is ever replaced.
+//! 5. On several hosts, each node announces its address, so that a newcomer (`newcomer.rs`) finds all through any one.
+//!    The key `bootnodes` is left to the user, whose scripts add it.
 
 mod keyring;
 mod neuron_scripts;
+pub(crate) mod newcomer;
 
 use super::{P2P_PORT, RPC_PORT};
 use crate::network::{
@@ -30,13 +33,20 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
 };
-use taonet_chain::{AccountId, Genesis, Keypair, Timing};
+use taonet_chain::{AccountId, ConsensusMode, Genesis, Keypair, Timing};
 use taonet_node::{
     config::{FILE_NAME, Settings, create_never_signed, save_key},
     files,
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
+use taonet_subnets::values;
+
+/// The parameter that reserves development calls for governance.
+const RESTRICT_DEV: &str = "restrict_dev";
+
+/// An elected authority of an exported network loses its seat after it has missed this many of its slots in a row.
+pub(crate) const MAX_MISSED_SLOTS: u32 = 10;
 
 /// From this block time on, a network has mainnet's timeouts, which leave time for slow links.
 const SLOW_BLOCKS_MS: u64 = 1_000;
@@ -51,6 +61,9 @@ pub(crate) struct Exported {
     pub(crate) nodes: Vec<ExportedNode>,
     pub(crate) neurons: Vec<neuron_scripts::ExportedNeuron>,
     pub(crate) keys: Vec<keyring::ExportedKey>,
+    /// Whether every account may send development calls.
+    #[serde(skip)]
+    pub(crate) is_open: bool,
 }
 
 #[derive(Serialize)]
@@ -96,7 +109,7 @@ pub(crate) fn write(
     keyring.replace_accounts(&mut genesis, &authorities)?;
     genesis.id = format!("taonet-{}", hex::encode(&genesis.sudo.0[..3]));
     genesis.build().map_err(invalid)?;
-    let scripts = neuron_scripts::plan(neurons, &keyring, &first_node.rpc_url())?;
+    let scripts = neuron_scripts::plan(neurons, &keyring, &first_node.rpc_url(), hosts)?;
 
     // The genesis comes first, so that of two simultaneous exports only one goes on.
     fs::create_dir_all(folder)?;
@@ -108,6 +121,7 @@ pub(crate) fn write(
         keys: keyring.write(folder)?,
         nodes: nodes.iter().map(|node| node.write(folder, &nodes)).collect::<io::Result<_>>()?,
         neurons: scripts.iter().map(|script| script.write(folder)).collect::<io::Result<_>>()?,
+        is_open: is_open(&genesis),
     })
 }
 
@@ -115,6 +129,13 @@ pub(crate) fn write(
 fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
     let mut genesis = setup.genesis().map_err(invalid)?;
     add_new_settings(&mut genesis);
+
+    // The network file has the last word on both parameters.
+    genesis.params.entry(RESTRICT_DEV.to_owned()).or_insert(true.into());
+    if genesis.consensus == ConsensusMode::Stake {
+        // Stake stays when its node is gone, so elections alone would never unseat an absent authority.
+        genesis.params.entry("max_missed_slots".to_owned()).or_insert(MAX_MISSED_SLOTS.into());
+    }
 
     let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
     let timeouts = if slot_ms < SLOW_BLOCKS_MS { Timing::DEV } else { Timing::MAINNET };
@@ -125,6 +146,18 @@ fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
     Ok(genesis)
 }
 
+fn is_open(genesis: &Genesis) -> bool {
+    let is_restricted = genesis.params.get(RESTRICT_DEV).and_then(|text| values::boolean(&text.0).ok());
+    genesis.dev && is_restricted != Some(true)
+}
+
+/// Writes the files of a node with a new key into `dir`.
+fn write_node(dir: &Path, settings: &Settings, key: &Keypair) -> io::Result<()> {
+    save_key(&dir.join(&settings.key), key)?;
+    create_never_signed(dir)?;
+    files::create(&dir.join(FILE_NAME), settings.to_toml()?.as_bytes(), READABLE)
+}
+
 /// The address of a host that means this computer.
 pub(crate) fn loopback(host: &str) -> Option<Ipv4Addr> {
     host.parse().ok().filter(Ipv4Addr::is_loopback)
@@ -132,8 +165,13 @@ pub(crate) fn loopback(host: &str) -> Option<Ipv4Addr> {
 
 impl PlannedNode<'_> {
     /// The address at which peers reach the node.
+    fn address(&self) -> Address {
+        Address::of_host(self.host, P2P_PORT + self.port_offset)
+    }
+
+    /// That address with the node's key.
     fn peer_address(&self) -> String {
-        Address::of_host(self.host, P2P_PORT + self.port_offset).of_node(self.key.account()).to_string()
+        self.address().of_node(self.key.account()).to_string()
     }
 
     fn rpc_address(&self) -> SocketAddr {
@@ -154,12 +192,13 @@ impl PlannedNode<'_> {
         settings.p2p.listen = vec![Address::tcp((listen_ip, P2P_PORT + self.port_offset).into()).to_string()];
         settings.p2p.peers = others.map(PlannedNode::peer_address).collect();
         settings.rpc.address = self.rpc_address();
+        if loopback(self.host).is_none() {
+            settings.p2p.external_address = Some(self.address().to_string());
+        }
 
         let dir = folder.join(&self.name);
         fs::create_dir(&dir)?;
-        save_key(&dir.join(&settings.key), &self.key)?;
-        create_never_signed(&dir)?;
-        files::create(&dir.join(FILE_NAME), settings.to_toml()?.as_bytes(), READABLE)?;
+        write_node(&dir, &settings, &self.key)?;
 
         Ok(ExportedNode {
             name: self.name.clone(),

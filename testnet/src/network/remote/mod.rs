@@ -9,6 +9,6 @@ mod settings;
 pub(crate) mod sharing;
 
 /// The port for connections between nodes.
-const P2P_PORT: u16 = 30_333;
+pub(crate) const P2P_PORT: u16 = 30_333;
 /// The port of the API.
 pub(crate) const RPC_PORT: u16 = 9_850;

@@ -1,5 +1,7 @@
 //! `taonet export nodes`, whose networks run as real processes, and elected authorities in a network file.
 
+mod joining;
+
 use super::{Background, ip, status};
 use crate::home::{Home, TAONET, nodes, number, refused, run, said, text, until};
 use serde_json::Value;
@@ -8,7 +10,7 @@ use std::{
     env, fs,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
-    process::{Child, Command},
+    process::{Child, Command, Output},
 };
 use taonet_chain::{AccountId, ConsensusMode, Genesis, Timing, roles::payments::customer_key};
 use taonet_node::{Config, config::load_key};
@@ -68,14 +70,21 @@ impl Export {
 
     /// Runs a command on a node. A word with a slash is a file in the network's folder.
     fn run(&self, index: usize, line: &str) -> Value {
+        let output = self.output(self.node(index, "rpc"), &format!("--json {line}"));
+        assert!(output.status.success(), "{line}: {}", said(&output));
+        serde_json::from_slice(&output.stdout).expect("JSON")
+    }
+
+    /// Like [`Export::run`], for any node, and for a command that may fail.
+    fn output(&self, rpc: &str, line: &str) -> Output {
         let resolve = |word: &str| {
             if word.contains('/') { self.dir.join(word).display().to_string() } else { word.to_owned() }
         };
         let line = Vec::from_iter(line.split(' ').map(resolve));
 
-        let mut words = vec!["--json", "--yes", "--rpc", self.node(index, "rpc")];
+        let mut words = vec!["--yes", "--rpc", rpc];
         words.extend(line.iter().map(String::as_str));
-        self.home.json(&words)
+        self.home.taonet(&words)
     }
 
     /// The verdict of `taonet status`, which fails if there are problems.
@@ -146,6 +155,32 @@ fn other_hosts_are_open_to_peers_but_not_to_clients() {
     assert_eq!(genesis.authorities.len(), 3);
     assert_eq!(genesis.consensus, ConsensusMode::Authority);
     assert_eq!(genesis.timing.slot_ms, 2_000);
+}
+
+#[test]
+fn an_export_is_protected_unless_its_network_file_says_otherwise() {
+    let open = "network = { consensus = 'stake', params = { restrict_dev = false, max_missed_slots = 0 } }";
+    for (file, is_restricted, max_missed_slots) in
+        [(None, "true", None), (Some(NETWORK), "true", Some("10")), (Some(open), "false", Some("0"))]
+    {
+        let params = Export::new(file, "").config(0).genesis.params;
+        assert_eq!(params["restrict_dev"].0, is_restricted);
+        assert_eq!(params.get("max_missed_slots").map(|text| text.0.as_str()), max_missed_slots);
+    }
+}
+
+#[test]
+fn the_address_of_a_key_file_needs_no_network() {
+    let home = Home::new();
+    let key = run(&home, "wallet create mine");
+    for name in ["mine", text(&key, "file")] {
+        assert_eq!(run(&home, &format!("wallet show {name}"))["coldkey"], key["account"]);
+    }
+
+    refused(&home, "wallet show no/such/file", "no/such/file");
+    for line in ["wallet show mine --network gone", "wallet show //Bob", "lock show mine"] {
+        refused(&home, line, "no network");
+    }
 }
 
 #[test]
@@ -277,7 +312,8 @@ fn exported_and_new_neurons_earn_and_stake_elects_the_authorities() {
     export.run(1, "subnets register --netuid 7 --key keys/whale.cold --hotkey newcomer");
     let miner =
         ["miner", "--rpc", export.node(1, "rpc"), "-u", "7", "--key", "newcomer", "--method", "two-opt"];
-    let _newcomer = Background::start(&export.home, &miner);
+    let newcomer = Background::start(&export.home, &miner);
+    newcomer.after("only validators on this computer");
 
     until("the validator and both miners earn", || {
         let neurons = export.run(0, "subnets metagraph 7")["neurons"].take();

@@ -161,7 +161,8 @@ pub(crate) fn channel(channel: &proto::Channel, _: &Names) -> String {
     )
 }
 
-pub(crate) fn authorities(answer: &proto::Authorities, names: &Names) -> String {
+/// The chain counts missed slots only if `max_missed_slots` is not 0.
+pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, names: &Names) -> String {
     let mode = if answer.mode == answer.next_mode {
         answer.mode.clone()
     } else {
@@ -182,18 +183,28 @@ pub(crate) fn authorities(answer: &proto::Authorities, names: &Names) -> String 
         _ => "-".into(),
     };
 
+    let missed = |account: &proto::Standing| match max_missed_slots {
+        0 => "-".to_owned(),
+        _ => account.missed_slots.to_string(),
+    };
+
     let table = Table::new(&answer.accounts)
         .address("ACCOUNT", names, |account| &account.account)
         .number("POWER", power)
         .number("ROOT STAKE(τ)", |account| amount(account.stake))
-        .number("MISSED", |account| account.missed_slots)
-        .text("STATUS", standing)
+        .number("MISSED", missed)
+        .text("STATUS", |account| standing(account, answer.height))
         .drop_first(&["MISSED", "ROOT STAKE(τ)"]);
-    format!("{}\n{table}", lines.0)
+
+    let mut text = format!("{}\n{table}", lines.0);
+    if answer.accounts.iter().any(|account| account.jail.is_some()) {
+        text += "\nJail ends only on request: taonet authorities unjail\n";
+    }
+    text
 }
 
 /// The roles of an account among the authorities, and whether it is jailed.
-fn standing(account: &proto::Standing) -> String {
+fn standing(account: &proto::Standing, height: u64) -> String {
     let mut words = Vec::new();
     if account.power > 0 {
         words.push("authority".to_owned());
@@ -205,7 +216,12 @@ fn standing(account: &proto::Standing) -> String {
         words.push("candidate".to_owned());
     }
     if let Some(jail) = &account.jail {
-        words.push(format!("jailed until {} ({})", grouped(jail.until), jail.cause));
+        // A request would be executed in the next block.
+        if height + 1 < jail.until {
+            words.push(format!("jailed until {} ({})", grouped(jail.until), jail.cause));
+        } else {
+            words.push(format!("jailed ({}), may unjail", jail.cause));
+        }
     }
     words.join(", ")
 }

@@ -211,22 +211,20 @@ fn authorities_candidates_and_jailed_accounts() {
         ..proto::Standing::default()
     };
     let jail = proto::Jail { cause: "missed slots".into(), since: 1_200, until: 8_400 };
-    let text = authorities(
-        &proto::Authorities {
-            height: 1_234,
-            mode: "authority".into(),
-            next_mode: "stake".into(),
-            era: 3,
-            first_block: 1_201,
-            last_block: 1_240,
-            accounts: vec![
-                proto::Standing { appointed: true, missed_slots: 2, ..standing(ALICE, 2) },
-                standing(BOB, 1),
-                proto::Standing { appointed: true, jail: Some(jail), ..standing(CAROL, 0) },
-            ],
-        },
-        &names(),
-    );
+    let answer = proto::Authorities {
+        height: 1_234,
+        mode: "authority".into(),
+        next_mode: "stake".into(),
+        era: 3,
+        first_block: 1_201,
+        last_block: 1_240,
+        accounts: vec![
+            proto::Standing { appointed: true, missed_slots: 2, ..standing(ALICE, 2) },
+            standing(BOB, 1),
+            proto::Standing { appointed: true, jail: Some(jail), ..standing(CAROL, 0) },
+        ],
+    };
+    let text = authorities(&answer, 10, &names());
     narrow(&text);
     for line in [
         "authority (changes to stake in the next era)",
@@ -240,6 +238,11 @@ fn authorities_candidates_and_jailed_accounts() {
     }
     let first = text.lines().find(|line| line.contains("66.6 %")).expect("a row");
     assert!(first.ends_with("authority, appointed, candidate"), "{first}");
+
+    let at = |height| authorities(&proto::Authorities { height, ..answer.clone() }, 10, &names());
+    assert!(at(8_398).contains("jailed until 8,400"));
+    assert!(at(8_399).contains("jailed (missed slots), may unjail"), "{}", at(8_399));
+    narrow(&at(8_399));
 }
 
 fn lock() -> proto::Lock {

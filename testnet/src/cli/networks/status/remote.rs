@@ -3,20 +3,37 @@
 use super::verdict;
 use crate::{
     cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table},
-    network::health::node_requests::{in_order, in_time},
+    network::{
+        health::node_requests::{in_order, in_time},
+        remote::export::MAX_MISSED_SLOTS,
+    },
 };
 use serde_json::json;
+use taonet_chain::{
+    ConsensusMode,
+    ledger::{authorities, params},
+};
 use taonet_node::{
-    ApiError, ErrorName,
+    ApiError, Client, ErrorName,
     cli::Global,
-    client::Access,
+    client::{Access, BlockingClient},
     health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
 };
 
 pub(super) fn show(global: &Global) -> CommandResult {
     let output = Output::from(global);
-    let (verdict, snapshot) =
+    let (mut verdict, snapshot) =
         block_on(verdict::settled(async || check_health(global).await, |snapshot| snapshot, output))?;
+
+    let has_absentee = verdict.problems.iter().any(|problem| problem.name == ErrorName::AuthorityAbsent);
+    if has_absentee
+        && global.rpc.iter().find_map(|address| reelects_absentees(global, address).ok()) == Some(true)
+    {
+        verdict.notes.push(format!(
+            "an absent authority is elected again and again, because max_missed_slots is 0. Governance can unseat it \
+             with `taonet hparams set max_missed_slots {MAX_MISSED_SLOTS}`"
+        ));
+    }
 
     // Sorting by length first puts n2 before n10.
     let mut nodes = Vec::from_iter(snapshot.nodes.iter().map(|node| (snapshot.name(&node.account), node)));
@@ -45,6 +62,17 @@ pub(super) fn show(global: &Global) -> CommandResult {
         )
     });
     Ok(failure_if(!verdict.is_healthy()))
+}
+
+/// Whether the network elects its authorities, and lets them miss any number of slots.
+fn reelects_absentees(global: &Global, address: &str) -> Result<bool, ApiError> {
+    let client = BlockingClient::connect(address, &global.access)?;
+    let state = client.state_after(client.ask(Client::status)?.height);
+
+    let reelects = authorities::era(&state).next_mode == ConsensusMode::Stake
+        && params::network(&state).max_missed_slots == 0;
+    state.finish()?;
+    Ok(reelects)
 }
 
 /// Asks one node about itself and its peers.

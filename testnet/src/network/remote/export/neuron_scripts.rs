@@ -6,6 +6,7 @@
 use super::{
     READABLE,
     keyring::{self, Keyring},
+    loopback,
 };
 use crate::network::{plan::invalid, stored::record::NeuronRecord};
 use serde::Serialize;
@@ -42,17 +43,24 @@ pub(super) struct Script<'a> {
     text: String,
 }
 
-/// A script for each neuron that has a program. All use the node at `rpc`.
+/// A script for each neuron that has a program. All use the node at `rpc`. `hosts` are those of all nodes.
 pub(super) fn plan<'a>(
     neurons: &'a [NeuronRecord],
     keyring: &Keyring,
     rpc: &str,
+    hosts: &[String],
 ) -> io::Result<Vec<Script<'a>>> {
     let running = neurons.iter().filter(|neuron| !neuron.is_idle());
-    running.map(|neuron| Ok(Script { neuron, text: text(neuron, neurons, keyring, rpc)? })).collect()
+    running.map(|neuron| Ok(Script { neuron, text: text(neuron, neurons, keyring, rpc, hosts)? })).collect()
 }
 
-fn text(neuron: &NeuronRecord, all: &[NeuronRecord], keyring: &Keyring, rpc: &str) -> io::Result<String> {
+fn text(
+    neuron: &NeuronRecord,
+    all: &[NeuronRecord],
+    keyring: &Keyring,
+    rpc: &str,
+    hosts: &[String],
+) -> io::Result<String> {
     let name = &neuron.name;
     if neuron.sdk == Some(true) {
         return Err(invalid(format!(
@@ -70,6 +78,10 @@ fn text(neuron: &NeuronRecord, all: &[NeuronRecord], keyring: &Keyring, rpc: &st
         format!("export TAONET_NETUID={}", neuron.netuid),
         format!("export TAONET_KEY_FILE=\"$network/{}/{key}\"", keyring::FOLDER),
     ];
+    // TAONET_LISTEN would not do: a host may be a name, or the address of a router that forwards its ports.
+    if !neuron.is_validator() && hosts.iter().any(|host| loopback(host).is_none()) {
+        lines.push(format!("export TAONET_NODE_HOSTS={}", hosts.join(",")));
+    }
     if neuron.questions.is_some() {
         lines.push(format!("export TAONET_QUESTIONS=\"$network/{}\"", questions_file(neuron)));
     }
