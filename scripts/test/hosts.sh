@@ -1,6 +1,7 @@
 #!/bin/sh
-# Runs the commands of docs/book/many-machines.md: a shared network, and plain hosts on a new Python subnet. Each host is
-# a network namespace with a home of its own. It needs `ip`, and root or user namespaces.
+# Runs the commands of docs/book/many-machines.md and own-nodes.md: a shared network, a network that several people run,
+# and plain hosts on a new Python subnet. Each host is a network namespace with a home of its own. It needs `ip`, and
+# root or user namespaces.
 set -eu
 # All hosts and their processes end with this script.
 [ $$ = 1 ] || {
@@ -27,17 +28,23 @@ at() {
     shift
     TAONET_HOME=$host ip netns exec "$host" taonet "$@"
 }
-# Waits until the status of the node at port 9850 of the host $1 matches $2.
-awaits() {
+# Repeats a command until its output matches $1.
+shows() {
+    pattern=$1
+    shift
     for _ in $(seq 900); do
-        at "$1" --json --rpc 127.0.0.1:9850 query status 2>&1 | grep -q "$2" && return
+        "$@" 2>&1 | grep -q -- "$pattern" && return
         sleep 0.2
     done
-    say "$1 never showed $2"
+    say "$* never showed $pattern"
     return 1
 }
-# The page's block of code with the number $1.
-code() { awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' "$repository/docs/book/many-machines.md"; }
+# Waits until the status of the node at port 9850 of the host $1 matches $2.
+awaits() { shows "$2" at "$1" --json --rpc 127.0.0.1:9850 query status; }
+# The block of code with the number $1, on the page $2.
+code() {
+    awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' "$repository/docs/book/${2:-many-machines}.md"
+}
 
 repository=$PWD
 PATH="$(release_folder):$PATH:/usr/sbin"
@@ -105,6 +112,7 @@ printf 'address delete 10.0.0.11/24 dev eth0\naddress add 10.0.0.1/24 dev eth0\n
 wait
 
 say "four hosts find each other through a bootnode, and outlive it"
+# Scripts for 0.7.0 make these edits, so the exported files must go on allowing them.
 taonet --quiet export nodes own --blocks 250ms --hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4,10.0.0.5 >/dev/null 2>&1
 sed -i 's|^peers = .*|bootnodes = ["/ip4/10.0.0.5/tcp/30333"]|' own/n[0-3]/node.toml
 sed -i '/^peers = /d' own/n4/node.toml
@@ -120,6 +128,9 @@ at 10.0.0.4 --rpc 127.0.0.1:9850 wait block "$(echo "$sent" | grep -m1 '"height"
 at 10.0.0.4 --json --rpc 127.0.0.1:9850 wallet balance //Zed | grep -q '"balance": 1000000000'
 for number in 1 2 3 4; do kill "$(cat 10.0.0.$number.pid)"; done
 wait
+
+# shellcheck source=scripts/test/hosts-community.sh
+. "$repository/scripts/test/hosts-community.sh"
 
 page=$(code 5 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
 eval "$page"
