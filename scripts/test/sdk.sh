@@ -88,6 +88,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
         run sdk-11 test_timelocks.py
+        run sdk-11 test_old_blocks.py -k kept_epoch
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
             test_calls.py test_fork_check.py test_dumps.py test_own_process.py
         run sdk-11 test_reverts.py test_unlike_the_template.py

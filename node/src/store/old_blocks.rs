@@ -12,8 +12,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_chain::{Event, event::EventKind};
 
 /// The events with which the chain settles root dividends by itself. Nearly every block may have one.
-pub(crate) const ROUTINE_EVENTS: [u8; 2] =
-    [EventKind::RootClaimed.number(), EventKind::BasketDeposited.number()];
+#[doc(hidden)]
+pub const ROUTINE_EVENTS: [u8; 2] = [EventKind::RootClaimed.number(), EventKind::BasketDeposited.number()];
 
 /// The number of an event's kind, which is the first byte of its encoding.
 pub(crate) fn number_of(event: &Event) -> u8 {
@@ -64,6 +64,11 @@ impl View<'_> {
     /// The height from which the node has all blocks that are not empty.
     pub(crate) fn complete_from(&self) -> Result<u64, Error> {
         Ok(self.kept()?.old_blocks_from)
+    }
+
+    /// The newest block that may have been deleted; `None` if the node has all blocks after the height `genesis`.
+    pub(crate) fn last_deleted(&self, genesis: u64) -> Result<Option<u64>, Error> {
+        Ok(self.kept()?.blocks_from.checked_sub(1).filter(|last| *last > genesis))
     }
 
     fn key_from(&self, column: Column, from: &[u8]) -> Result<Option<Vec<u8>>, Error> {

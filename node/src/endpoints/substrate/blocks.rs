@@ -5,7 +5,7 @@
 //!
 //! `At::value` asks the runtime for the value of a key, with two special cases. A key that the runtime names in
 //! `earlier_block` is read from that earlier state. For `System.Events`, the block is executed again on its parent's
-//! state, to find the movements of TAO that the receipts do not show.
+//! state, to find the movements of TAO that the receipts do not show. Without that state, the read fails.
 
 use super::{BlockState, Runtime, hex_text};
 use crate::{
@@ -20,13 +20,17 @@ use std::{
     ops::Deref,
 };
 use taonet_chain::{
-    Code, Hash,
+    Block, Code, Hash, Network,
     execute::movements,
     extrinsic::{Form, header::SubstrateHeader},
+    state::{StateRead, movements::Movement},
 };
 
 /// The maximum number of blocks that are reported in one go. The client's requests wait during that time.
 pub(super) const MAX_REPORTED: u64 = 64;
+
+/// On how many earlier branches the evidence in a block is tried.
+const MAX_EARLIER_BRANCHES: usize = 1_024;
 
 /// The height of the block that has this hash, or of the last block if no hash is given. Returns `None` if this node
 /// has no such block.
@@ -144,10 +148,12 @@ pub(super) fn with_state<T>(
     let (hash, timestamp_ms) = match height {
         _ if is_genesis => (context.genesis_hash, context.genesis.timestamp_ms),
         _ if height == head.height => (head.id, head.timestamp_ms),
-        _ => match view.block(height)? {
-            Some(committed) => (committed.block.header.id(), committed.block.header.timestamp_ms),
-            None => Default::default(),
-        },
+        _ => {
+            let missing =
+                || ApiError::not_found(format!("block {height} is no longer kept"), "Ask for a later one.");
+            let header = view.block(height)?.ok_or_else(missing)?.block.header;
+            (header.id(), header.timestamp_ms)
+        }
     };
 
     // The three callbacks below are called through the runtime, and can only return an `Option`. So they leave
@@ -167,13 +173,11 @@ pub(super) fn with_state<T>(
             return None;
         }
 
-        // It is not an error if the parent's state is no longer kept: `At::value` then asks `Runtime::value`.
-        let fail = |error: ApiError| failure.set(Some(error).filter(|error| error.code != Code::NotFound));
-        let parent = height.checked_sub(1)?;
+        let fail = |error: ApiError| failure.set(Some(error));
         let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
-        let before = state_at(view, parent).map_err(fail).ok()?;
+        let before = state_at(view, height.checked_sub(1)?).map_err(fail).ok()?;
 
-        let movements = movements(&context.network(), &before, &committed.block).ok()?;
+        let movements = replay(context.network(), &before, &committed.block).map_err(fail).ok()?;
         runtime.events(at, &before, &movements)
     };
 
@@ -196,6 +200,26 @@ pub(super) fn with_state<T>(
 
     let answer = read(&At { state: BlockState { ..state }, events: &events, earlier: &earlier });
     failure.take().map_or(Ok(answer), Err)
+}
+
+/// Executes a block again, and returns its movements of TAO.
+fn replay(network: Network, before: &dyn StateRead, block: &Block) -> Result<Vec<Movement>, ApiError> {
+    let mut result = movements(&network, before, block);
+
+    // Evidence is valid only on the branch on which its block was made, and reverts may have followed.
+    for branch in (0..network.branch).rev().take(MAX_EARLIER_BRANCHES) {
+        if !matches!(result, Err(taonet_chain::Error::Evidence(_))) {
+            break;
+        }
+        result = movements(&Network { branch, ..network }, before, block);
+    }
+
+    result.map_err(|cause| {
+        let height = block.header.height;
+        let sentence =
+            format!("block {height} cannot be executed again to find its movements of TAO: {cause}");
+        ApiError::invalid(sentence, &format!("`taonet query block {height}` shows its other events."))
+    })
 }
 
 /// Rewords the error for a missing state, because it is an earlier state than the one that the client asked for.

@@ -146,7 +146,7 @@ pub trait Runtime: Sync {
     }
 
     /// The value of `System.Events`, given the state before the block and the block's movements of TAO. The
-    /// endpoint asks [`Runtime::value`] instead if this is `None`, or if that state is no longer kept.
+    /// endpoint asks [`Runtime::value`] instead if this is `None`.
     fn events(
         &self,
         _at: &BlockState<'_>,

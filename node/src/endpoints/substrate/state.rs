@@ -5,9 +5,9 @@
 //! computes the answer from that state. A nested `Answer` has the failure to read the state outside, and the
 //! closure's own result inside, except for that of `changes_at`.
 //!
-//! The version and the metadata are the same after every block. So their methods only check that the requested
-//! block's state is kept, and then read the last one, which is cheaper. `with_version` raises the version if a
-//! simulated upgrade applies at the requested height, and otherwise returns the bytes unchanged.
+//! The version and the metadata are the same after every block. So their methods read the last state, and
+//! also answer for a block that is no longer kept. `with_version` raises the version if a simulated upgrade applies at
+//! the requested height, and otherwise returns the bytes unchanged.
 
 use super::{
     Endpoint, Runtime,
@@ -80,10 +80,10 @@ impl Endpoint {
         // Most arms only build a future that reads the state. It is awaited once, at the end.
         let answer = match params.method {
             "state_getRuntimeVersion" => {
-                return self.runtime_version(self.require_state(params.block(0)?).await?).await;
+                return self.runtime_version(self.runtime_height(params.block(0)?).await?).await;
             }
             "state_getMetadata" => {
-                let height = self.require_state(params.block(0)?).await?;
+                let height = self.runtime_height(params.block(0)?).await?;
                 // Encoding this long answer must not block tokio's threads, which serve all clients.
                 self.at(None, move |at| {
                     let metadata = runtime.metadata_at(at, 14).unwrap_or_default();
@@ -93,13 +93,20 @@ impl Endpoint {
             "state_call" => {
                 let name = params.required(0, "text", Value::as_str)?.to_owned();
                 let arguments = params.bytes(1)?;
-                self.at(params.block(2)?, move |at| match runtime.call(at, &name, &arguments) {
-                    Ok(result) if faults::has_version(&name) => {
-                        Ok(hex_text(&endpoint.with_version(at, at.height, result)?).into())
-                    }
-                    Ok(result) => Ok(hex_text(&result).into()),
-                    Err(error) => Err(errors::failed_call(&name, &error)),
-                })
+                let block = params.block(2)?;
+                let has_version = faults::has_version(&name);
+                let call = move |at: &At<'_>| {
+                    runtime.call(at, &name, &arguments).map_err(|error| errors::failed_call(&name, &error))
+                };
+
+                if has_version {
+                    let height = self.runtime_height(block).await?;
+                    self.at(None, move |at| {
+                        Ok(hex_text(&endpoint.with_version(at, height, call(at)?)?).into())
+                    })
+                } else {
+                    self.at(block, move |at| Ok(hex_text(&call(at)?).into()))
+                }
             }
             method @ ("state_getStorage" | "state_getStorageHash" | "state_getStorageSize") => {
                 let show: fn(Vec<u8>) -> Value = match method {
@@ -254,6 +261,24 @@ impl Endpoint {
             Code::NotFound => Err(self.discarded(view, height)?),
             _ => Err(error.into()),
         })
+    }
+
+    /// The height for which the version and the metadata of a block are given.
+    ///
+    /// Before the SDKs read a block, they ask for the runtime of its parent. The parent of an old epoch is usually
+    /// deleted, and its hash forgotten. So once blocks have been deleted, an unknown hash counts as one of them.
+    async fn runtime_height(self: &Arc<Self>, block: Option<Hash>) -> Answer<u64> {
+        let endpoint = Arc::clone(self);
+        let find = move |view: &View<'_>| {
+            let context = &endpoint.context;
+            if blocks::height(view, context, block)?.is_none()
+                && let Some(height) = view.last_deleted(context.genesis.height)?
+            {
+                return Ok(height);
+            }
+            endpoint.height(view, block)
+        };
+        self.read(move |view| Ok(find(view))).await?
     }
 
     /// The height of a block whose state is kept.
