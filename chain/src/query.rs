@@ -8,6 +8,8 @@
 mod keys;
 pub(crate) mod mined;
 mod network;
+#[doc(hidden)]
+pub mod payout;
 mod subnets;
 
 pub use crate::calls::{least_stake, lock_cost};

@@ -183,6 +183,11 @@ pub fn stakers(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<(A
     shares.map(|((_, _, coldkey), share)| (coldkey, pool.value_of(share))).collect()
 }
 
+/// Whether this coldkey only holds the stakes of baskets.
+pub(crate) fn is_of_basket(coldkey: &AccountId) -> bool {
+    *coldkey == baskets::ESCROW
+}
+
 /// All stakes of a subnet by `(hotkey, coldkey)`, ascending.
 #[doc(hidden)]
 pub fn of_subnet(state: &dyn StateRead, netuid: u16) -> Vec<((AccountId, AccountId), Alpha)> {

@@ -8,6 +8,7 @@ use crate::{
     ledger::{claims::Claimed, subnets::Pending},
     state::StateRead,
 };
+use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     emission::{
@@ -62,7 +63,7 @@ pub enum StepEvent {
 }
 
 /// The kind of a payment of alpha.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 #[allow(missing_docs)]
 pub enum Payment {
     /// The subnet owner's cut, paid as stake with the owner's hotkey.

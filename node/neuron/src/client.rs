@@ -15,12 +15,15 @@
 //! code without an async runtime, and `light` verifies answers.
 
 mod blocking;
+#[doc(hidden)]
+pub mod history;
 mod light;
 mod pages;
 mod parameters;
 #[doc(hidden)]
 pub mod recovery;
 mod signer;
+mod unary;
 
 pub use blocking::{BlockingClient, PastState};
 pub use light::{LightClient, VerifiedValue};
@@ -42,7 +45,7 @@ use std::{
     collections::BTreeMap,
     fmt::{self, Display},
     net::IpAddr,
-    ops::Range,
+    ops::{Range, RangeInclusive},
     path::PathBuf,
     time::Duration,
 };
@@ -315,11 +318,22 @@ impl Client {
     ///
     /// Returns the height of the oldest stored block, and each event with its height.
     pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
-        let mut last_height = last;
+        self.events_in(1..=last, numbers).await
+    }
+
+    /// Like [`Client::past_events`], for a range of blocks. The returned height is not before that range.
+    #[doc(hidden)]
+    pub async fn events_in(
+        &self,
+        blocks: RangeInclusive<u64>,
+        numbers: &[u8],
+    ) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
+        let first = (*blocks.start()).max(1);
+        let mut last_height = *blocks.end();
         let mut events = Vec::new();
 
         // The node answers in pages, from the newest block backwards.
-        while last_height > 0 {
+        while last_height >= first {
             let request = proto::ListRawEventsRequest { last_height, numbers: numbers.to_vec() };
             let page = self.chain().list_raw_events(request).await?.into_inner();
             // No older block is stored.
@@ -330,8 +344,9 @@ impl Client {
             last_height = page.first_height.saturating_sub(1);
         }
 
+        events.retain(|(height, _): &(u64, Event)| *height >= first);
         events.reverse();
-        Ok((last_height.saturating_add(1), events))
+        Ok((last_height.saturating_add(1).max(first), events))
     }
 
     /// The raw entries with these keys, after a block. An empty end stands for the end of the state.

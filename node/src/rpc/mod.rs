@@ -23,7 +23,7 @@ mod chain;
 mod context;
 pub(crate) mod convert;
 mod development;
-
+mod epochs;
 mod history;
 mod network_check;
 pub(crate) mod recovery;
@@ -149,6 +149,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
     let resume = recovery::route(Arc::clone(&service.context), MAX_REQUEST_BYTES);
+    let epochs = epochs::routes(&service);
     let chain = ChainServer::new(service.clone())
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(MAX_ANSWER_BYTES);
@@ -168,7 +169,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         Err(error) => tracing::warn!("gRPC reflection is not available: {error}"),
     }
 
-    let grpc = grpc.into_axum_router().route(RESUME_PATH, resume);
+    let grpc = grpc.into_axum_router().route(RESUME_PATH, resume).merge(epochs);
     grpc.layer(map_response(with_detail)).merge(monitoring).route("/", root)
 }
 

@@ -213,10 +213,14 @@ pub(super) fn metagraph(
     request: &proto::GetMetagraphRequest,
 ) -> Answer<proto::Metagraph> {
     let netuid = convert::netuid(request.netuid)?;
-    let mut neurons: Vec<proto::Neuron> =
-        query::metagraph(state, netuid).ok_or(CallError::SubnetNotExists)?.to_proto();
+    Ok(metagraph_after(state, state.height, netuid).ok_or(CallError::SubnetNotExists)?)
+}
 
-    let subnet = subnet(state, &proto::GetSubnetRequest { netuid: request.netuid })?;
+/// The metagraph in `state`, which is the state after the block at `height`; `None` if the subnet does not exist.
+pub(super) fn metagraph_after(state: &dyn StateRead, height: u64, netuid: u16) -> Option<proto::Metagraph> {
+    let mut neurons: Vec<proto::Neuron> = query::metagraph(state, netuid)?.to_proto();
+
+    let subnet = subnet_message(height, &query::subnet(state, netuid)?);
     if subnet.mechanism_split.len() > 1 {
         for index in epochs::indices(state, netuid) {
             for (neuron, incentive) in neurons.iter_mut().zip(epochs::incentive(state, index)) {
@@ -225,7 +229,7 @@ pub(super) fn metagraph(
         }
     }
 
-    Ok(proto::Metagraph { subnet: Some(subnet), neurons })
+    Some(proto::Metagraph { subnet: Some(subnet), neurons })
 }
 
 /// The weights in one mechanism: the row of the requested UID, or all non-empty rows if no UID is given.

@@ -12,8 +12,14 @@ use std::net::Ipv4Addr;
 use taonet_chain::Code;
 
 /// The services and methods of the package `taonet.v1` that every client may use. All others are for the owner only.
-const FOR_ALL: [&str; 5] =
-    ["Chain/", "Calls/ListCalls", "Development/GetControl", "Development/ListCheckpoints", "Links/GetLinks"];
+const FOR_ALL: [&str; 6] = [
+    "Chain/",
+    "History/",
+    "Calls/ListCalls",
+    "Development/GetControl",
+    "Development/ListCheckpoints",
+    "Links/GetLinks",
+];
 
 /// The middleware that refuses the owner's methods.
 pub(super) async fn check(request: Request, next: Next) -> Response {

@@ -30,6 +30,7 @@
 //! group. `snapshot.rs`, `revert.rs` and `old_chains.rs` add further methods to `RocksStore`. Whatever replaces the
 //! state must also reset what this struct keeps in memory: `head`, `cache`, `next` and `votes`.
 
+mod bounds;
 mod cache;
 mod checkpoint;
 mod columns;
@@ -54,15 +55,19 @@ mod versions;
 #[cfg(test)]
 pub(crate) mod tests;
 
+#[doc(hidden)]
+pub use bounds::bounds_of;
 pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_valid_name};
 #[doc(hidden)]
 pub use columns::Syncs;
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
-pub(crate) use old_blocks::{ROUTINE_EVENTS, number_of};
+#[doc(hidden)]
+pub use old_blocks::ROUTINE_EVENTS;
+pub(crate) use old_blocks::number_of;
 pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
-pub(crate) use past::StateAt;
+pub(crate) use past::{PastCache, StateAt};
 pub use reader::{Entry, Reader, View};
 pub(crate) use revert::{Difference, Revert};
 pub use saved::Saved;

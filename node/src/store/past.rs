@@ -4,6 +4,10 @@
 //! key, it is the current value. The changes of recent blocks are in the index of the undo records (`undo.rs`), and
 //! those of older ones in the column `epoch-states` (`prune.rs`).
 
+mod cache;
+
+pub(crate) use cache::PastCache;
+
 use super::{
     View,
     columns::{Column, state_mark},
@@ -46,7 +50,11 @@ struct LaterChanges<'v> {
 
 enum Since {
     Unchanged,
-    ChangedFrom(Option<Vec<u8>>),
+    /// The key had the value `from` in the states before the block `at`.
+    Changed {
+        from: Option<Vec<u8>>,
+        at: u64,
+    },
 }
 
 impl View<'_> {
@@ -88,11 +96,11 @@ impl LaterChanges<'_> {
         if let Some(epoch_states) = &mut self.epoch_states
             && let Some(change) = epoch_states.change_after(key, self.height)?
         {
-            return Ok(Since::ChangedFrom(change.payload));
+            return Ok(Since::Changed { from: change.payload, at: change.height });
         }
 
         match self.undo_index.change_after(key, self.undo_after)? {
-            Some(change) => self.old_value(&change).map(Since::ChangedFrom),
+            Some(change) => Ok(Since::Changed { from: self.old_value(&change)?, at: change.height }),
             None => Ok(Since::Unchanged),
         }
     }
@@ -116,11 +124,15 @@ impl LaterChanges<'_> {
     }
 
     /// The first key from `from` on that any block is known to have changed, if it begins with `prefix`.
-    fn first(&mut self, prefix: &[u8], from: &[u8]) -> Result<Option<(Vec<u8>, Since)>, Error> {
+    fn first_key(&mut self, prefix: &[u8], from: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         let recent = self.undo_index.key_from(from)?;
         let old = self.epoch_states.as_mut().map(|cursor| cursor.key_from(from)).transpose()?.flatten();
+        Ok(recent.into_iter().chain(old).min().filter(|key| key.starts_with(prefix)))
+    }
 
-        let key = recent.into_iter().chain(old).min().filter(|key| key.starts_with(prefix));
+    /// That key, and what has become of it.
+    fn first(&mut self, prefix: &[u8], from: &[u8]) -> Result<Option<(Vec<u8>, Since)>, Error> {
+        let key = self.first_key(prefix, from)?;
         key.map(|key| self.of(&key).map(|since| (key, since))).transpose()
     }
 }
@@ -131,7 +143,7 @@ impl StateRead for StateAt<'_> {
 
         match later.borrow_mut().of(key).map_err(|error| self.view.remember_failure(error)).ok()? {
             Since::Unchanged => self.view.get(key),
-            Since::ChangedFrom(value) => value,
+            Since::Changed { from, .. } => from,
         }
     }
 
@@ -156,7 +168,7 @@ impl StateRead for StateAt<'_> {
                 let comes_first =
                     |(key, _): &(Vec<u8>, Since)| current.peek().is_none_or(|(other, _)| key <= other);
                 let Some((key, since)) = changes.next_if(comes_first) else { return current.next() };
-                let Since::ChangedFrom(value) = since else { continue };
+                let Since::Changed { from: value, .. } = since else { continue };
 
                 current.next_if(|(other, _)| *other == key);
                 if let Some(value) = value {

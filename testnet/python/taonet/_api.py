@@ -246,19 +246,16 @@ class AnyNetwork(ABC):
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
         """The events from block `since` onwards, optionally only those with this name. An unknown name warns."""
-        answer = self._pipe.ask("get.events", name=name, since=since)
-        if answer["warning"]:
-            warnings.warn(answer["warning"], stacklevel=2)
-        return [Event(**row) for row in answer["events"]]
+        return [Event(**row) for row in self._past("get.events", name=name, since=since)]
 
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps about a day."""
         netuid = self._netuid(netuid)
-        return [EpochRow(**row) for row in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)]
+        return [EpochRow(**row) for row in self._past("get.history", netuid=netuid, epochs=epochs)]
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
         """The rewards of the last epochs, oldest first. Those marked `received` add up to the growth in total stake."""
-        return [Payment(**row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
+        return [Payment(**row) for row in self._past("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:
         """What each coldkey has paid and earned, by name. After a day or so, a `Network` needs `--archive`."""
@@ -343,6 +340,13 @@ class AnyNetwork(ABC):
         self._register(owner, record["hotkey"], netuid)
         self._neurons.setdefault(name, record | {"netuid": netuid})
         return self.metagraph(netuid)[record["hotkey"]]
+
+    def _past(self, request: str, /, **arguments: object) -> Any:
+        """The rows of an answer about the past. Warns the caller of the public method if some are missing."""
+        answer = self._pipe.ask(request, **arguments)
+        if answer["warning"]:
+            warnings.warn(answer["warning"], stacklevel=3)
+        return answer["rows"]
 
     def _wait_for(self, what: str, timeout: float) -> Wait:
         return Wait(timeout, what)

@@ -19,6 +19,7 @@ pub(super) mod command_lines;
 mod function_neurons;
 mod neuron_details;
 mod node;
+mod past;
 mod profit_and_loss;
 mod programs;
 mod reads;

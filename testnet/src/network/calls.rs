@@ -4,12 +4,15 @@
 //! JSON, so the names of their fields are public. Calls are listed oldest first.
 //!
 //! Rules:
-//! 1. The calls in blocks come from the node with the longest chain. A refused call is known only to the node that
-//!    refused it, so all nodes are asked for the calls outside blocks.
+//! 1. The calls in blocks come from the node with the longest chain and history. A refused call is known only to the
+//!    node that refused it, so all nodes are asked for the calls outside blocks.
 //! 2. Each node has its own mempool, so one may have dropped a transaction that another still has. The transaction is
 //!    listed once: in its block, or else with the first cause for which it was dropped, or else as waiting.
 
-use super::{record::NetworkRecord, stored::accounts::stored_name};
+use super::{
+    record::{NetworkRecord, NodeRecord},
+    stored::accounts::stored_name,
+};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use std::{collections::BTreeMap, fmt, path::Path};
@@ -83,6 +86,13 @@ pub(crate) fn name_signers(dir: &Path) {
     });
 }
 
+/// What one node has answered, for each account.
+struct NodeAnswers<'a> {
+    node: &'a NodeRecord,
+    client: Client,
+    answers: Vec<AccountCalls>,
+}
+
 impl Wanted {
     /// Asks all nodes of a network, and merges their answers.
     pub(crate) async fn in_network(&self, record: &NetworkRecord) -> Result<Calls, ApiError> {
@@ -95,7 +105,7 @@ impl Wanted {
         let mut error = ApiError::stopping();
         for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
-                Ok(answer) => nodes.push(answer),
+                Ok((client, answers)) => nodes.push(NodeAnswers { node, client, answers }),
                 Err(cause) => {
                     unreachable.push(node.name.clone());
                     error = cause;
@@ -103,13 +113,15 @@ impl Wanted {
             }
         }
 
-        // Ask the node with the longest chain again, now including its blocks. `rev` makes the first node win a tie.
-        let height =
-            |(_, answers): &&mut (Client, Vec<AccountCalls>)| answers.first().map(|answer| answer.height);
-        let (client, answers) = nodes.iter_mut().rev().max_by_key(height).ok_or(error)?;
-        *answers = self.ask(client, false).await?;
+        // One node is asked again, now including its blocks. `rev` makes the first node win a tie.
+        let highest = nodes.iter().rev().max_by_key(|own| own.answers.first().map(|answer| answer.height));
+        let chosen = record.node_for_history(highest.ok_or(error)?.node).await;
+        let again = match nodes.iter().position(|own| own.node.name == chosen.name) {
+            Some(index) => self.ask(&nodes.remove(index).client, false).await?,
+            None => self.ask(&chosen.connect().await?, false).await?,
+        };
 
-        let merged = self.merge(nodes.into_iter().flat_map(|(_, answers)| answers));
+        let merged = self.merge(again.into_iter().chain(nodes.into_iter().flat_map(|own| own.answers)));
         Ok(Calls { unreachable, ..merged })
     }
 

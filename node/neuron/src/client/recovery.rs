@@ -3,8 +3,6 @@
 use super::Client;
 use crate::ApiError;
 use taonet_chain::Hash;
-use tonic::{Status, client::Grpc, codegen::http::uri::PathAndQuery};
-use tonic_prost::ProstCodec;
 
 pub const RESUME_PATH: &str = "/taonet.v1.Recovery/Resume";
 
@@ -42,13 +40,7 @@ impl Client {
     /// Without a branch, the node only checks the request.
     async fn send_resume(&self, height: u64, hash: Hash, branch: Option<u32>) -> Result<u32, ApiError> {
         let request = ResumeRequest { hash: hash.to_string(), height, branch };
-        let path = PathAndQuery::from_static(RESUME_PATH);
-
-        let mut grpc = Grpc::new(self.connection());
-        grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
-
-        let codec = ProstCodec::<ResumeRequest, ResumeReply>::default();
-        let reply = grpc.unary(self.request(request), path, codec).await?;
-        Ok(reply.into_inner().latest_branch)
+        let reply: ResumeReply = self.unary(RESUME_PATH, request).await?;
+        Ok(reply.latest_branch)
     }
 }

@@ -3,7 +3,7 @@
 use crate::{
     Error,
     store::{
-        BLOCKS_PER_UNDO, CheckpointInfo, Checkpoints, History, Revert, RocksStore, Saved, View,
+        BLOCKS_PER_UNDO, CheckpointInfo, Checkpoints, History, PastCache, Revert, RocksStore, Saved, View,
         columns::{Column, FORMAT_4, meta},
         prune::ByteLimits,
         tests::{Fixture, chunks, copy, take_snapshot, wal},
@@ -202,6 +202,7 @@ impl World {
 
         let mut replayed = self.genesis.clone();
         let mut readable = 0;
+        let cache = PastCache::default();
         for height in 0..=last {
             if height > 0 {
                 replayed.apply(&self.model.blocks[height as usize - 1].1.changes);
@@ -217,6 +218,7 @@ impl World {
 
             let key = self.random.key();
             assert_eq!(state.get(&key), replayed.get(&key), "{key:?} at {height} of {last}");
+            assert!(cache.over(&state).scan(&key).eq(replayed.scan(&key)), "{key:?} at {height} of {last}");
             if self.random.below(last + 1) < samples {
                 assert!(state.scan(&[]).eq(replayed.scan(&[])), "state {height} of {last}");
                 assert!(state.scan(&key).eq(replayed.scan(&key)));

@@ -66,6 +66,8 @@ pub(crate) struct ChainCommand {
     pub(crate) action: Action,
     /// Whether the command takes `--block`.
     reads_state: bool,
+    /// Whether it may need old blocks or states even without `--block`.
+    reads_history: bool,
     needs_ed25519: bool,
     offline_answer: Option<OfflineAnswer>,
 }
@@ -105,6 +107,7 @@ impl ChainCommand {
             about: "",
             arguments,
             reads_state: matches!(action, Action::Query(_)),
+            reads_history: false,
             needs_ed25519: false,
             offline_answer: None,
             action,
@@ -125,6 +128,11 @@ impl ChainCommand {
     /// Sets what a query prints if the user names no network, and none is found.
     pub(crate) fn without_network(self, answer: OfflineAnswer) -> ChainCommand {
         ChainCommand { offline_answer: Some(answer), ..self }
+    }
+
+    /// Sends the query to the node with the longest history.
+    pub(crate) fn reading_history(self) -> ChainCommand {
+        ChainCommand { reads_history: true, ..self }
     }
 
     /// Resolves the signer's name to its ed25519 key. `taonet ask` opens payment channels with that key.
@@ -206,7 +214,12 @@ impl ChainCommand {
                 return run(output, matches, names);
             }
 
-            let endpoint = lookup::endpoint(global);
+            let block = if self.reads_state { read::<BlockOption>(matches)?.after_block } else { None };
+            let endpoint = if self.reads_history || block.is_some() {
+                lookup::history_endpoint(global).await
+            } else {
+                lookup::endpoint(global)
+            };
             if endpoint.is_err()
                 && global.network.is_none()
                 && let Some(answer) = self.offline_answer
@@ -216,9 +229,7 @@ impl ChainCommand {
             }
 
             let mut client = endpoint?.connect().await?;
-            if self.reads_state
-                && let Some(height) = read::<BlockOption>(matches)?.after_block
-            {
+            if let Some(height) = block {
                 client = client.at(height);
             }
 

@@ -4,6 +4,11 @@ use crate::cli::output::printable;
 use taonet_chain::{event::EventKind, params::Param};
 use taonet_simulator::scenario::file::nearest;
 
+/// The kind of the events that may have this name. Only `ParamSet` appears under other names than its own.
+pub(crate) fn kind(name: &str) -> EventKind {
+    EventKind::ALL.iter().copied().find(|kind| kind.name() == name).unwrap_or(EventKind::ParamSet)
+}
+
 /// A warning if no event has this name. It is not an error, because a node of a later release may have more events.
 pub(crate) fn warning(name: &str) -> Option<String> {
     // `ParamSet` appears under a name of its own for each parameter.

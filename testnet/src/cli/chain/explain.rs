@@ -311,7 +311,7 @@ impl Node {
     /// Connects to the node, and warns if its version differs from the version of this program.
     fn connect(names: &Names, block: Option<u64>) -> Result<Node, CliError> {
         let global = names.global();
-        let client = lookup::endpoint(global)?.connect_blocking()?;
+        let client = lookup::history_client(global)?;
         let output = Output::from(global);
 
         let status = client.ask(Client::status)?;

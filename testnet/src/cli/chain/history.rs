@@ -204,10 +204,7 @@ async fn received_and_withheld(
     block: u64,
     hotkey: Option<&str>,
 ) -> Result<Row, ApiError> {
-    // The payments are computed from the state before the epoch's block. `None` means that no epoch runs in it.
-    let payout =
-        session.read_at(Some(block - 1), move |state, height| Payout::of_next_block(state, height, netuid));
-    let payout = payout.await?.unwrap_or_default();
+    let payout = payout(session, netuid, block).await?;
 
     let is_chosen = |account: &&AccountId| hotkey.is_none_or(|hotkey| account.to_string() == hotkey);
     let sum = |counts: fn(Payment) -> bool| {
@@ -215,6 +212,19 @@ async fn received_and_withheld(
         Cell::Amount(accounts.map(|account| payout.sum(*account, counts)).sum(), 'α')
     };
     Ok(vec![("received", sum(is_received)), ("withheld", sum(is_withheld))])
+}
+
+/// What the epoch in `block` has paid.
+async fn payout(session: &Session, netuid: u16, block: u64) -> Result<Payout, ApiError> {
+    let mut epochs = session.client.read_epochs(netuid, &[block]).await?.unwrap_or_default();
+    if let Some(epoch) = epochs.pop().flatten() {
+        return Ok(epoch.payout);
+    }
+
+    // A node of an earlier release only gives the state from which the payments are computed.
+    let payout =
+        session.read_at(Some(block - 1), move |state, height| Payout::of_next_block(state, height, netuid));
+    Ok(payout.await?.unwrap_or_default())
 }
 
 fn json_object(row: &Row) -> Map<String, Value> {

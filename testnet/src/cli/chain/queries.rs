@@ -57,11 +57,21 @@ fn about_the_chain() -> Vec<ChainCommand> {
         })
         .about("Print the genesis file")
         .without_block(),
-        stream("block", block).about("Show a block with its transactions and events").without_block(),
-        stream("transaction|tx", transaction).about("Show an executed transaction").without_block(),
-        stream("events", events).about("Stream events, block by block, until Ctrl-C").without_block(),
+        stream("block", block)
+            .about("Show a block with its transactions and events")
+            .reading_history()
+            .without_block(),
+        stream("transaction|tx", transaction)
+            .about("Show an executed transaction")
+            .reading_history()
+            .without_block(),
+        stream("events", events)
+            .about("Stream events, block by block, until Ctrl-C")
+            .reading_history()
+            .without_block(),
         stream("proof", prove)
             .about("Read a state value and verify it against the authorities' signatures")
+            .reading_history()
             .without_block(),
         query("economy", screens::economy, economy)
             .about("Show the issuance, the block emission and the cost of a new subnet"),
@@ -145,10 +155,12 @@ fn about_subnets() -> Vec<ChainCommand> {
                 "List an account's calls and their outcomes: executed, failed, refused, dropped or revealed",
             )
             .also("calls")
+            .reading_history()
             .without_block(),
         stream("history", history::show)
             .about("Show a subnet's or neuron's history, with one row per epoch, as a table or as CSV")
-            .also("history, subnets history"),
+            .also("history, subnets history")
+            .reading_history(),
         query_part("alpha-price", screens::price, price_json, subnet)
             .about("Show a subnet's alpha price")
             .also("subnets price"),

@@ -10,7 +10,7 @@
 
 use super::{last_started, questions};
 use crate::{
-    cli::output::{CliError, EXIT_USAGE, remark},
+    cli::output::{CliError, EXIT_USAGE, block_on, remark},
     network::{
         Options,
         endpoint::Endpoint,
@@ -30,7 +30,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, files};
+use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, client::BlockingClient, files};
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
@@ -131,6 +131,27 @@ pub(crate) fn endpoint(global: &Global) -> Result<Endpoint, ApiError> {
             Ok(at(&answering_node(&record)?.rpc, NetworkId::of(&record.dir)))
         }
     }
+}
+
+/// Like [`endpoint`], for a question about the past. Among a network's nodes, the one with the longest history wins.
+pub(crate) async fn history_endpoint(global: &Global) -> Result<Endpoint, ApiError> {
+    if typed_address(global).is_some() {
+        return endpoint(global);
+    }
+
+    let record = find(global.network.as_deref())?;
+    let node = record.node_for_history(answering_node(&record)?).await;
+    Ok(Endpoint {
+        address: node.rpc.clone(),
+        access: global.access.clone(),
+        network: NetworkId::of(&record.dir),
+    })
+}
+
+/// Connects to the [`history_endpoint`], outside an async task.
+pub(crate) fn history_client(global: &Global) -> Result<BlockingClient, ApiError> {
+    let endpoint = block_on(async { Ok(history_endpoint(global).await?) });
+    endpoint.map_err(|error| error.error)?.connect_blocking()
 }
 
 /// The network's first node that can answer.

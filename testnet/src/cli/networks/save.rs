@@ -34,6 +34,10 @@ impl Save {
                 .warn(for_stderr("warning: ", &format!("in this file, {sentence}. {remedy}")).trim_end());
         }
 
+        if let Some(warning) = &written.missing_history {
+            Output::from(global).warn(for_stderr("warning: ", warning).trim_end());
+        }
+
         let file = self.file.to_string_lossy();
         let mut value = json!(written);
         value["id"] = json!(record.id);

@@ -89,10 +89,11 @@ pub(super) struct Stake {
     pub(super) note: &'static str,
 }
 
+/// An answer about the past.
 #[derive(Serialize)]
-pub(super) struct Events {
-    pub(super) events: Vec<Event>,
-    /// Set if the request names an event that does not exist.
+pub(super) struct Rows<T> {
+    pub(super) rows: Vec<T>,
+    /// Set if rows are missing, or if the request names an event that does not exist.
     pub(super) warning: Option<String>,
 }
 

@@ -14,9 +14,8 @@
 
 use super::{
     answers::{Answer, encode},
-    neuron_details,
-    profit_and_loss::Results,
-    reads::{Chain, Get, Metagraph, OfState, advice, participant},
+    neuron_details, past,
+    reads::{Chain, Get, Metagraph, OfState, Span, advice, participant},
     report,
 };
 use crate::cli::{
@@ -32,9 +31,9 @@ use crate::cli::{
 };
 use clap::ArgMatches;
 use std::{rc::Rc, time::Duration};
-use taonet_chain::{Code, Event, Genesis, Hash};
+use taonet_chain::{Code, Event, Hash, event::EventKind};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto};
-use taonet_simulator::explain::{Record, payout::Payout, whole};
+use taonet_simulator::explain::{payout::Payout, whole};
 use tokio::time::sleep;
 
 /// How often the height is read if the node has no stream left.
@@ -66,6 +65,10 @@ impl Node {
 
     /// Reads the chain. If an old connection turns out to be broken, tries once more with a new one.
     pub(super) fn get(&mut self, get: &Get) -> Answer {
+        if get.reads_history() && !self.has_whole_history() {
+            return get.from(&lookup::history_client(self.names.global())?, &self.names);
+        }
+
         let was_connected = self.client.is_some();
         let names = &self.names.clone();
         match self.with_client(|client| get.from(client, names)) {
@@ -76,13 +79,19 @@ impl Node {
         }
     }
 
+    /// Whether a node is connected that has deleted nothing, so that no other needs to be asked.
+    fn has_whole_history(&self) -> bool {
+        let bounds = self.client.as_ref().and_then(|client| client.ask(Client::history_bounds).ok()?);
+        bounds.is_some_and(|bounds| bounds.is_whole())
+    }
+
     /// Explains what to do about the failed transaction `id` in the block at `height`.
     pub(super) fn advice(&mut self, height: u64, id: &Hash) -> Answer {
         // The node may have restarted since the last request.
         self.client = None;
         self.with_client(|client| {
             let state = client.state_after(height);
-            let advice = advice(&state, &record(client, height)?, id);
+            let advice = advice(&state, &past::record(client, height)?, id);
             state.finish().map(|()| encode(advice))
         })
     }
@@ -95,11 +104,9 @@ impl Node {
         }
     }
 
-    pub(super) fn report(&mut self, about: String) -> Answer {
-        let names = &self.names.clone();
-        // The node may have restarted since the last request.
-        self.client = None;
-        self.with_client(|client| report::of_node(client, names, about).map(encode))
+    pub(super) fn report(&self, about: String) -> Answer {
+        let client = lookup::history_client(self.names.global())?;
+        report::of_node(&client, &self.names, about).map(encode)
     }
 
     /// The metagraph, as soon as the last block is not at `height`.
@@ -177,18 +184,6 @@ async fn wait_for_other_height(client: &Client, height: u64) -> Result<(), ApiEr
     }
 }
 
-fn record(client: &BlockingClient, height: u64) -> Result<Record, ApiError> {
-    let raw = client.raw_block(height)?;
-    Ok(Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events })
-}
-
-/// What the epoch in `block` has paid. It is computed from the state before that block, which the node must still have.
-fn payout(client: &BlockingClient, netuid: u16, block: u64) -> Result<Payout, ApiError> {
-    let before = client.state_after(block - 1);
-    let payout = Payout::of_next_block(&before, block - 1, netuid);
-    before.finish().map(|()| payout.unwrap_or_default())
-}
-
 /// The alpha that a neuron has mined in the last epoch. If the node does not have that block, as at the start of a
 /// fork, the amount is estimated by splitting the neuron's emission in the ratio of its incentive and its dividends.
 fn mined(client: &BlockingClient, subnet: &proto::Subnet, neuron: &proto::Neuron) -> Result<f64, ApiError> {
@@ -256,70 +251,19 @@ impl Chain for BlockingClient {
 
     fn results(&self, netuid: u16, names: &Names) -> Answer {
         let last = self.ask(|client| client.subnet(netuid))?.height;
-        let genesis = Genesis::from_toml(&self.ask(Client::genesis)?.toml);
-        let first =
-            genesis.map_err(|error| ApiError::invalid(error, "Use the node's version of taonet."))?.height;
-
-        // The results cover the whole chain: the genesis state, and then every block.
-        let mut results = Results::default();
-        let start = self.state_after(first);
-        results.add_genesis(&start, netuid);
-        start.finish().map_err(|error| match error.code {
-            Code::NotFound => ApiError::not_found(
-                "results need all blocks, and the node has dropped the first",
-                "Start the network with --archive.",
-            ),
-            _ => error,
-        })?;
-
-        let (complete_from, _) = self.ask(|client| client.past_events(last, &[]))?;
-        for height in first + 1..=last {
-            // Blocks that were deleted because they were empty add nothing.
-            let block = match record(self, height) {
-                Err(error) if error.code == Code::NotFound && height >= complete_from => continue,
-                block => block?,
-            };
-            let has_epoch = block
-                .events
-                .iter()
-                .any(|event| matches!(event, Event::EpochRan { netuid: of, .. } if *of == netuid));
-            if has_epoch {
-                results.add_epoch(netuid, &payout(self, netuid, height)?);
-            }
-            results.add_transactions(&block);
-        }
+        let results = past::results(self, netuid, last)?;
 
         let state = self.state_after(last);
         let rows = results.json(&state, netuid, |coldkey| participant(coldkey, names));
         state.finish().map(|()| encode(rows))
     }
 
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
-        // Reads the epoch of a block, and the block of the epoch before it.
-        let read = |block: u64| {
-            let earlier = self.ask(|client| async move { client.at(block - 1).subnet(netuid).await })?;
-            let after = self.ask(|client| async move { client.at(block).metagraph(netuid).await })?;
-            Ok::<_, ApiError>(((after.into(), payout(self, netuid, block)?), earlier.last_epoch_block))
-        };
-
-        let now = self.ask(|client| client.subnet(netuid))?;
-        let mut all = Vec::new();
-        let mut block = now.last_epoch_block;
-        while all.len() < epochs && block > now.registered_at {
-            let (epoch, earlier) = match read(block) {
-                // The node no longer has that state.
-                Err(error) if error.code == Code::NotFound && !all.is_empty() => break,
-                other => other?,
-            };
-            all.push(epoch);
-            block = earlier;
-        }
-        Ok(all)
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Span<(Metagraph, Payout)>, ApiError> {
+        past::epochs(self, netuid, epochs)
     }
 
-    fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
-        let all = Vec::from_iter(0..=u8::MAX);
-        self.ask(|client| async move { client.past_events(client.status().await?.height, &all).await })
+    fn events(&self, kind: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError> {
+        past::events(self, kind, since)
     }
 
     fn state(&self, get: &OfState, names: &Names) -> Answer {

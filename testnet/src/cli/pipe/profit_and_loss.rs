@@ -1,8 +1,8 @@
 //! What each coldkey has paid and earned on a subnet since the genesis. Amounts are in base units.
 //!
-//! The caller calls `add_genesis` first. Then, for each block in order, it calls `add_epoch` if an epoch ran, and
-//! `add_transactions`. `sim.rs` does so as it makes blocks, and `node.rs` goes through the whole chain for each
-//! request. `worth::if_sold` is the TAO that a sale of some alpha would yield in the given state.
+//! The caller calls `add_genesis` first. Then it calls `add_epoch` for each epoch, and `add_transactions` for each
+//! block. `sim.rs` does so as it makes blocks, and `past.rs` goes through the whole chain for each request.
+//! `worth::if_sold` is the TAO that a sale of some alpha would yield in the given state.
 //!
 //! Rules:
 //! 1. Purchases, sales and prices come from the events of transactions, and the rewards of epochs from their

@@ -20,6 +20,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, CallError, Event, Hash,
+    event::EventKind,
     ledger::{
         accounts, collateral,
         epochs::{self, Mechanism},
@@ -82,45 +83,55 @@ pub(super) enum OfState {
     Params { netuid: Option<u16> },
 }
 
+/// Epochs or events, oldest first.
+pub(super) struct Span<T> {
+    pub(super) items: Vec<T>,
+    /// Says what is left out because the node no longer has it.
+    pub(super) missing: Option<String>,
+}
+
+impl<T> Span<T> {
+    pub(super) fn whole(items: Vec<T>) -> Span<T> {
+        Span { items, missing: None }
+    }
+}
+
 /// A node, or a simulated network.
 pub(super) trait Chain {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError>;
-    /// At most `epochs` metagraphs, newest first, each with the payments of its epoch.
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError>;
+    /// The metagraph after each of the last `epochs`, with the payments of that epoch.
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Span<(Metagraph, Payout)>, ApiError>;
     fn results(&self, netuid: u16, names: &Names) -> Answer;
-    /// The first block that is kept, and all events since.
-    fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError>;
+    /// The events from the block `since` on. Those that are not of this `kind` may be left out.
+    fn events(&self, kind: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError>;
     fn state(&self, get: &OfState, names: &Names) -> Answer;
 }
 
 impl Get {
+    pub(super) fn reads_history(&self) -> bool {
+        matches!(self, Get::History { .. } | Get::Payments { .. } | Get::Results { .. } | Get::Events { .. })
+    }
+
     /// Answers the request from a node or from a simulated network.
     pub(super) fn from(&self, chain: &impl Chain, names: &Names) -> Answer {
         match self {
             Get::Metagraph { netuid } => Ok(encode(chain.metagraph(*netuid)?.into_answer(names))),
             Get::History { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                let rows = all.iter().rev().flat_map(|(after, payout)| epoch_rows(after, payout, names));
-                Ok(encode(Vec::from_iter(rows)))
+                let rows = all.items.iter().flat_map(|(after, payout)| epoch_rows(after, payout, names));
+                Ok(encode(answers::Rows { rows: Vec::from_iter(rows), warning: all.missing }))
             }
             Get::Payments { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                let rows = all.iter().rev().flat_map(|(after, payout)| payments(after, payout, names));
-                Ok(encode(Vec::from_iter(rows)))
+                let rows = all.items.iter().flat_map(|(after, payout)| payments(after, payout, names));
+                Ok(encode(answers::Rows { rows: Vec::from_iter(rows), warning: all.missing }))
             }
             Get::Results { netuid } => chain.results(*netuid, names),
             Get::Events { name, since } => {
-                let (first, events) = chain.events()?;
-                if since.is_some_and(|since| since.max(1) < first) {
-                    let remedy = "Ask for later blocks, or start the network with --archive.";
-                    return Err(ApiError::not_found(format!("the events begin with block {first}"), remedy));
-                }
+                let events = chain.events(name.as_deref().map(event_names::kind), *since)?;
 
                 let mut rows = Vec::new();
-                for (height, event) in &events {
-                    if since.is_some_and(|since| *height < since) {
-                        continue;
-                    }
+                for (height, event) in &events.items {
                     let (event_name, fields) = name_and_fields(event);
                     if name.as_ref().is_none_or(|wanted| *wanted == event_name) {
                         let fields = readable(&event_name, fields, names);
@@ -128,8 +139,8 @@ impl Get {
                     }
                 }
 
-                let warning = name.as_deref().and_then(event_names::warning);
-                Ok(encode(answers::Events { events: rows, warning }))
+                let warning = name.as_deref().and_then(event_names::warning).or(events.missing);
+                Ok(encode(answers::Rows { rows, warning }))
             }
             Get::State(get) => chain.state(get, names),
         }

@@ -22,7 +22,7 @@ use super::{
     neuron_details::{self, Commitment},
     of_harness,
     profit_and_loss::Results,
-    reads::{self, Chain, Metagraph, OfState, Snapshot},
+    reads::{self, Chain, Metagraph, OfState, Snapshot, Span},
     report,
 };
 use crate::cli::{
@@ -42,6 +42,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, Call, CallError, Event, Hash, Keypair,
+    event::EventKind,
     ledger::{neurons, subnets},
     query, roles,
 };
@@ -650,19 +651,22 @@ impl Chain for Simulation {
         ))
     }
 
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Span<(Metagraph, Payout)>, ApiError> {
         let all = self.now.epochs_of(netuid).take(epochs);
-        let all: Vec<_> = all.map(|(after, payout)| (after.metagraph(), payout.clone())).collect();
+        let mut all: Vec<_> = all.map(|(after, payout)| (after.metagraph(), payout.clone())).collect();
         if all.is_empty() {
             // Fail if the subnet does not exist.
             self.metagraph(netuid)?;
         }
-        Ok(all)
+
+        all.reverse();
+        Ok(Span::whole(all))
     }
 
-    fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
-        let blocks = self.now.events.iter();
-        Ok((1, blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone()))).collect()))
+    fn events(&self, _: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError> {
+        let blocks = self.now.events.iter().filter(|(height, _)| since.is_none_or(|since| *height >= since));
+        let events = blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone())));
+        Ok(Span::whole(events.collect()))
     }
 
     fn state(&self, get: &OfState, names: &Names) -> Answer {

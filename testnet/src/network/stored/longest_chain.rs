@@ -2,6 +2,7 @@
 
 use super::{
     folders::{copy_database, remove_folder, unwritable},
+    longest_history::longest_history,
     record::{NetworkRecord, NodeRecord},
 };
 use crate::network::node::NodeState;
@@ -43,12 +44,14 @@ pub(crate) async fn furthest<'a>(
 }
 
 impl NetworkRecord {
-    /// The one of these nodes from which the chain should be copied.
+    /// The one of these nodes from which the chain should be copied: it has the last block, and the most history.
     pub(crate) async fn source(&self, among: impl Fn(&NodeRecord) -> bool) -> Result<NodeRecord, ApiError> {
         let nodes = Vec::from_iter(self.nodes.iter().filter(|node| among(node)));
-        let found = furthest(nodes).await.map(|(_, node)| node.clone());
-        let sentence = format!("no node of {} has a database that can be read", self.id);
-        found.ok_or_else(|| ApiError::not_found(sentence, "`taonet logs` shows why its nodes exited."))
+        let Some((_, node)) = furthest(nodes.clone()).await else {
+            let sentence = format!("no node of {} has a database that can be read", self.id);
+            return Err(ApiError::not_found(sentence, "`taonet logs` shows why its nodes exited."));
+        };
+        Ok(longest_history(node, &nodes).await.clone())
     }
 
     /// Calls `read` with a copy of a node's database.

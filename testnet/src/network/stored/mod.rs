@@ -7,6 +7,7 @@ pub(crate) mod genesis_summary;
 pub(crate) mod layout;
 pub(crate) mod leftovers;
 pub(crate) mod longest_chain;
+mod longest_history;
 pub(crate) mod named_networks;
 pub(crate) mod names;
 pub(crate) mod ownership;

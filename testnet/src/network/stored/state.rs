@@ -169,6 +169,9 @@ pub struct Written {
     /// Why a network that starts from the file needs other nodes than its own.
     #[serde(skip)]
     pub(crate) dependence: Option<String>,
+    /// Which part of the past the file lacks.
+    #[serde(skip)]
+    pub(crate) missing_history: Option<String>,
 }
 
 impl NetworkRecord {
@@ -227,7 +230,8 @@ impl NetworkRecord {
         let height = saved.head.height;
         let state_root = saved.head.state_root.to_string();
         let dependence = self.dependence(&saved.head.authorities);
-        Ok(Written { bytes: saved.write(file)?, height, state_root, dependence })
+        let missing_history = self.missing_history(&source).await;
+        Ok(Written { bytes: saved.write(file)?, height, state_root, dependence, missing_history })
     }
 
     /// Fails if too many seats of a chain are vacant for a quorum.

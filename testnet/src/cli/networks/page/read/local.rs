@@ -39,14 +39,18 @@ pub(super) fn read_nodes(record: &Record, network: &mut Network) -> Result<Block
     let newest = answers.iter().flatten().max_by_key(|answer| answer.status.height);
     network.safe_mode_until = newest.and_then(|answer| answer.status.safe_mode_until);
 
-    connect_to_highest(record, answers.iter().map(|answer| Some(answer.as_ref()?.status.height)))
+    let node = highest(record, answers.iter().map(|answer| Some(answer.as_ref()?.status.height)))?;
+    node.endpoint().connect_blocking()
 }
 
-/// Connects to the node with the highest block.
+/// Connects to the node with the highest block and the longest history.
 pub(super) fn client(record: &Record) -> Result<BlockingClient, ApiError> {
-    let asked = async { Ok(record.ask_all(|client| async move { client.status().await }).await) };
-    let statuses = block_on(asked).map_err(|error| error.error)?;
-    connect_to_highest(record, statuses.into_iter().map(|status| Some(status.ok()?.height)))
+    let chosen = block_on(async {
+        let statuses = record.ask_all(|client| async move { client.status().await }).await;
+        let node = highest(record, statuses.into_iter().map(|status| Some(status.ok()?.height)))?;
+        Ok(record.node_for_history(node).await.endpoint())
+    });
+    chosen.map_err(|error| error.error)?.connect_blocking()
 }
 
 /// The health of the network. The two lists have one entry for each node.
@@ -72,17 +76,14 @@ async fn survey(record: &Record) -> Survey {
     Survey { verdict, states, answers }
 }
 
-/// Connects to the node with the highest block. `heights` has an entry for each node.
-fn connect_to_highest(
-    record: &Record,
-    heights: impl Iterator<Item = Option<u64>>,
-) -> Result<BlockingClient, ApiError> {
+/// The node with the highest block. `heights` has an entry for each node.
+fn highest(record: &Record, heights: impl Iterator<Item = Option<u64>>) -> Result<&NodeRecord, ApiError> {
     let best =
         heights.zip(&record.nodes).filter(|(height, _)| height.is_some()).max_by_key(|(height, _)| *height);
     let remedy = "Start them with `taonet net restart all`.";
     let (_, node) = best
         .ok_or_else(|| ApiError::named(Code::Unknown, ErrorName::NetworkDown, "no node answers", remedy))?;
-    node.endpoint().connect_blocking()
+    Ok(node)
 }
 
 /// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node

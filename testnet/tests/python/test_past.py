@@ -1,0 +1,179 @@
+"""An answer about the past equals that of an archive, or says what is missing."""
+
+import json
+import subprocess
+from pathlib import Path
+from typing import Any
+from urllib.request import Request, urlopen
+
+import pytest
+from taonet import Event, Network, Taonet, TaonetError
+
+pytestmark = pytest.mark.filterwarnings("error::UserWarning")
+
+SUBNET = {
+    "name": "s",
+    "tempo": 13,
+    "validators": [{"name": "judge", "stake": 10_000, "command": False}],
+    "miners": [{"name": name, "command": False} for name in ("one", "two")],
+}
+SYSTEM_EVENTS = "0x26aa394eea5630e07c48ae0c9558cef780d41e5e16056765bc8461851072c9d7"
+TIMESTAMP_NOW = "0xf0c365c3cf59d671eb72da0e7a4113c49f1f0515f462cdcf84e0f1d6045dfcbb"
+# With this setting, a node has 20 states and 240 blocks in a row.
+SHORT = "history = 1000", "history = 20"
+ARCHIVE = "archive = false", "archive = true"
+
+
+def start(taonet: Taonet, *settings: tuple[str, str]) -> Network:
+    """A network with a node for each setting, on which something has happened in the first epochs."""
+    net = taonet.up({"network": {"authorities": len(settings)}, "subnet": [SUBNET]})
+    for node, (old, new) in zip(record(net)["nodes"], settings):
+        file = Path(node["dir"], "node.toml")
+        file.write_text(file.read_text().replace(old, new))
+    net.restart(*(node["name"] for node in record(net)["nodes"]))
+
+    net.fund("zoe", 50)
+    net.add_stake("zoe", "judge", 7)
+    net.set_param("kappa", 0.4)
+    net.epochs(1, wait=False)
+    net.set_weights("judge", {"one": 1, "two": 3})
+    net.epochs(2, wait=False)
+    net.register("late")
+    net.remove_stake("zoe", "judge", 1)
+    return net
+
+
+def record(net: Network) -> Any:
+    return json.loads((net._dir / "network.json").read_text())
+
+
+def only(net: Network, index: int) -> Network:
+    """The network as a client sees it that knows only one node."""
+    rpc = record(net)["nodes"][index]["rpc"]
+    return Network(record(net), {**net._env, "TAONET_RPC": rpc})
+
+
+def taonet_says(net: Network, line: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(["taonet", "--json", *line.split()], env=net._env, capture_output=True, text=True)
+
+
+def post(url: str, method: str, *params: object) -> Any:
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+    with urlopen(Request(url.replace("ws:", "http:"), body, {"Content-Type": "application/json"})) as answer:
+        return json.load(answer)
+
+
+def whole_answers(net: Network) -> dict[str, Any]:
+    """What every reader says that needs only the epochs and the blocks with transactions."""
+    [staked] = net.events("StakeAdded", since=1)
+    history = net.history()
+    epoch = sorted({row.height for row in history})[2]
+
+    answers = {
+        # Rows do not compare all their fields.
+        "history": [vars(row) for row in history],
+        "last epochs": net.history(epochs=25),
+        "payments": net.payments(),
+        "results": net.results(),
+        "epochs": net.events("EpochRan"),
+        "parameter": net.events("KappaSet"),
+        "calls": net.run("calls", "//zoe")["calls"],
+    }
+    for line in [
+        "history -u 1 --epochs 99",
+        f"subnets show -u 1 --block {epoch}",
+        f"subnets show -u 1 --block {epoch - 1}",
+        f"explain epoch -u 1 --block {epoch}",
+        "explain stake //zoe",
+        f"query tx {answers['calls'][-1]['transaction']}",
+        f"query events --block {staked.height} --name StakeAdded",
+    ]:
+        answers[line] = net.run(*line.split())
+
+    assert all(answers.values())
+    return answers
+
+
+def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_missing(taonet: Taonet) -> None:
+    net = start(taonet, SHORT, ARCHIVE)
+    net.blocks(330, wait=False)
+    pruned, archive = only(net, 0), only(net, 1)
+
+    assert whole_answers(pruned) == whole_answers(archive)
+    assert len({row.height for row in pruned.history()}) == net.subnet().epochs
+
+    # Only the events that nearly every block has are lost with the empty blocks.
+    def without_routine(events: list[Event]) -> list[Event]:
+        return [event for event in events if event.name not in ("RootClaimed", "BasketDeposited")]
+
+    with pytest.warns(UserWarning, match="RootClaimed.* and all others with block 1\\."):
+        assert without_routine(pruned.events()) == without_routine(archive.events())
+    with pytest.warns(UserWarning, match="the events begin with block"):
+        pruned.events("RootClaimed")
+    with pytest.raises(TaonetError, match="or name an event"):
+        pruned.events(since=1)
+    assert pruned.events(since=200) == archive.events(since=200)
+    assert net.events() == archive.events()
+
+    # Both JSON-RPC interfaces give the same answer or an error, and for an epoch always the answer.
+    urls = [node["substrate"] for node in record(net)["nodes"]]
+    epochs = {event.height for event in archive.events("EpochRan")}
+    refused = 0
+    for height in [*range(1, 45), *range(200, 215)]:
+        block, parent = post(urls[1], "chain_getBlockHash", [height, height - 1])["result"]
+        for request in [
+            ("chain_getBlockHash", height),
+            ("state_getRuntimeVersion", parent),
+            ("state_call", "Core_version", "0x", parent),
+            ("state_getStorage", SYSTEM_EVENTS, block),
+            ("state_queryStorageAt", [TIMESTAMP_NOW], block),
+            ("eth_getBlockByNumber", hex(height), False),
+            ("eth_getBalance", "0x" + "11" * 20, hex(height)),
+            ("eth_getLogs", {"fromBlock": "0x1", "toBlock": hex(height)}),
+        ]:
+            answer, expected = (post(url, *request) for url in urls)
+            assert "result" in expected, request
+            assert answer == expected or ("error" in answer and height not in epochs), (height, request)
+            refused += answer != expected
+    assert refused > 0
+    assert "error" in post(urls[1], "state_getRuntimeVersion", "0x" + "11" * 32)
+
+
+def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taonet: Taonet, tmp_path: Path) -> None:
+    net = start(taonet, SHORT, SHORT, SHORT, SHORT)
+    net.kill("n0")
+    net.blocks(300, wait=False)
+    net.restart("n0")
+    late = only(net, 0)
+    net.until(lambda: late.height > 300)
+    net.epochs(2, wait=False)
+
+    for read in (late.history, late.payments):
+        with pytest.warns(UserWarning, match="the epochs up to block"):
+            assert read()
+    with pytest.warns(UserWarning, match="the events begin with block"):
+        assert late.events("StakeAdded") == []
+    with pytest.raises(TaonetError, match="results need all blocks"):
+        late.results()
+    assert late.history(epochs=1) == net.history(epochs=1)
+
+    expected = whole_answers(only(net, 1))
+    assert whole_answers(net) == expected
+    assert net.run("calls", "//zoe")["first_block"] <= 1
+
+    # A stopped node is a source too, as long as it has the last block.
+    net.kill("n1", "n2", "n3")
+    file = tmp_path / "whole.taonet"
+    assert "history" not in taonet_says(net, f"save {file}").stderr
+    assert taonet.up(None, state=file).payments()[: len(expected["payments"])] == expected["payments"]
+
+
+def test_a_state_file_says_where_its_history_begins(taonet: Taonet, tmp_path: Path) -> None:
+    # The limits in bytes shrink with this setting, so the first epochs are soon deleted.
+    net = start(taonet, ("history = 1000", "history = 1"))
+    net.blocks(600, wait=False)
+
+    saved = taonet_says(net, f"save {tmp_path / 'cut.taonet'}")
+    assert saved.returncode == 0 and "complete only from block" in " ".join(saved.stderr.split())
+    with pytest.warns(UserWarning, match="the epochs up to block"):
+        assert net.history()[0].epoch > 1
