@@ -32,13 +32,13 @@ use super::{
         ExecReturnValue, StorageDeposit,
     },
     proxies::{self, ProxyFilterInfo, ProxyTypeInfo},
-    storage::readers::authorities,
+    storage::{readers::authorities, types::LockState},
 };
 use baskets::{BasketClaimPreview, BasketPosition, BasketSummary};
 use blake2::{Blake2b, Digest, digest::consts::U8};
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
 use neurons::{NeuronInfo, NeuronInfoLite};
-use stakes::{DelegateInfo, Delegated, LockState, SimSwapResult, StakeAvailability, StakeInfo, SubnetPrice};
+use stakes::{DelegateInfo, Delegated, SimSwapResult, StakeAvailability, StakeInfo, SubnetPrice};
 use std::collections::BTreeMap;
 use subnets::{
     DynamicInfo, HyperparamEntry, Metagraph, SelectiveMetagraph, Subnet, SubnetHyperparams,
@@ -300,16 +300,22 @@ apis! { at;
 }
 
 taonet_chain::public_types! {
-    "pallet_transaction_payment::types" struct RuntimeDispatchInfo {
+    "pallet_transaction_payment::types" struct RuntimeDispatchInfo<Balance = u64, Weight = Weight> {
         weight: Weight, class: DispatchClass, partial_fee: u64
     }
-    "pallet_transaction_payment::types" struct FeeDetails { inclusion_fee: Option<InclusionFee>, tip: u64 }
-    "pallet_transaction_payment::types" struct InclusionFee { base_fee: u64, len_fee: u64, adjusted_weight_fee: u64 }
+    "pallet_transaction_payment::types" struct FeeDetails<Balance = u64> {
+        inclusion_fee: Option<InclusionFee>, tip: u64
+    }
+    "pallet_transaction_payment::types" struct InclusionFee<Balance = u64> {
+        base_fee: u64, len_fee: u64, adjusted_weight_fee: u64
+    }
 }
 
 structure! {
     /// The result of a trial call of an ink! contract.
-    ContractResult {
+    "pallet_contracts::primitives" ContractResult<
+        R = Result<ExecReturnValue, DispatchError>, Balance = u64, EventRecord = EventRecord
+    > {
         gas_consumed: Weight, gas_required: Weight, storage_deposit: StorageDeposit, debug_message: Vec<u8>,
         result: Result<ExecReturnValue, DispatchError>, events: Option<Vec<EventRecord>>,
     }

@@ -142,9 +142,11 @@ public_types! {
     "frame_support" struct PalletId([u8; 8])
     "sp_weights" struct RuntimeDbWeight { read: u64, write: u64 }
     "frame_system::limits" struct BlockLength { max: Lengths }
-    "frame_support::dispatch" struct Lengths { normal: u32, operational: u32, mandatory: u32 }
+    "frame_support::dispatch" struct Lengths as PerDispatchClass<T = u32> {
+        normal: u32, operational: u32, mandatory: u32
+    }
     "frame_system::limits" struct BlockWeights { base_block: Weight, max_block: Weight, per_class: PerDispatchClass }
-    "frame_support::dispatch" struct PerDispatchClass {
+    "frame_support::dispatch" struct PerDispatchClass<T = WeightsPerClass> {
         normal: WeightsPerClass, operational: WeightsPerClass, mandatory: WeightsPerClass
     }
     "frame_system::limits" struct WeightsPerClass {

@@ -7,6 +7,7 @@
 //! decoded and verified by `taonet_chain::extrinsic`, and clients build theirs from this description, so the two must
 //! agree on the order and the types of the fields. The network's state decides the format (`Form::of`).
 
+use crate::not_modelled::types::Runtime;
 use frame_metadata::{
     v14,
     v15::{ExtrinsicMetadata, SignedExtensionMetadata},
@@ -18,7 +19,7 @@ use taonet_chain::{
         Form, calls,
         codec::Compact,
         scale_info::{Path, Type, TypeInfo, TypeParameter, build::Variants, meta_type},
-        types::{MultiAddress, MultiSignature, one_field, struct_type},
+        types::{MultiAddress, MultiSignature, one_field, public::with_parameters, struct_type},
     },
     field_infos, public_types,
 };
@@ -29,7 +30,7 @@ const EXTRINSIC_VERSION: u8 = 4;
 /// Declares subtensor's extensions, in order. Each has its module, its name, the fields that an extrinsic contains, and
 /// the type that is signed but not sent.
 macro_rules! extensions {
-    ($($module:literal $name:ident $fields:tt signs $signed:ty;)*) => {
+    ($($module:literal $name:ident $fields:tt $(for $runtime:ident)? signs $signed:ty;)*) => {
         /// The fields of an extrinsic between its signature and its call.
         type PublicExtra = ($($name),*);
 
@@ -44,7 +45,8 @@ macro_rules! extensions {
                 type Identity = Self;
 
                 fn type_info() -> Type {
-                    struct_type($module, stringify!($name), field_infos!($fields))
+                    let plain = struct_type($module, stringify!($name), field_infos!($fields));
+                    with_parameters(plain, field_infos!({ $(T: $runtime)? }))
                 }
             }
         )*
@@ -52,7 +54,7 @@ macro_rules! extensions {
 }
 
 // A row reads `"module" Name fields signs Type;`. With `{}` the extension adds no bytes to the extrinsic, and with
-// `signs ()` it adds nothing else to the signed payload.
+// `signs ()` it adds nothing else to the signed payload. `for Runtime` gives it that type parameter.
 extensions! {
     "frame_system::extensions::check_non_zero_sender" CheckNonZeroSender {} signs ();
     "frame_system::extensions::check_spec_version" CheckSpecVersion {} signs u32;
@@ -62,10 +64,10 @@ extensions! {
     "node_subtensor_runtime::check_nonce" CheckNonce(Compact<u32>) signs ();
     "frame_system::extensions::check_weight" CheckWeight {} signs ();
     "pallet_transaction_payment" ChargeTransactionPayment(Compact<u64>) signs ();
-    "node_subtensor_runtime::sudo_wrapper" SudoTransactionExtension {} signs ();
-    "pallet_shield::extension" CheckShieldedTxValidity {} signs ();
-    "pallet_subtensor::extensions::subtensor" SubtensorTransactionExtension {} signs ();
-    "pallet_drand::drand_priority" DrandPriority {} signs ();
+    "node_subtensor_runtime::sudo_wrapper" SudoTransactionExtension {} for Runtime signs ();
+    "pallet_shield::extension" CheckShieldedTxValidity {} for Runtime signs ();
+    "pallet_subtensor::extensions::subtensor" SubtensorTransactionExtension {} for Runtime signs ();
+    "pallet_drand::drand_priority" DrandPriority {} for Runtime signs ();
     "frame_metadata_hash_extension" CheckMetadataHash { mode: Mode } signs Option<[u8; 32]>;
 }
 

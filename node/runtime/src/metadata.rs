@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Pallets have subtensor's names and numbers. Their calls, events and storage are generated from the same types and
 //!    tables that the node uses to decode calls and answer queries.
-//! 2. Clients recognize some types by their path, so those have the paths of subtensor.
+//! 2. Types have subtensor's paths and type parameters, because clients and their generated code name them so.
 //! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
 //!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
 //!
@@ -40,6 +40,7 @@ use taonet_chain::{
             Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
             TypeInfo, Variant, form::PortableForm, meta_type,
         },
+        types::public::pallet_module,
         wraps_balances,
     },
 };
@@ -99,7 +100,7 @@ fn metadata_15(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV15 {
     RuntimeMetadataV15 {
         pallets,
         extrinsic: extensions::extrinsic_15(form).into_portable(&mut registry),
-        ty: registry.register_type(&meta_type::<()>()),
+        ty: registry.register_type(&meta_type::<not_modelled::types::Runtime>()),
         apis: registry.map_into_portable(apis::runtime_apis()),
         outer_enums: outer_enums.into_portable(&mut registry),
         custom: CustomMetadata { map: BTreeMap::new() },
@@ -122,7 +123,7 @@ fn metadata_14(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV14 {
     RuntimeMetadataV14 {
         pallets: pallets.into_iter().map(pallet).collect(),
         extrinsic: extensions::extrinsic_14(form).into_portable(&mut registry),
-        ty: registry.register_type(&meta_type::<()>()),
+        ty: registry.register_type(&meta_type::<not_modelled::types::Runtime>()),
         types: registry.into(),
     }
 }
@@ -150,45 +151,31 @@ struct Events<const INDEX: u8>;
 /// Describes the errors of the pallet with this number.
 struct Errors<const INDEX: u8>;
 
-/// Declares the pallets: number, name, and the crate that has the pallet in subtensor.
+/// Declares the pallets: number and name. Each also needs an arm in `pallet_module`.
 macro_rules! pallets {
-    ($($index:literal $name:ident $module:literal)*) => {
+    ($($index:literal $name:ident)*) => {
         const PALLETS: &[Pallet] = &[$(Pallet {
             index: $index,
             name: stringify!($name),
             events: meta_type::<Events<$index>>,
             errors: meta_type::<Errors<$index>>,
         }),*];
-
-        /// The module of a pallet's events and errors.
-        const fn module(index: u8) -> &'static str {
-            match index {
-                $($index => concat!($module, "::pallet"),)*
-                _ => "pallet",
-            }
-        }
     };
 }
 
 pallets! {
-    0 System "frame_system" 2 Timestamp "pallet_timestamp" 3 Aura "pallet_aura" 4 Grandpa "pallet_grandpa"
-    5 Balances "pallet_balances" 6 TransactionPayment "pallet_transaction_payment" 7 SubtensorModule "pallet_subtensor"
-    11 Utility "pallet_subtensor_utility" 12 Sudo "pallet_sudo" 13 Multisig "pallet_multisig"
-    14 Preimage "pallet_preimage" 15 Scheduler "pallet_scheduler" 16 Proxy "pallet_subtensor_proxy"
-    18 Commitments "pallet_commitments" 19 AdminUtils "pallet_admin_utils" 20 SafeMode "pallet_safe_mode"
-    21 Ethereum "pallet_ethereum" 22 EVM "pallet_evm" 23 EVMChainId "pallet_evm_chain_id" 25 BaseFee "pallet_base_fee"
-    26 Drand "pallet_drand" 27 Crowdloan "pallet_crowdloan" 28 Swap "pallet_subtensor_swap"
-    29 Contracts "pallet_contracts" 30 MevShield "pallet_shield" 31 AlphaAssets "pallet_alpha_assets"
-    32 LimitOrders "pallet_limit_orders"
+    0 System 2 Timestamp 3 Aura 4 Grandpa 5 Balances 6 TransactionPayment 7 SubtensorModule 11 Utility 12 Sudo
+    13 Multisig 14 Preimage 15 Scheduler 16 Proxy 18 Commitments 19 AdminUtils 20 SafeMode 21 Ethereum 22 EVM
+    23 EVMChainId 25 BaseFee 26 Drand 27 Crowdloan 28 Swap 29 Contracts 30 MevShield 31 AlphaAssets 32 LimitOrders
     // The items that only taonet has. Subtensor does not use this number.
-    200 Taonet "taonet"
+    200 Taonet
 }
 
 impl<const INDEX: u8> TypeInfo for Events<INDEX> {
     type Identity = Self;
 
     fn type_info() -> Type {
-        events::of_pallet(INDEX, module(INDEX))
+        events::of_pallet(INDEX, pallet_module(INDEX))
     }
 }
 
@@ -197,7 +184,7 @@ impl<const INDEX: u8> TypeInfo for Errors<INDEX> {
 
     fn type_info() -> Type {
         Type::new(
-            Path::new("Error", module(INDEX)),
+            Path::new("Error", pallet_module(INDEX)),
             [],
             TypeDefVariant::new(errors::variants(INDEX)),
             Vec::new(),

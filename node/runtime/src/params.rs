@@ -7,7 +7,7 @@ use taonet_chain::{
         scale_info::{MetaType, meta_type},
         types::{
             FixedI128, FixedU128,
-            public::{ConsensusMode, EpochConsensus, RecycleOrBurnEnum},
+            public::{ConsensusMode, EpochConsensus, I64F64, RecycleOrBurnEnum},
         },
     },
     params::{Param, ParamId},
@@ -39,7 +39,8 @@ impl PublicType {
             (ParamId::coldkey_swap_delay | ParamId::coldkey_swap_reannounce_delay, _) | (_, "u32") => {
                 public!(u32)
             }
-            (ParamId::subnet_moving_alpha, _) | (_, "i128") => public!(FixedI128),
+            (ParamId::subnet_moving_alpha, _) => public!(FixedI128),
+            (_, "i128") => public!(I64F64),
             (_, "u128") => public!(FixedU128),
             (_, "bool") => public!(bool),
             (_, "u8") => public!(u8),
@@ -60,10 +61,10 @@ impl PublicType {
         }
 
         let bits = bytes.iter().rfold(0u128, |bits, byte| bits << 8 | u128::from(*byte));
-        // The two signed types need their sign restored.
+        // The signed types need their sign restored.
         Some(match self.name {
             "i16" => i16::from_le_bytes(*bytes.first_chunk()?).into(),
-            "FixedI128" => bits.cast_signed(),
+            "FixedI128" | "I64F64" => bits.cast_signed(),
             _ => i128::try_from(bits).unwrap_or(i128::MAX),
         })
     }

@@ -15,8 +15,12 @@ use taonet_chain::{
 };
 
 public_types! {
-    "pallet_subtensor_proxy" struct ProxyDefinition { delegate: AccountId, proxy_type: ProxyType, delay: u32 }
-    "pallet_subtensor_proxy" struct Announcement { real: AccountId, call_hash: Hash, height: u32 }
+    "pallet_subtensor_proxy" struct ProxyDefinition<AccountId = AccountId, ProxyType = ProxyType, BlockNumber = u32> {
+        delegate: AccountId, proxy_type: ProxyType, delay: u32
+    }
+    "pallet_subtensor_proxy" struct Announcement<AccountId = AccountId, Hash = Hash, BlockNumber = u32> {
+        real: AccountId, call_hash: Hash, height: u32
+    }
     "subtensor_runtime_common::proxy" struct ProxyTypeInfo { name: Vec<u8>, index: u8, deprecated: bool }
     "subtensor_runtime_common::proxy" struct ProxyFilterInfo {
         proxy_type: u8, name: Vec<u8>, deprecated: bool, filter_mode: FilterMode

@@ -52,7 +52,7 @@ pub use scale_info;
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes. A network whose extrinsics have the signed
 /// extension `CheckMetadataHash` has other metadata, and reports this number plus 100.
-pub const SPEC_VERSION: u32 = 11;
+pub const SPEC_VERSION: u32 = 12;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;

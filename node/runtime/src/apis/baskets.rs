@@ -14,17 +14,17 @@ use taonet_chain::{
 use taonet_subnets::amount::Tao;
 
 taonet_chain::public_types! {
-    "pallet_subtensor::rpc_info::basket_info" struct BasketSummary {
+    "pallet_subtensor::rpc_info::basket_info" struct BasketSummary<AccountId = AccountId> {
         hotkey: AccountId, nav_tao: u64, spot_nav_tao: u64, shares: u64, deposited_tao: u64, redeemed_tao: u64,
         holdings: Vec<BasketHolding>
     }
     "pallet_subtensor::rpc_info::basket_info" struct BasketHolding {
         netuid: u16, alpha: u64, spot_tao: u64, realizable_tao: u64
     }
-    "pallet_subtensor::rpc_info::basket_info" struct BasketPosition {
+    "pallet_subtensor::rpc_info::basket_info" struct BasketPosition<AccountId = AccountId> {
         hotkey: AccountId, beta: u64, beta_total: u64, nav_tao: u64, value_tao: u64, spot_value_tao: u64
     }
-    "pallet_subtensor::rpc_info::basket_info" struct BasketClaimPreview {
+    "pallet_subtensor::rpc_info::basket_info" struct BasketClaimPreview<AccountId = AccountId> {
         hotkey: AccountId, owed_shares: u64, accrued_tao: u64, redeemable_tao: u64, forfeited_tao_est: u64, rows: u32,
         rows_to_sell: u32, dust_rows: u32, swept: u32, flushed_credits: u32
     }

@@ -10,7 +10,7 @@ use taonet_subnets::emission::split::as_part;
 
 structure! {
     /// A split, and root's part of it. All parts are in (2^64 - 1)ths.
-    SubnetEmissionWeightsInfo {
+    "pallet_subtensor::rpc_info::subnet_info" SubnetEmissionWeightsInfo {
         netuid: Compact<u16>, weights: Vec<Compact<u64>>, burn: Compact<u64>, recycle: Compact<u64>,
         owner: Compact<u64>, validator: Compact<u64>, miner: Compact<u64>, root_baseline_share: Compact<u64>,
         root_share: Compact<u64>, created_via_lease: bool,

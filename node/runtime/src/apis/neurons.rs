@@ -85,13 +85,13 @@ values! {
 
 structures! { of_neuron: Neuron;
     /// A neuron.
-    NeuronInfo {
+    "pallet_subtensor::rpc_info::neuron_info" NeuronInfo<AccountId = AccountId> {
         hotkey, coldkey, uid, netuid, active, axon_info, prometheus_info, stake, rank, emission, incentive, consensus,
         trust, validator_trust, dividends, last_update, validator_permit, weights, bonds, pruning_score,
     }
 
     /// A neuron without weights and bonds.
-    NeuronInfoLite {
+    "pallet_subtensor::rpc_info::neuron_info" NeuronInfoLite<AccountId = AccountId> {
         hotkey, coldkey, uid, netuid, active, axon_info, prometheus_info, stake, rank, emission, incentive, consensus,
         trust, validator_trust, dividends, last_update, validator_permit, pruning_score,
     }

@@ -8,7 +8,7 @@
 //! 3. A stake's `emission` is what the last epoch paid to all stakers of its hotkey together (matches subtensor).
 
 use super::types::structure;
-use crate::{ApiError, BlockState};
+use crate::{ApiError, BlockState, storage::types::LockState};
 use blake2::{Blake2b, Digest, digest::consts::U16};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
@@ -33,7 +33,7 @@ const BLOCKS_PER_DAY: u64 = 7_200;
 
 structure! {
     /// A stake.
-    StakeInfo {
+    "pallet_subtensor::rpc_info::stake_info" StakeInfo<AccountId = AccountId> {
         hotkey: AccountId, coldkey: AccountId, netuid: Compact<u16>, stake: Compact<u64>, locked: Compact<u64>,
         emission: Compact<u64>, tao_emission: Compact<u64>, drain: Compact<u64>, is_registered: bool,
     }
@@ -41,17 +41,14 @@ structure! {
 
 structure! {
     /// The stake of a coldkey on a subnet, and the part that it can unstake.
-    StakeAvailability { total: Compact<u64>, locked: Compact<u64>, available: Compact<u64> }
-}
-
-structure! {
-    /// The lock of a coldkey on a subnet.
-    LockState { locked_mass: u64, conviction: FixedU128, last_update: u64 }
+    "pallet_subtensor::rpc_info::stake_info" StakeAvailability {
+        total: Compact<u64>, locked: Compact<u64>, available: Compact<u64>
+    }
 }
 
 structure! {
     /// A delegate, with the stakes of its nominators by subnet.
-    DelegateInfo {
+    "pallet_subtensor::rpc_info::delegate_info" DelegateInfo<AccountId = AccountId> {
         delegate_ss58: AccountId, take: Compact<u16>,
         nominators: Vec<(AccountId, Vec<(Compact<u16>, Compact<u64>)>)>, owner_ss58: AccountId,
         registrations: Vec<Compact<u16>>, validator_permits: Vec<Compact<u16>>, return_per_1000: Compact<u64>,
@@ -61,14 +58,14 @@ structure! {
 
 structure! {
     /// The price of a subnet's alpha, in RAO.
-    SubnetPrice { netuid: u16, price: u64 }
+    "pallet_subtensor_swap_runtime_api" SubnetPrice { netuid: u16, price: u64 }
 }
 
 structure! {
     /// What a trader would pay and receive. The slippage is how much less the trader receives than at the current
     /// price. All fields are 0 if the trade would fail.
     #[derive(Default)]
-    SimSwapResult {
+    "pallet_subtensor_swap_runtime_api" SimSwapResult {
         tao_amount: u64, alpha_amount: u64, tao_fee: u64, alpha_fee: u64, tao_slippage: u64, alpha_slippage: u64,
     }
 }
@@ -165,8 +162,7 @@ pub(super) fn availability(
 /// The lock of a coldkey on a subnet.
 pub(super) fn lock(at: &BlockState<'_>, coldkey: &AccountId, netuid: u16) -> Option<LockState> {
     let (_, lock) = locks::lock_at(at.state, netuid, coldkey, at.next_height())?;
-    let conviction = FixedU128 { bits: lock.conviction.to_bits() };
-    Some(LockState { locked_mass: lock.mass.units(), conviction, last_update: lock.last_update })
+    Some(lock.into())
 }
 
 /// The conviction of a hotkey on a subnet.

@@ -24,7 +24,7 @@
 //! A new value needs a row in `values!`, and its name in each structure that has it. The structures are part of the
 //! metadata, so changing one needs a new `SPEC_VERSION` (see `metadata.rs`).
 
-use super::types::{AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, values};
+use super::types::{AxonInfo, ChainIdentityV2, source, structure, structures, values};
 use crate::{
     BlockState,
     storage::{
@@ -36,9 +36,8 @@ use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId,
     extrinsic::{
-        codec::{self, Compact, Encode},
-        scale_info::{self, TypeInfo},
-        types::{FixedI128, FixedU128, SubnetIdentityV3},
+        codec::{Compact, Encode},
+        types::{FixedI128, FixedU128, SubnetIdentityV3, public::I32F32},
     },
     ledger::{
         added_params, children,
@@ -252,7 +251,7 @@ values! {
     liquid_alpha_enabled: bool = self.params.liquid_alpha_enabled;
     alpha_high: Compact<u16> = self.params.alpha_high;
     alpha_low: Compact<u16> = self.params.alpha_low;
-    alpha_sigmoid_steepness: FixedI64 = self.params.alpha_sigmoid_steepness;
+    alpha_sigmoid_steepness: I32F32 = I32F32 { bits: i64::from(self.params.alpha_sigmoid_steepness) << 32 };
     bonds_moving_avg: Compact<u64> = self.params.bonds_moving_average;
     yuma_version: Compact<u16> = if self.params.yuma3_enabled { 3u16 } else { 2 };
     subnet_is_active: bool = self.params.subtoken_enabled;
@@ -310,12 +309,12 @@ macro_rules! metagraphs {
     ($($field:ident)*; $($selected:ident)*; $($last:ident)*) => {
         structures! { of_subnet: Subnet;
             /// A subnet with its neurons.
-            Metagraph { netuid, $($field,)* $($last),* }
+            "pallet_subtensor::rpc_info::metagraph" Metagraph<AccountId = AccountId> { netuid, $($field,)* $($last),* }
         }
 
         structure! {
             /// Some values of a subnet. A client chooses them by their position in this structure.
-            SelectiveMetagraph {
+            "pallet_subtensor::rpc_info::metagraph" SelectiveMetagraph<AccountId = AccountId> {
                 netuid: of_subnet::netuid,
                 $($field: Option<of_subnet::$field>,)*
                 $($selected: Option<of_subnet::$selected>,)*
@@ -361,14 +360,14 @@ metagraphs! {
 
 structures! { of_subnet: Subnet;
     /// The neurons of a subnet.
-    SubnetState {
+    "pallet_subtensor::rpc_info::show_subnet" SubnetState<AccountId = AccountId> {
         netuid, hotkeys, coldkeys, active, validator_permit, pruning_score, last_update, emission, dividends,
         incentives, consensus, trust, rank, block_at_registration, alpha_stake, tao_stake, total_stake,
         emission_history,
     }
 
     /// The market of a subnet.
-    DynamicInfo {
+    "pallet_subtensor::rpc_info::dynamic_info" DynamicInfo<AccountId = AccountId> {
         netuid, owner_hotkey, owner_coldkey, subnet_name = name, token_symbol = symbol, tempo, last_step,
         blocks_since_last_step, emission = subnet_emission, alpha_in, alpha_out, tao_in, alpha_out_emission,
         alpha_in_emission, tao_in_emission, pending_alpha_emission, pending_root_emission, subnet_volume,
@@ -376,7 +375,7 @@ structures! { of_subnet: Subnet;
     }
 
     /// The settings of a subnet.
-    SubnetInfo {
+    "pallet_subtensor::rpc_info::subnet_info" SubnetInfo<AccountId = AccountId> {
         netuid, rho, kappa, difficulty, immunity_period, max_allowed_validators = max_validators, min_allowed_weights,
         max_weights_limit, scaling_law_power, subnetwork_n = num_uids, max_allowed_uids = max_uids,
         blocks_since_last_step = blocks_since_epoch, tempo, network_modality, network_connect,
@@ -384,7 +383,7 @@ structures! { of_subnet: Subnet;
     }
 
     /// The settings of a subnet, with its identity.
-    SubnetInfov2 {
+    "pallet_subtensor::rpc_info::subnet_info" SubnetInfov2<AccountId = AccountId> {
         netuid, rho, kappa, difficulty, immunity_period, max_allowed_validators = max_validators, min_allowed_weights,
         max_weights_limit, scaling_law_power, subnetwork_n = num_uids, max_allowed_uids = max_uids,
         blocks_since_last_step = blocks_since_epoch, tempo, network_modality, network_connect,
@@ -392,7 +391,7 @@ structures! { of_subnet: Subnet;
     }
 
     /// The hyperparameters of a subnet.
-    SubnetHyperparams {
+    "pallet_subtensor::rpc_info::subnet_info" SubnetHyperparams {
         rho, kappa, immunity_period, min_allowed_weights, max_weights_limit, tempo, min_difficulty, max_difficulty,
         weights_version, weights_rate_limit, adjustment_interval, activity_cutoff, registration_allowed,
         target_regs_per_interval, min_burn, max_burn, bonds_moving_avg, max_regs_per_block, serving_rate_limit,
@@ -401,7 +400,7 @@ structures! { of_subnet: Subnet;
     }
 
     /// The hyperparameters of a subnet, including those that version 2 added.
-    SubnetHyperparamsV2 {
+    "pallet_subtensor::rpc_info::subnet_info" SubnetHyperparamsV2 {
         rho, kappa, immunity_period, min_allowed_weights, max_weights_limit, tempo, min_difficulty, max_difficulty,
         weights_version, weights_rate_limit, adjustment_interval, activity_cutoff, registration_allowed,
         target_regs_per_interval, min_burn, max_burn, bonds_moving_avg, max_regs_per_block, serving_rate_limit,
@@ -411,29 +410,12 @@ structures! { of_subnet: Subnet;
     }
 }
 
-/// A hyperparameter with its name.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct HyperparamEntry {
-    pub(super) name: Vec<u8>,
-    pub(super) value: HyperparamValue,
-}
-
-/// The value of a hyperparameter.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) enum HyperparamValue {
-    Bool(bool),
-    U16(Compact<u16>),
-    U32(Compact<u32>),
-    U64(Compact<u64>),
-    #[allow(dead_code, reason = "subtensor has the variant, and no hyperparameter of that type")]
-    U128(Compact<u128>),
-    TaoBalance(Compact<u64>),
-    I32F32(FixedI64),
-    U64F64(FixedU128),
+taonet_chain::public_types! {
+    "pallet_subtensor::rpc_info::subnet_info" struct HyperparamEntry { name: Vec<u8>, value: HyperparamValue }
+    "pallet_subtensor::rpc_info::subnet_info" enum HyperparamValue {
+        Bool(bool), U16(Compact<u16>), U32(Compact<u32>), U64(Compact<u64>), U128(Compact<u128>),
+        TaoBalance(Compact<u64>), I32F32(I32F32), U64F64(FixedU128)
+    }
 }
 
 /// Lists the hyperparameters that `get_subnet_hyperparams_v3` returns, grouped by their variant of `HyperparamValue`.

@@ -4,8 +4,8 @@
 //! result type from a list of their names. `subnets.rs` uses them like this:
 //! - `values! { of_subnet: Subnet<'_> as self; tempo: Compact<u16> = self.params.tempo; }` generates the method
 //!   `Subnet::tempo` and the alias `of_subnet::tempo` for its type.
-//! - `structures! { of_subnet: Subnet; Info { tempo, period = tempo } }` would generate a struct `Info` with two
-//!   fields of that type, and a `From<Subnet>` that fills both by calling that method.
+//! - `structures! { of_subnet: Subnet; "module" Info { tempo, period = tempo } }` would generate a struct `Info` with
+//!   two fields of that type, and a `From<Subnet>` that fills both by calling that method.
 //!
 //! `structure!` defines a single struct from ordinary fields. Fields are SCALE-encoded in their order, and their
 //! names and types appear in the metadata.
@@ -14,8 +14,8 @@ use crate::{extensions::UncheckedExtrinsic, storage::types::in_bytes};
 use taonet_chain::{
     call::Identity,
     extrinsic::{
-        codec::{self, Decode, Encode, Error, Input},
-        scale_info::{self, Type, TypeInfo},
+        codec::{Decode, Encode, Error, Input},
+        scale_info::{Type, TypeInfo},
     },
     ledger::neurons,
 };
@@ -39,9 +39,13 @@ macro_rules! values {
     };
 }
 
-/// Defines a structure. The metadata omits the type names of its fields, because no tool reads these names.
+/// Defines a structure, with the module and the type parameters that it has in subtensor. The metadata omits the type
+/// names of its fields, because no tool reads these names.
 macro_rules! structure {
-    ($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),* $(,)? }) => {
+    (
+        $(#[$meta:meta])* $module:literal $name:ident $(<$($parameter:ident = $argument:ty),*>)?
+        { $($field:ident: $type:ty),* $(,)? }
+    ) => {
         $(#[$meta])*
         #[derive(taonet_chain::extrinsic::codec::Encode)]
         #[codec(crate = taonet_chain::extrinsic::codec)]
@@ -53,9 +57,13 @@ macro_rules! structure {
             type Identity = Self;
 
             fn type_info() -> taonet_chain::extrinsic::scale_info::Type {
-                taonet_chain::extrinsic::types::struct_type("pallet_subtensor::rpc_info", stringify!($name), &[
+                let plain = taonet_chain::extrinsic::types::struct_type($module, stringify!($name), &[
                     $((Some(stringify!($field)), taonet_chain::extrinsic::scale_info::meta_type::<$type>, None)),*
-                ])
+                ]);
+                taonet_chain::extrinsic::types::public::with_parameters(
+                    plain,
+                    taonet_chain::field_infos!({ $($($parameter: $argument),*)? }),
+                )
             }
         }
     };
@@ -65,9 +73,13 @@ macro_rules! structure {
 /// value.
 macro_rules! structures {
     ($types:ident: $thing:ident; $(
-        $(#[$doc:meta])* $name:ident { $($field:ident $(= $source:ident)?),* $(,)? }
+        $(#[$doc:meta])* $module:literal $name:ident $(<$parameter:ident = $argument:ty>)?
+        { $($field:ident $(= $source:ident)?),* $(,)? }
     )*) => {$(
-        structure! { $(#[$doc])* $name { $($field: source!(type $types $field $($source)?)),* } }
+        structure! {
+            $(#[$doc])* $module $name $(<$parameter = $argument>)?
+            { $($field: source!(type $types $field $($source)?)),* }
+        }
 
         impl From<$thing<'_>> for $name {
             fn from(thing: $thing<'_>) -> $name {
@@ -102,7 +114,7 @@ pub(super) use values;
 structure! {
     /// The axon of a hotkey; all zero if it has none.
     #[derive(Default)]
-    AxonInfo {
+    "pallet_subtensor::pallet" AxonInfo {
         block: u64, version: u32, ip: u128, port: u16, ip_type: u8, protocol: u8, placeholder1: u8, placeholder2: u8,
     }
 }
@@ -117,7 +129,7 @@ impl From<neurons::Axon> for AxonInfo {
 structure! {
     /// The address of a hotkey's Prometheus metrics; all zero if it has none.
     #[derive(Default)]
-    PrometheusInfo { block: u64, version: u32, ip: u128, port: u16, ip_type: u8 }
+    "pallet_subtensor::pallet" PrometheusInfo { block: u64, version: u32, ip: u128, port: u16, ip_type: u8 }
 }
 
 impl From<neurons::Prometheus> for PrometheusInfo {
@@ -129,7 +141,7 @@ impl From<neurons::Prometheus> for PrometheusInfo {
 
 structure! {
     /// The identity of a coldkey.
-    ChainIdentityV2 {
+    "pallet_subtensor::pallet" ChainIdentityV2 {
         name: Vec<u8>, url: Vec<u8>, github_repo: Vec<u8>, image: Vec<u8>, discord: Vec<u8>, description: Vec<u8>,
         additional: Vec<u8>,
     }
@@ -141,27 +153,13 @@ impl From<Identity> for ChainIdentityV2 {
     }
 }
 
-structure! {
-    /// A signed fixed-point number, stored as its raw integer.
-    FixedI64 { bits: i64 }
+taonet_chain::public_types! {
+    "sp_core" struct OpaqueMetadata(Vec<u8>)
 }
-
-impl From<i16> for FixedI64 {
-    /// Converts an integer to a fixed-point number with 32 fraction bits.
-    fn from(integer: i16) -> FixedI64 {
-        FixedI64 { bits: i64::from(integer) << 32 }
-    }
-}
-
-/// An encoded metadata.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct OpaqueMetadata(pub(super) Vec<u8>);
 
 structure! {
     /// The names and versions of the network.
-    RuntimeVersion {
+    "sp_version" RuntimeVersion {
         spec_name: String, impl_name: String, authoring_version: u32, spec_version: u32, impl_version: u32,
         apis: Vec<([u8; 8], u32)>, transaction_version: u32, system_version: u8,
     }

@@ -31,7 +31,7 @@ public_types! {
     "pallet_commitments::types" enum RevealFailure {
         SignatureDeserialize, CiphertextDeserialize, Decrypt, EmptyPlaintext, PulseExpired, RoundMismatch
     }
-    "pallet_safe_mode::pallet" enum SafeModeExit { Timeout, Force }
+    "pallet_safe_mode::pallet" enum SafeModeExit as ExitReason { Timeout, Force }
     "evm_core::error" enum ExitReason { Succeed(ExitSucceed), Error(ExitError), Revert(ExitRevert), Fatal(ExitFatal) }
     "evm_core::error" enum ExitSucceed { Stopped, Returned, Suicided }
     "evm_core::error" enum ExitError {

@@ -11,10 +11,10 @@ use frame_metadata::v15::{PalletMetadata, StorageEntryType};
 use taonet_chain::extrinsic::scale_info::meta_type;
 
 taonet_chain::public_types! {
-    "frame_system" struct AccountInfo {
+    "frame_system" struct AccountInfo<Nonce = u32, AccountData = AccountData> {
         nonce: u32, consumers: u32, providers: u32, sufficients: u32, data: AccountData
     }
-    "pallet_balances::types" struct AccountData {
+    "pallet_balances::types" struct AccountData<Balance = TaoBalance> {
         free: TaoBalance, reserved: TaoBalance, frozen: TaoBalance, flags: ExtraFlags
     }
     "subtensor_runtime_common::currency" struct TaoBalance(u64)

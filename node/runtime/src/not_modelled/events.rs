@@ -10,7 +10,7 @@ use taonet_chain::{
     AccountId, Hash,
     extrinsic::types::{
         FixedU128, SubnetIdentityV3,
-        public::{H160, OrderType, PrecompileEnum, Public, Timepoint, U256},
+        public::{GrandpaPublic, H160, OrderType, PrecompileEnum, Timepoint, U256},
     },
     field_infos,
 };
@@ -30,7 +30,7 @@ events! {
         7 RejectedInvalidAuthorizedUpgrade { code_hash: Hash, error: DispatchError };
     }
     4 Grandpa {
-        0 NewAuthorities { authority_set: Vec<(Public, u64)> };
+        0 NewAuthorities { authority_set: Vec<(GrandpaPublic, u64)> };
         1 Paused();
         2 Resumed();
     }

@@ -5,7 +5,7 @@
 //! `= None` declares an optional item.
 
 use super::types::{
-    BalanceLock, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf, CodeInfo,
+    BalanceLocks, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf, CodeInfo,
     ContractInfo, CrowdloanInfo, DeletionQueueManager, DissolveCleanupStatus, FreezeAmount, IdAmount,
     LinkedOutput, Multisig, NetworkRegistrationInfo, OrderStatus, PendingExtrinsic, RequestStatus,
     ReserveData, RetryConfig, Scheduled, SubnetLease,
@@ -66,7 +66,7 @@ macro_rules! items {
 items! {
     Balances {
         InactiveIssuance[]: u64;
-        Locks[B AccountId]: BoundedVec<BalanceLock>;
+        Locks[B AccountId]: BalanceLocks;
         Reserves[B AccountId]: BoundedVec<ReserveData>;
         Holds[B AccountId]: BoundedVec<IdAmount>;
         Freezes[B AccountId]: BoundedVec<FreezeAmount>;

@@ -34,13 +34,13 @@ use super::{
     },
     records, timelocks,
     types::{
-        AccountInfo, AxonInfo, Balancer, ChainIdentityV2, GovernanceInfo, GuardInfo, LockState,
-        NeuronCertificate, PrometheusInfo, ProposalInfo, Registration, SafeFloat, UsageTracker, block_number,
-        subnet_identity,
+        AccountInfo, Balancer, Digest, GovernanceInfo, GuardInfo, LockState, NeuronCertificate, ProposalInfo,
+        Registration, SafeFloat, UsageTracker, Voters, block_number, subnet_identity,
     },
 };
 use crate::{
     BlockState,
+    apis::types::{AxonInfo, ChainIdentityV2, PrometheusInfo},
     events::{self, EventRecord, types::DispatchError},
     params::PublicType,
     proxies,
@@ -56,7 +56,7 @@ use taonet_chain::{
         types::{
             BoundedVec, FixedI128, FixedU128,
             RootClaimTypeEnum::Swap,
-            public::{EpochConsensus, H160},
+            public::{EpochConsensus, GrandpaPublic, H160, U96F32},
         },
     },
     ledger::{
@@ -131,6 +131,7 @@ items! {
         Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some(events::of_block(at, None));
         BlockHash[T recent_blocks] = Some(Hash::ZERO), recent_hash;
         ParentHash[] = Some(Hash::ZERO), |at, ()| recent_hash(at, block_number(at.height.checked_sub(1)?));
+        Digest[] = Some(Digest { logs: Vec::new() }), |_, ()| Some(Digest { logs: Vec::new() });
     }
     Aura {
         Authorities[] = Some(BoundedVec(Vec::new())),
@@ -138,7 +139,8 @@ items! {
         CurrentSlot[] = Some(0), |at, ()| at.timestamp_ms.checked_div(at.slot_ms);
     }
     Grandpa {
-        Authorities[] = Some(BoundedVec(Vec::new())), |at, ()| Some(BoundedVec(authorities(at).collect()));
+        Authorities[] = Some(Voters(Vec::new())),
+            |at, ()| Some(Voters(authorities(at).map(|(key, power)| (GrandpaPublic(key.0), power)).collect()));
     }
     TransactionPayment {
         NextFeeMultiplier[] = Some(10u128.pow(18)), no_value::<(), u128>;
@@ -277,8 +279,8 @@ items! {
         PendingValidatorEmission[I netuids] = Some(0), of_state(|subnet| subnet.pending.validator.units());
         PendingRootAlphaDivs[I netuids] = Some(0), of_state(|subnet| subnet.pending.root.units());
         PendingOwnerCut[I netuids] = Some(0), of_state(|subnet| subnet.pending.owner.units());
-        MinerBurned[I netuids] = Some(FixedU128 { bits: 0 }),
-            of_state(|subnet| FixedU128 { bits: subnet.miner_burned.to_bits() });
+        MinerBurned[I netuids] = Some(U96F32 { bits: 0 }),
+            of_state(|subnet| U96F32 { bits: subnet.miner_burned.to_bits() });
         SubnetEmaTaoFlow[I netuids] = None, records::flow(|averages| averages.user);
         Burn[I netuids] = Some(SubnetParams::DEFAULT.initial_burn), of_state(|subnet| subnet.burn.units());
         RAORecycledForRegistration[I netuids] = Some(0), of_state(|subnet| subnet.totals.registrations_paid.units());
@@ -290,8 +292,8 @@ items! {
         LastEpochBlock[I netuids] = Some(0), of_state(|subnet| subnet.clock.last_epoch_block);
         PendingEpochAt[I netuids] = Some(0), of_state(|subnet| subnet.clock.pending_epoch_at);
         SubnetEpochIndex[I netuids] = Some(0), of_state(|subnet| subnet.clock.epoch_index);
-        RootProp[I netuids] = Some(FixedU128 { bits: 0 }),
-            of_state(|subnet| FixedU128 { bits: subnet.root_proportion.to_bits() });
+        RootProp[I netuids] = Some(U96F32 { bits: 0 }),
+            of_state(|subnet| U96F32 { bits: subnet.root_proportion.to_bits() });
         SubnetExcessTao[I netuids] = Some(0), of_state(|subnet| subnet.last.excess.units());
         SubnetRootSellTao[I netuids] = Some(0), of_state(|subnet| subnet.last.root_sold.units());
         SubnetTaoFlow[I netuids] = Some(0), of_state(|subnet| subnet.user_flow);

@@ -7,17 +7,17 @@
 
 use taonet_chain::{
     AccountId, Call,
-    call::{Identity, SubnetIdentity},
+    call::SubnetIdentity,
     extrinsic::{
         codec::{self, Encode},
         scale_info::{self, TypeInfo},
-        types::{BoundedVec, CommitmentInfo, Data, FixedU128, SubnetIdentityV3},
+        types::{BoundedVec, CommitmentInfo, Data, FixedU128, SubnetIdentityV3, public::GrandpaPublic},
     },
     ledger::{
         governance::{self, HOLDERS},
         guards::{self, GuardTerms},
         identities::Commitment,
-        neurons::{Axon, Certificate, Prometheus},
+        neurons::Certificate,
         proposals,
     },
     public_types,
@@ -26,14 +26,32 @@ use taonet_node::substrate::{BlockState, arguments};
 use taonet_subnets::{amount::Tao, locks::Lock};
 
 public_types! {
-    "frame_system" struct AccountInfo {
+    "frame_system" struct AccountInfo<Nonce = u32, AccountData = AccountData> {
         nonce: u32, consumers: u32, providers: u32, sufficients: u32, data: AccountData
     }
-    "pallet_balances::types" struct AccountData { free: u64, reserved: u64, frozen: u64, flags: ExtraFlags }
+    "pallet_balances::types" struct AccountData<Balance = u64> {
+        free: u64, reserved: u64, frozen: u64, flags: ExtraFlags
+    }
     "pallet_balances::types" struct ExtraFlags(u128)
+    "sp_runtime::generic::digest" struct Digest { logs: Vec<DigestItem> }
+    "sp_runtime::generic::digest" enum DigestItem {
+        PreRuntime([u8; 4], Vec<u8>) = 6, Consensus([u8; 4], Vec<u8>) = 4, Seal([u8; 4], Vec<u8>) = 5,
+        Other(Vec<u8>) = 0, RuntimeEnvironmentUpdated = 8
+    }
+    "bounded_collections::weak_bounded_vec" struct Voters as WeakBoundedVec<T = (GrandpaPublic, u64)>(
+        Vec<(GrandpaPublic, u64)>
+    )
+    "pallet_subtensor::pallet" struct NeuronCertificate { public_key: BoundedVec<u8>, algorithm: u8 }
+    "pallet_subtensor::staking::lock" struct LockState { locked_mass: u64, conviction: FixedU128, last_update: u64 }
+    // A commitment. On this network its deposit is always 0.
+    "pallet_commitments::types" struct Registration<Balance = u64, BlockNumber = u32> {
+        deposit: u64, block: u32, info: CommitmentInfo
+    }
+    // The weight of TAO in a pool, in units of 10^-18.
+    "pallet_subtensor_swap::pallet::balancer" struct Balancer { quote: u64 }
     "share_pool" struct SafeFloat { mantissa: u128, exponent: i64 }
     "pallet_commitments::types" struct UsageTracker { last_epoch: u64, used_space: u64 }
-    "pallet_subtensor" enum RateLimitKey {
+    "pallet_subtensor" enum RateLimitKey<AccountId = AccountId> {
         SetSNOwnerHotkey(u16), OwnerHyperparamUpdate(u16, Hyperparameter), NetworkLastRegistered,
         LastTxBlock(AccountId), LastTxBlockChildKeyTake(AccountId), LastTxBlockDelegateTake(AccountId),
         AddStakeBurn(u16)
@@ -68,78 +86,11 @@ impl AccountInfo {
     }
 }
 
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct AxonInfo {
-    block: u64,
-    version: u32,
-    ip: u128,
-    port: u16,
-    ip_type: u8,
-    protocol: u8,
-    placeholder1: u8,
-    placeholder2: u8,
-}
-
-impl From<Axon> for AxonInfo {
-    fn from(Axon { info, block }: Axon) -> AxonInfo {
-        AxonInfo {
-            block,
-            version: info.version,
-            ip: info.ip,
-            port: info.port,
-            ip_type: info.ip_type,
-            protocol: info.protocol,
-            placeholder1: 0,
-            placeholder2: 0,
-        }
-    }
-}
-
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct PrometheusInfo {
-    block: u64,
-    version: u32,
-    ip: u128,
-    port: u16,
-    ip_type: u8,
-}
-
-impl From<Prometheus> for PrometheusInfo {
-    fn from(Prometheus { info, block }: Prometheus) -> PrometheusInfo {
-        PrometheusInfo { block, version: info.version, ip: info.ip, port: info.port, ip_type: info.ip_type }
-    }
-}
-
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct NeuronCertificate {
-    public_key: BoundedVec<u8>,
-    algorithm: u8,
-}
-
 impl From<Certificate> for NeuronCertificate {
     fn from(certificate: Certificate) -> NeuronCertificate {
         let public_key = BoundedVec(certificate.public_key);
         NeuronCertificate { public_key, algorithm: certificate.algorithm }
     }
-}
-
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct ChainIdentityV2 {
-    name: Vec<u8>,
-    url: Vec<u8>,
-    github_repo: Vec<u8>,
-    image: Vec<u8>,
-    discord: Vec<u8>,
-    description: Vec<u8>,
-    additional: Vec<u8>,
 }
 
 /// Builds `$type` from the listed string fields of `$identity`, converting each to bytes.
@@ -150,25 +101,10 @@ macro_rules! in_bytes {
 }
 pub(crate) use in_bytes;
 
-impl From<Identity> for ChainIdentityV2 {
-    fn from(identity: Identity) -> ChainIdentityV2 {
-        in_bytes!(ChainIdentityV2 from identity: name, url, github_repo, image, discord, description, additional)
-    }
-}
-
 /// The identity of a subnet.
 pub(crate) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
     in_bytes!(SubnetIdentityV3 from identity:
         subnet_name, github_repo, subnet_contact, subnet_url, discord, description, logo_url, additional)
-}
-
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct LockState {
-    locked_mass: u64,
-    conviction: FixedU128,
-    last_update: u64,
 }
 
 impl From<Lock> for LockState {
@@ -179,16 +115,6 @@ impl From<Lock> for LockState {
             last_update: lock.last_update,
         }
     }
-}
-
-/// A commitment. On this network its deposit is always 0.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(crate) struct Registration {
-    deposit: u64,
-    block: u32,
-    info: CommitmentInfo,
 }
 
 impl From<Commitment> for Registration {
@@ -204,14 +130,6 @@ impl From<Commitment> for Registration {
 
 /// A timelocked commit of weights: hotkey, block, encrypted bytes, and the beacon round that decrypts them.
 pub(super) type TimelockedCommit = (AccountId, u64, BoundedVec<u8>, u64);
-
-/// The weight of TAO in a pool, in units of 10^-18.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct Balancer {
-    pub(super) quote: u64,
-}
 
 /// A height as the `u32` that subtensor uses.
 pub(crate) fn block_number(height: u64) -> u32 {

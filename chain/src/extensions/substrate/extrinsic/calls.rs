@@ -27,7 +27,10 @@ pub(crate) mod stored;
 
 use super::types::{
     BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
-    public::{ConsensusMode, EmissionSlot, EpochConsensus, H160, PrecompileEnum, RecycleOrBurnEnum},
+    public::{
+        ConsensusMode, EmissionSlot, EpochConsensus, H160, I64F64, PrecompileEnum, RecycleOrBurnEnum,
+        pallet_module,
+    },
 };
 use crate::{
     Error::{self, NotText, Unavailable},
@@ -52,9 +55,6 @@ use taonet_subnets::amount::{Alpha, Tao};
 type TaoBalance = u64;
 type U64F64 = FixedU128;
 type MechId = u8;
-
-/// The path of the pallets' types. It is part of the metadata, whose hash wallets sign.
-const MODULE: &str = "taonet_chain::extrinsic::calls";
 
 /// The number of the pallet `Sudo`.
 pub(super) const SUDO: u8 = 12;
@@ -116,7 +116,7 @@ macro_rules! pallets {
 
                 #[inline]
                 fn type_info() -> Type {
-                    not_modelled::add_to($index, enum_type(MODULE, stringify!($pallet), &[$((
+                    not_modelled::add_to($index, enum_type(pallet_module($index), "Call", &[$((
                         $number,
                         stringify!($call),
                         &[$((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*],
@@ -502,7 +502,7 @@ pallets! {
         79 sudo_set_min_allowed_uids { netuid: u16, min_allowed_uids: u16 } sets min_allowed_uids;
         80 sudo_set_recycle_or_burn { netuid: u16, recycle_or_burn: RecycleOrBurnEnum }
             => of_subnet(netuid, ParamId::recycle_withheld, matches!(recycle_or_burn, RecycleOrBurnEnum::Recycle));
-        81 sudo_set_tao_flow_cutoff { flow_cutoff: FixedI128 } => of_network(ParamId::flow_cutoff, flow_cutoff.bits);
+        81 sudo_set_tao_flow_cutoff { flow_cutoff: I64F64 } => of_network(ParamId::flow_cutoff, flow_cutoff.bits);
         82 sudo_set_tao_flow_normalization_exponent { exponent: U64F64 }
             => of_network(ParamId::flow_exponent, signed(exponent));
         83 sudo_set_tao_flow_smoothing_factor { smoothing_factor: u64 } sets flow_smoothing;

@@ -14,6 +14,7 @@
 
 #[doc(hidden)]
 pub mod public;
+mod typenum;
 
 use crate::{
     call::{Field, RootClaimType},
@@ -29,9 +30,6 @@ use scale_info::{
     meta_type,
 };
 use std::collections::BTreeSet;
-
-/// The path of the types that have none on mainnet. It is part of the metadata, whose hash wallets sign.
-const MODULE: &str = "taonet_chain::extrinsic::types";
 
 /// Implements `Encode`, `Decode` and `TypeInfo` for a struct that wraps 32 bytes.
 macro_rules! thirty_two_bytes {
@@ -170,7 +168,10 @@ impl TypeInfo for MultiSignature {
 
 /// Declares structs with their encoding and their type.
 macro_rules! structs {
-    ($($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),* $(,)? })*) => {$(
+    ($(
+        $(#[$meta:meta])* $module:literal $name:ident $(<$parameter:ident = $argument:ty>)?
+        { $($field:ident: $type:ty),* $(,)? }
+    )*) => {$(
         $(#[$meta])*
         #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
         #[allow(missing_docs)]
@@ -183,9 +184,8 @@ macro_rules! structs {
 
             #[inline]
             fn type_info() -> Type {
-                struct_type(MODULE, stringify!($name), &[
-                    $((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*
-                ])
+                let plain = struct_type($module, stringify!($name), field_infos!({ $($field: $type),* }));
+                public::with_parameters(plain, field_infos!({ $($parameter: $argument)? }))
             }
         }
     )*};
@@ -194,21 +194,21 @@ macro_rules! structs {
 structs! {
     /// A signed fixed-point number, given as its raw bits.
     #[derive(Copy)]
-    FixedI128 { bits: i128 }
+    "substrate_fixed" FixedI128<Frac = typenum::U32> { bits: i128 }
 
     /// An unsigned fixed-point number, given as its raw bits.
     #[derive(Copy)]
-    FixedU128 { bits: u128 }
+    "substrate_fixed" FixedU128<Frac = typenum::U64> { bits: u128 }
 
     /// The identity of a subnet; see [`SubnetIdentity`](crate::call::SubnetIdentity).
     #[derive(Default)]
-    SubnetIdentityV3 {
+    "pallet_subtensor::pallet" SubnetIdentityV3 {
         subnet_name: Vec<u8>, github_repo: Vec<u8>, subnet_contact: Vec<u8>, subnet_url: Vec<u8>, discord: Vec<u8>,
         description: Vec<u8>, logo_url: Vec<u8>, additional: Vec<u8>,
     }
 
     /// The fields of a commitment.
-    CommitmentInfo { fields: BoundedVec<Data> }
+    "pallet_commitments::types" CommitmentInfo { fields: BoundedVec<Data> }
 }
 
 /// What happens to root dividends; see [`RootClaimType`].
@@ -227,7 +227,7 @@ impl TypeInfo for RootClaimTypeEnum {
     fn type_info() -> Type {
         let subnets: &[FieldInfo] = &[(Some("subnets"), meta_type::<BTreeSet<u16>>, Some("BTreeSet<u16>"))];
         let variants = [(0, "Swap", &[][..]), (1, "Keep", &[]), (2, "KeepSubnets", subnets)];
-        enum_type(MODULE, "RootClaimTypeEnum", &variants)
+        enum_type("pallet_subtensor::pallet", "RootClaimTypeEnum", &variants)
     }
 }
 

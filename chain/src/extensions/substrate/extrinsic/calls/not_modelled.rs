@@ -17,9 +17,9 @@ use crate::{
     extensions::substrate::extrinsic::types::{
         BoundedVec, CommitmentInfo, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
         public::{
-            AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism, H160,
-            OriginCaller, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder,
-            Weight,
+            AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism,
+            GrandpaPublic, H160, OriginCaller, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3,
+            U256, VersionedOrder, Weight,
         },
     },
     field_infos,
@@ -28,7 +28,8 @@ use parity_scale_codec::Compact;
 use scale_info::Type;
 
 /// Takes pallets with rows of the form `number name { arguments };`. Generates a constant with the two numbers of each
-/// call, and the functions `name` and `add_to`.
+/// call, and the functions `name` and `add_to`. An inner call needs its `Box`, or the type that subxt generates from
+/// the metadata has an infinite size.
 macro_rules! not_modelled {
     ($($index:literal $pallet:ident { $($number:literal $call:ident $fields:tt;)* })*) => {
         $(
@@ -129,21 +130,21 @@ not_modelled! {
         247 associate_pq_evm_key { netuid: u16, hotkey: AccountId, evm_key: H160 };
     }
     11 Utility {
-        1 as_derivative { index: u16, call: RuntimeCall };
-        3 dispatch_as { as_origin: OriginCaller, call: RuntimeCall };
-        5 with_weight { call: RuntimeCall, weight: Weight };
-        6 if_else { main: RuntimeCall, fallback: RuntimeCall };
-        7 dispatch_as_fallible { as_origin: OriginCaller, call: RuntimeCall };
+        1 as_derivative { index: u16, call: Box<RuntimeCall> };
+        3 dispatch_as { as_origin: Box<OriginCaller>, call: Box<RuntimeCall> };
+        5 with_weight { call: Box<RuntimeCall>, weight: Weight };
+        6 if_else { main: Box<RuntimeCall>, fallback: Box<RuntimeCall> };
+        7 dispatch_as_fallible { as_origin: Box<OriginCaller>, call: Box<RuntimeCall> };
     }
     12 Sudo {
         2 set_key { new: MultiAddress };
         4 remove_key {};
     }
     13 Multisig {
-        0 as_multi_threshold_1 { other_signatories: Vec<AccountId>, call: RuntimeCall };
+        0 as_multi_threshold_1 { other_signatories: Vec<AccountId>, call: Box<RuntimeCall> };
         1 as_multi {
-            threshold: u16, other_signatories: Vec<AccountId>, maybe_timepoint: Option<Timepoint>, call: RuntimeCall,
-            max_weight: Weight
+            threshold: u16, other_signatories: Vec<AccountId>, maybe_timepoint: Option<Timepoint>,
+            call: Box<RuntimeCall>, max_weight: Weight
         };
         2 approve_as_multi {
             threshold: u16, other_signatories: Vec<AccountId>, maybe_timepoint: Option<Timepoint>, call_hash: [u8; 32],
@@ -162,15 +163,15 @@ not_modelled! {
         4 ensure_updated { hashes: Vec<Hash> };
     }
     15 Scheduler {
-        0 schedule { when: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall };
+        0 schedule { when: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: Box<RuntimeCall> };
         1 cancel { when: u32, index: u32 };
         2 schedule_named {
-            id: [u8; 32], when: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall
+            id: [u8; 32], when: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: Box<RuntimeCall>
         };
         3 cancel_named { id: [u8; 32] };
-        4 schedule_after { after: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall };
+        4 schedule_after { after: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: Box<RuntimeCall> };
         5 schedule_named_after {
-            id: [u8; 32], after: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall
+            id: [u8; 32], after: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: Box<RuntimeCall>
         };
         6 set_retry { task: (u32, u32), retries: u8, period: u32 };
         7 set_retry_named { id: [u8; 32], retries: u8, period: u32 };
@@ -188,7 +189,7 @@ not_modelled! {
         33 sudo_set_total_issuance { total_issuance: u64 };
         39 sudo_set_rao_recycled { netuid: u16, rao_recycled: u64 };
         55 sudo_set_dissolve_network_schedule_duration { duration: u32 };
-        59 schedule_grandpa_change { next_authorities: Vec<(Public, u64)>, in_blocks: u32, forced: Option<u32> };
+        59 schedule_grandpa_change { next_authorities: Vec<(GrandpaPublic, u64)>, in_blocks: u32, forced: Option<u32> };
         105 sudo_set_basket_concentration_cap { cap: u16 };
         106 sudo_set_basket_trading_enabled { enabled: bool };
         107 sudo_set_basket_trading_frozen { hotkey: AccountId, frozen: bool };
@@ -248,7 +249,7 @@ not_modelled! {
     27 Crowdloan {
         0 create {
             deposit: Compact<u64>, min_contribution: Compact<u64>, cap: Compact<u64>, end: Compact<u32>,
-            call: Option<RuntimeCall>, target_address: Option<AccountId>
+            call: Option<Box<RuntimeCall>>, target_address: Option<AccountId>
         };
         1 contribute { crowdloan_id: Compact<u32>, amount: Compact<u64> };
         2 withdraw { crowdloan_id: Compact<u32> };
@@ -338,7 +339,7 @@ not_modelled! {
         143 set_consensus_mode { mode: String };
         150 dev_fund { account: AccountId, amount: u64 };
         151 dev_set_param { netuid: Option<u16>, param: String, value: i128 };
-        152 dev_impersonate { account: AccountId, call: RuntimeCall };
+        152 dev_impersonate { account: AccountId, call: Box<RuntimeCall> };
         153 dev_set_moving_price { netuid: u16, price: i128 };
         154 dev_set_subnet_owner { netuid: u16, owner: AccountId };
         179 associate_evm_key { netuid: u16, evm_key: H160, block_number: u64, signature: Vec<u8> };
