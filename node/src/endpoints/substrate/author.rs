@@ -165,22 +165,31 @@ impl Endpoint {
                 Ok(())
             }
             Err(error) => {
-                // A bad signature has two common causes that the client cannot see, so the error names them.
                 let mut error = ApiError::from(error);
-                if error.is(ErrorName::BadSignature) && !self.context.genesis.has_substrate_hashes() {
-                    error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
-                                     sign with { era: 0 }.";
-                }
-                if error.is(ErrorName::BadSignature)
-                    && transaction.extrinsic().is_some_and(Extrinsic::checks_metadata)
-                {
-                    error.remedy +=
-                        " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
+                if error.is(ErrorName::BadSignature) {
+                    self.explain_bad_signature(&mut error, transaction);
                 }
 
                 self.context.refuse(transaction, &error);
                 Err(refused(&error))
             }
+        }
+    }
+
+    /// The signature also covers values that the node has filled in, so the key is only one of the possible causes.
+    /// For an extrinsic that has expired, the node fills in the birth block of a later era.
+    fn explain_bad_signature(&self, error: &mut ApiError, transaction: &Transaction) {
+        let is_mortal = transaction.body.valid_until != u64::MAX;
+        let expired = if is_mortal { "have expired, or " } else { "" };
+        error.sentence = format!("it may {expired}be signed for another chain, runtime version or account");
+        error.remedy = "Sign it again.".into();
+
+        if !self.context.genesis.has_substrate_hashes() {
+            error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must sign with { era: 0 }.";
+        }
+        if transaction.extrinsic().is_some_and(Extrinsic::checks_metadata) {
+            error.remedy +=
+                " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
         }
     }
 

@@ -1,9 +1,10 @@
-//! When a client hears that its extrinsic is `finalized`.
+//! When a client hears that a block or its extrinsic is `finalized`.
 //!
-//! A block is final when it is decided. But some clients break if `finalized` follows `inBlock` at once:
+//! A block is final when it is decided. But some clients break if they hear of both at once:
 //! 1. polkadot.js reads the events of a notice before it reports it, and drops the notice if the next comes first.
 //! 2. Before release 1.5, the asynchronous client of async-substrate-interface keeps only the newest notice, and looks
 //!    at it up to 100 ms later. Since then, a notice that crosses its `unwatch` keeps it from reconnecting.
+//! 3. Subsquid ignores a new head that is already final, and so would never see another block.
 //!
 //! Python's clients name only their WebSocket library, and the protocol does not say how a client reads. So every
 //! client gets a pause, unless taonet's shim says in the handshake that this one needs none.
@@ -16,7 +17,7 @@ use std::time::Duration;
 const SHORTEST_PAUSE: Duration = Duration::from_millis(150);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
-/// The pause for the extrinsics of a WebSocket that was opened with these headers.
+/// The pause for a WebSocket that was opened with these headers.
 pub(super) fn pause(headers: &HeaderMap, slot_ms: u64) -> Duration {
     match headers.get("taonet-shim") {
         Some(client) if client == "reads-every-notice" => Duration::ZERO,

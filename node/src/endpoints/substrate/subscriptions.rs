@@ -5,6 +5,7 @@
 //!    a subscription to storage skips blocks, if it falls more than [`MAX_REPORTED`] behind.
 //! 2. An id is `0x` and 32 random hex digits, as on mainnet.
 //! 3. An extrinsic is `finalized` right after it is `inBlock`, or for some clients after a pause (`finality.rs`).
+//!    A connection that also subscribes to new heads gets its finalized heads after one or two such pauses.
 //! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest
 //!    block of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
 //!
@@ -66,6 +67,8 @@ struct Subscription {
 
 enum Topic {
     Heads,
+    /// Finalized heads, with the blocks that wait for their pause to end.
+    FinalHeads(Option<Delayed>),
     Storage(WatchedKeys),
     Extrinsic(Watched),
     /// An extrinsic is in this block, and will be reported as finalized at this time.
@@ -75,6 +78,13 @@ enum Topic {
     Ethereum(Filter),
     /// Everything has been reported.
     Ended,
+}
+
+/// The blocks up to `height` will be reported at `time`.
+#[derive(Clone, Copy)]
+struct Delayed {
+    height: u64,
+    time: Instant,
 }
 
 /// Whether a method of Substrate begins or ends a subscription.
@@ -87,7 +97,9 @@ impl Subscription {
     /// Whether there is something to report, now that the last block is at `height`.
     fn is_due(&self, height: u64) -> bool {
         match &self.topic {
-            Topic::Finality(_, _, time) => *time <= Instant::now(),
+            Topic::Finality(_, _, time) | Topic::FinalHeads(Some(Delayed { time, .. })) => {
+                *time <= Instant::now()
+            }
             Topic::Ethereum(watch) => watch.next() <= height,
             _ => self.next <= height,
         }
@@ -109,6 +121,10 @@ impl Subscriptions {
         for subscription in &mut self.all {
             match &mut subscription.topic {
                 Topic::Ethereum(filter) => filter.revert(height),
+                Topic::FinalHeads(delayed) => {
+                    *delayed = None;
+                    subscription.next = height;
+                }
                 _ => subscription.next = height,
             }
         }
@@ -133,7 +149,10 @@ impl Subscriptions {
             "state_subscribeRuntimeVersion" => ("state_runtimeVersion", Topic::Version(None)),
             "chain_subscribeNewHeads" => ("chain_newHead", Topic::Heads),
             "chain_subscribeAllHeads" => ("chain_allHead", Topic::Heads),
-            "chain_subscribeFinalizedHeads" => ("chain_finalizedHead", Topic::Heads),
+            "chain_subscribeFinalizedHeads" => {
+                let first = Delayed { height: next, time: Instant::now() };
+                ("chain_finalizedHead", Topic::FinalHeads(Some(first)))
+            }
             other => return Err(errors::unknown_method(other)),
         };
 
@@ -196,7 +215,7 @@ impl Subscriptions {
     /// The earliest time at which a notification becomes due without a new block.
     pub(super) fn alarm(&self) -> Option<Instant> {
         let time = |subscription: &Subscription| match subscription.topic {
-            Topic::Finality(_, _, time) => Some(time),
+            Topic::Finality(_, _, time) | Topic::FinalHeads(Some(Delayed { time, .. })) => Some(time),
             _ => None,
         };
         self.all.iter().filter_map(time).min()
@@ -232,6 +251,20 @@ impl Subscriptions {
         Ok(Some(texts))
     }
 
+    /// The headers of the blocks at these heights.
+    async fn read_headers(&mut self, heights: Range<u64>) -> Answer<Vec<Value>> {
+        if self.headers.0 != heights {
+            let endpoint = Arc::clone(&self.endpoint);
+            let wanted = heights.clone();
+            let read = move |view: &View<'_>| {
+                let headers = wanted.map(|height| blocks::header(view, &endpoint.context, height));
+                headers.filter_map(Result::transpose).collect::<Result<_, ApiError>>()
+            };
+            self.headers = (heights, self.endpoint.read(read).await?);
+        }
+        Ok(self.headers.1.clone())
+    }
+
     /// Advances one subscription by some of the blocks up to `height`, and returns the results to report.
     async fn news(&mut self, subscription: &mut Subscription, height: u64) -> Answer<Vec<Value>> {
         let endpoint = Arc::clone(&self.endpoint);
@@ -250,16 +283,21 @@ impl Subscriptions {
             }
             Topic::Heads => {
                 subscription.next = after.min(next.saturating_add(MAX_REPORTED));
-                let heights = next..subscription.next;
-
-                if self.headers.0 != heights {
-                    let read = move |view: &View<'_>| {
-                        let headers = heights.map(|height| blocks::header(view, &endpoint.context, height));
-                        headers.filter_map(Result::transpose).collect::<Result<_, ApiError>>()
-                    };
-                    self.headers = (next..subscription.next, self.endpoint.read(read).await?);
+                self.read_headers(next..subscription.next).await
+            }
+            Topic::FinalHeads(None) => {
+                let has_new_heads = self.all.iter().any(|other| matches!(other.topic, Topic::Heads));
+                let pause = if has_new_heads { self.finality_pause } else { Duration::ZERO };
+                subscription.topic =
+                    Topic::FinalHeads(Some(Delayed { height, time: Instant::now() + pause }));
+                Ok(Vec::new())
+            }
+            &mut Topic::FinalHeads(Some(delayed)) => {
+                subscription.next = delayed.height.saturating_add(1).min(next.saturating_add(MAX_REPORTED));
+                if subscription.next > delayed.height {
+                    subscription.topic = Topic::FinalHeads(None);
                 }
-                Ok(self.headers.1.clone())
+                self.read_headers(next..subscription.next).await
             }
             Topic::Storage(keys) => {
                 // A subscription that is too far behind skips to the newest block.
