@@ -367,3 +367,23 @@ fn until_epoch_says_that_it_needs_neurons() {
 
     refused(&home, &["up", "--until-epoch", "1", "--setup", &file.to_string_lossy()], "has no neurons");
 }
+
+#[test]
+fn status_notes_a_clock_that_is_ahead() {
+    let home = Home::new();
+    let network = home.up(&["--bare", "--blocks", "3600s"]);
+    home.json(&["--json", "dev", "blocks", "manual"]);
+    let lead = || {
+        let notes = home.json(&["--json", "status"])["notes"].to_string();
+        let (_, rest) = notes.split_once("the chain's clock is ")?;
+        rest.split_once(" s ahead")?.0.replace(',', "").parse::<u64>().ok()
+    };
+    assert_eq!(lead(), None);
+
+    mine(&home, 10);
+    let hours = lead().map(|seconds| (seconds + 1_800) / 3_600);
+    assert_eq!(hours, Some(10));
+
+    let remote = Home::new().json(&["--json", "status", "--rpc", text(&nodes(&network)[0], "rpc")]);
+    assert!(remote["notes"].to_string().contains(" s ahead of this computer's"), "{remote}");
+}

@@ -5,9 +5,12 @@
 //!    it is too late for a block.
 //! 2. A problem that may be temporary counts only if it is still there after [`PASSING_TIME`].
 
-use crate::cli::output::{CliError, Output, failure_if, wrap};
+use crate::cli::output::{CliError, Output, failure_if, grouped, wrap};
 use serde_json::{Value, json};
-use std::{process::ExitCode, time::Duration};
+use std::{
+    process::ExitCode,
+    time::{Duration, UNIX_EPOCH},
+};
 use taonet_chain::AccountId;
 use taonet_node::health::{HealthSnapshot, Kind, Verdict};
 use tokio::time::{Instant, sleep};
@@ -21,6 +24,9 @@ const LONGEST_TIME: Duration = Duration::from_secs(90);
 /// The pause between two checks grows from the shortest to the longest. From then on, the user is told of the wait.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+
+/// The chain's clock gets a note if it is at least this far ahead.
+const NOTED_LEAD: Duration = Duration::from_secs(10);
 
 /// Repeats `check` until its verdict is certain, and returns its last result: the verdict, and the view of the network
 /// on which it rests. `snapshot_of` extracts the nodes' reports from such a view.
@@ -66,6 +72,7 @@ pub(super) async fn settled<View>(
 
         let Some(doubt) = doubt else {
             screen.end_status();
+            verdict.notes.extend(clock_note(snapshot));
             return Ok((verdict, view));
         };
 
@@ -75,6 +82,17 @@ pub(super) async fn settled<View>(
         }
         sleep(pause).await;
     }
+}
+
+/// Says that the chain's clock is ahead. A program that compares timestamps with its own clock then gets negative ages.
+fn clock_note(snapshot: &HealthSnapshot) -> Option<String> {
+    let clock = Duration::from_millis(snapshot.best()?.clock_ms);
+    let lead = clock.checked_sub(UNIX_EPOCH.elapsed().ok()?).filter(|lead| *lead >= NOTED_LEAD)?;
+
+    Some(format!(
+        "the chain's clock is {} s ahead of this computer's; mined and instant blocks move it forward",
+        grouped(lead.as_secs())
+    ))
 }
 
 /// Adds the verdict to the other keys of `taonet status --json`.
