@@ -187,13 +187,13 @@ class AnyNetwork(ABC):
         """The number of the latest block."""
         return int(self._pipe.ask("get.state.height"))
 
-    def metagraph(self, netuid: int = 1) -> Metagraph:
-        """The neurons of a subnet."""
+    def metagraph(self, netuid: int = 1, mechanism: int = 0) -> Metagraph:
+        """The neurons of a subnet. `incentive` and `last_update` are this mechanism's; the other values cover all."""
         netuid = self._netuid(netuid)
-        return from_rows(self._pipe.ask("get.metagraph", netuid=netuid))
+        return from_rows(self._pipe.ask("get.metagraph", netuid=netuid, mechanism=mechanism))
 
     def __getitem__(self, name: str) -> Neuron:
-        """The current state of a neuron, on any subnet."""
+        """The current state of a neuron, on any subnet, as `metagraph` shows it for mechanism 0."""
         if name not in self._neurons:
             return self.metagraph()[name]
 
@@ -248,10 +248,10 @@ class AnyNetwork(ABC):
         """The events from block `since` onwards, optionally only those with this name. An unknown name warns."""
         return [Event(**row) for row in self._past("get.events", name=name, since=since)]
 
-    def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
+    def history(self, netuid: int = 1, epochs: int | None = None, mechanism: int = 0) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps about a day."""
         netuid = self._netuid(netuid)
-        return [EpochRow(**row) for row in self._past("get.history", netuid=netuid, epochs=epochs)]
+        return [EpochRow(**row) for row in self._past("get.history", netuid=netuid, epochs=epochs, mechanism=mechanism)]
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
         """The rewards of the last epochs, oldest first. Those marked `received` add up to the growth in total stake."""
@@ -305,17 +305,19 @@ class AnyNetwork(ABC):
         text, of_network = to_chain(self._pipe, name, value)
         self.send("dev", "set-param", "network" if of_network else netuid, name, text)
 
-    def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1) -> None:
+    def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1, mechanism: int = 0) -> None:
         """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
         netuid = self._netuid(netuid)
-        pairs = by_uid(scores, uids_of(self.metagraph(netuid)), validator)
+        uids = uids_of(self.metagraph(netuid))
+        pairs = by_uid(scores, uids, validator)
+        self._warn_of_own_weight(netuid, uids.get(validator), pairs)
 
         # The highest score becomes the weight 65,535, so a score below half of one step rounds to 0.
         half_step = max((score for _, score in pairs), default=0) / 131_070
         if lost := ", ".join(str(key) for key, (_, score) in zip(scores, pairs) if 0 < score < half_step):
             warnings.warn(f"the score of {lost} is rounded to 0, because a weight has 65,535 steps", stacklevel=2)
 
-        self._set_weights(validator, pairs, netuid)
+        self._set_weights(validator, pairs, netuid, mechanism)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
         """Publishes a neuron's commitment of up to 512 bytes, or 778 if it is timelocked until block `reveal_at`."""
@@ -359,7 +361,7 @@ class AnyNetwork(ABC):
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None: ...
 
     @abstractmethod
-    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None: ...
+    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None: ...
 
     def _netuid(self, netuid: int) -> int:
         """In a network without subnet 1, the default netuid stands for the only subnet with neurons."""
@@ -380,6 +382,15 @@ class AnyNetwork(ABC):
     def _trade(self, verb: str, who: str, netuid: int, size: Amount, *more: str) -> None:
         netuid = self._netuid(netuid)
         self.send("stake", verb, "-k", self._coldkey(who), "-u", netuid, "--amount", amount(size), *more)
+
+    def _warn_of_own_weight(self, netuid: int, own_uid: int | None, scores: list[tuple[int, float]]) -> bool:
+        """Warns if the chain drops a validator's score for itself. Returns whether it has warned."""
+        if not any(uid == own_uid and score > 0 for uid, score in scores):
+            return False
+
+        if warning := self._pipe.ask("get.state.own_weight_warning", netuid=netuid, uid=own_uid):
+            warnings.warn(warning, stacklevel=3)
+        return bool(warning)
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
         netuid = self._netuid(netuid)

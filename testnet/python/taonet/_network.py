@@ -145,8 +145,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self.run("save", Path(file).absolute())
         return Path(file)
 
-    def metagraph(self, netuid: int = 1) -> Metagraph:
-        return super().metagraph(netuid)
+    def metagraph(self, netuid: int = 1, mechanism: int = 0) -> Metagraph:
+        return super().metagraph(netuid, mechanism)
 
     def __getitem__(self, name: str) -> Neuron:
         return super().__getitem__(name)
@@ -374,10 +374,11 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
         self.send("subnets", "register", "-u", netuid, "-k", coldkey, "-H", hotkey)
 
-    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
+    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None:
         key = self._signing_hotkey(validator)
         uids, weights = (",".join(str(pair[column]) for pair in scores) for column in (0, 1))
-        self.send("weights", "set", "-u", netuid, "-k", key, "--uids", uids, "--weights", weights)
+        target = ["-u", netuid, "--mechanism", mechanism] if mechanism else ["-u", netuid]
+        self.send("weights", "set", *target, "-k", key, "--uids", uids, "--weights", weights)
 
     def _reset(self) -> None:
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""

@@ -61,7 +61,8 @@ class EpochRow:
     """A neuron after an epoch, which ran in the block `height`. The first epoch has the number 1.
 
     `emission` is what the chain records. `received` is what became the stake of its coldkey and its nominators, with
-    the `owner_cut` if it is the owner's hotkey. `withheld` was mined, but burned or recycled.
+    the `owner_cut` if it is the owner's hotkey. `withheld` was mined, but burned or recycled. `incentive` is that of
+    one mechanism, and the other values cover all mechanisms.
     """
 
     epoch: int

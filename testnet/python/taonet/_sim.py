@@ -170,6 +170,9 @@ class Sim(AnyNetwork):
         # By netuid: the function of its first validator. Subnets without functions are missing.
         self._judges: dict[int, Function | None] = {}
 
+        # The validators that have been warned about a weight for themselves.
+        self._warned: set[str] = set()
+
         # `_is_asking` is set while a validator's function runs, which must not make blocks.
         self._is_asking, self._loop = False, Loop()
 
@@ -368,8 +371,8 @@ class Sim(AnyNetwork):
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
         self._execute("sim.register", netuid=netuid, coldkey=coldkey, hotkey=hotkey)
 
-    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
-        self._execute("sim.set_weights", netuid=netuid, hotkey=validator, scores=scores)
+    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None:
+        self._execute("sim.set_weights", netuid=netuid, mechanism=mechanism, hotkey=validator, scores=scores)
 
     def _check_not_asking(self) -> None:
         if self._is_asking:
@@ -510,6 +513,8 @@ class Sim(AnyNetwork):
 
         scores = by_uid(result, uids, name)
         self._now.scores[netuid, name] = names, scores
+        if name not in self._warned and self._warn_of_own_weight(netuid, uids.get(name), scores):
+            self._warned.add(name)
         return scores
 
     def _is_validator(self, name: str) -> bool:

@@ -17,6 +17,7 @@
 mod answers;
 pub(super) mod command_lines;
 mod function_neurons;
+mod mechanisms;
 mod neuron_details;
 mod node;
 mod past;

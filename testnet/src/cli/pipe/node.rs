@@ -14,7 +14,7 @@
 
 use super::{
     answers::{Answer, encode},
-    neuron_details, past,
+    mechanisms, neuron_details, past,
     reads::{Chain, Get, Metagraph, OfState, Span, advice, participant},
     report,
 };
@@ -227,6 +227,8 @@ impl Chain for BlockingClient {
         let state = self.state_after(subnet.height);
         let details =
             neuron_details::read(&state, &RemoteBlock { client: self, height: subnet.height }, netuid);
+        let has_several = subnet.mechanism_split.len() > 1;
+        let mechanisms = if has_several { mechanisms::after_first(&state, netuid) } else { Vec::new() };
         if let Err(error) = state.finish() {
             // A revert may have taken that block back, or fast mining may have left it behind.
             let has_moved = self.ask(Client::status)?.height != subnet.height;
@@ -246,6 +248,7 @@ impl Chain for BlockingClient {
 
         let mut metagraph = Metagraph::from(answer);
         metagraph.details = details;
+        metagraph.mechanisms = mechanisms;
         Ok(metagraph)
     }
 

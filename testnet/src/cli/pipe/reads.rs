@@ -6,11 +6,15 @@
 
 use super::{
     answers::{self, Answer, EpochRow, MatrixRow, NeuronMetrics, encode},
+    mechanisms::{self, Columns},
     neuron_details::DetailsByHotkey,
 };
-use crate::cli::{
-    chain::{event_names, screens},
-    input::names::Names,
+use crate::{
+    cli::{
+        chain::{event_names, screens},
+        input::names::Names,
+    },
+    network::waits::program_warnings::dropped_weight,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -24,7 +28,7 @@ use taonet_chain::{
     ledger::{
         accounts, collateral,
         epochs::{self, Mechanism},
-        neurons, stakes,
+        neurons, stakes, subnets,
     },
     params::{Param, Unit},
     query::{self, NeuronInfo, SubnetInfo},
@@ -45,10 +49,14 @@ use taonet_simulator::explain::{
 pub(super) enum Get {
     Metagraph {
         netuid: u16,
+        #[serde(default)]
+        mechanism: u8,
     },
     /// Each neuron after each of the last epochs, oldest first.
     History {
         netuid: u16,
+        #[serde(default)]
+        mechanism: u8,
         epochs: Option<usize>,
     },
     /// The payments of the last epochs, oldest first.
@@ -76,6 +84,7 @@ pub(super) enum OfState {
     Subnet { netuid: u16 },
     Weights { netuid: u16, mechanism: u8 },
     Bonds { netuid: u16, mechanism: u8 },
+    OwnWeightWarning { netuid: u16, uid: u16 },
     Address { account: String },
     Balance { account: String },
     Stake { netuid: u16, coldkey: String, hotkey: String },
@@ -115,10 +124,18 @@ impl Get {
     /// Answers the request from a node or from a simulated network.
     pub(super) fn from(&self, chain: &impl Chain, names: &Names) -> Answer {
         match self {
-            Get::Metagraph { netuid } => Ok(encode(chain.metagraph(*netuid)?.into_answer(names))),
-            Get::History { netuid, epochs } => {
+            Get::Metagraph { netuid, mechanism } => {
+                Ok(encode(chain.metagraph(*netuid)?.of_mechanism(*mechanism)?.into_answer(names)))
+            }
+            Get::History { netuid, mechanism, epochs } => {
+                if *mechanism > 0 {
+                    // Fail if the mechanism does not exist.
+                    chain.metagraph(*netuid)?.of_mechanism(*mechanism)?;
+                }
+
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                let rows = all.items.iter().flat_map(|(after, payout)| epoch_rows(after, payout, names));
+                let rows =
+                    all.items.iter().flat_map(|(after, payout)| epoch_rows(after, payout, *mechanism, names));
                 Ok(encode(answers::Rows { rows: Vec::from_iter(rows), warning: all.missing }))
             }
             Get::Payments { netuid, epochs } => {
@@ -178,6 +195,13 @@ impl OfState {
                     values: read(state, index, uid),
                 });
                 encode(Vec::from_iter(rows))
+            }
+            OfState::OwnWeightWarning { netuid, uid } => {
+                // The owner's weight for itself counts.
+                let owner = subnets::subnet(state, *netuid).and_then(|subnet| subnet.owner_hotkey);
+                let all = neurons::neurons(state, *netuid);
+                let validator = all.get(usize::from(*uid)).filter(|own| Some(own.hotkey) != owner);
+                encode(validator.map(|own| dropped_weight(&names.show(&own.hotkey), *uid)))
             }
             OfState::Address { account } => encode(names.account(account)?),
             OfState::Balance { account } => {
@@ -247,7 +271,7 @@ fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<
 }
 
 /// One row for each neuron of `after`, which is the metagraph after the epoch of `payout`.
-fn epoch_rows(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<EpochRow> {
+fn epoch_rows(after: &Metagraph, payout: &Payout, mechanism: u8, names: &Names) -> Vec<EpochRow> {
     let paid_hotkeys =
         BTreeMap::from_iter(payout.payments.keys().flatten().map(|hotkey| (hotkey.to_string(), *hotkey)));
 
@@ -261,7 +285,7 @@ fn epoch_rows(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<EpochRow
             price: after.price,
             uid: neuron.uid,
             name: names.of(&neuron.hotkey),
-            metrics: metrics(neuron),
+            metrics: metrics(neuron, mechanism),
             received: sum(is_received),
             withheld: sum(is_withheld),
             owner_cut: sum(|kind| kind == Payment::OwnerCut),
@@ -350,16 +374,30 @@ pub(super) struct Metagraph {
     neurons: Vec<proto::Neuron>,
     /// More facts by hotkey. They are empty after a conversion, and each `Chain::metagraph` fills them in.
     pub(super) details: DetailsByHotkey,
+    /// The mechanisms from 1 on. `Chain::metagraph` fills these in too.
+    pub(super) mechanisms: Vec<Columns>,
 }
 
 impl Metagraph {
+    /// The metagraph with the incentives and the last updates of this mechanism.
+    fn of_mechanism(mut self, mechanism: u8) -> Result<Metagraph, CallError> {
+        let Some(place) = usize::from(mechanism).checked_sub(1) else { return Ok(self) };
+        let columns = self.mechanisms.get(place).ok_or(CallError::MechanismDoesNotExist)?;
+
+        for (uid, neuron) in self.neurons.iter_mut().enumerate() {
+            neuron.incentive = at(&columns.incentive, uid).into();
+            neuron.last_update = at(&columns.last_update, uid);
+        }
+        Ok(self)
+    }
+
     pub(super) fn into_answer(self, names: &Names) -> answers::Metagraph {
         let mut details =
             BTreeMap::from_iter(self.details.into_iter().map(|(hotkey, own)| (hotkey.to_string(), own)));
         let row = |neuron: proto::Neuron| answers::Neuron {
             uid: neuron.uid,
             name: names.of(&neuron.hotkey),
-            metrics: metrics(&neuron),
+            metrics: metrics(&neuron, 0),
             details: details.remove(&neuron.hotkey),
             hotkey: neuron.hotkey,
             coldkey: neuron.coldkey,
@@ -375,16 +413,26 @@ impl Metagraph {
     }
 }
 
+/// An entry of a column. A mechanism has no entries before its first epoch.
+fn at<T: Copy + Default>(column: &[T], index: usize) -> T {
+    column.get(index).copied().unwrap_or_default()
+}
+
 fn address(axon: &proto::Axon) -> Option<String> {
     Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
 }
 
-fn metrics(neuron: &proto::Neuron) -> NeuronMetrics {
+fn metrics(neuron: &proto::Neuron, mechanism: u8) -> NeuronMetrics {
+    let incentive = match mechanism {
+        0 => neuron.incentive,
+        _ => at(&neuron.mechanism_incentives, mechanism.into()),
+    };
+
     let share = |part: u32| f64::from(part) / f64::from(u16::MAX);
     NeuronMetrics {
         stake: whole(neuron.stake),
         emission: whole(neuron.emission),
-        incentive: share(neuron.incentive),
+        incentive: share(incentive),
         dividends: share(neuron.dividends),
         consensus: share(neuron.consensus),
         validator_trust: share(neuron.validator_trust),
@@ -401,6 +449,7 @@ impl From<proto::Metagraph> for Metagraph {
             price,
             neurons: answer.neurons,
             details: DetailsByHotkey::new(),
+            mechanisms: Vec::new(),
         }
     }
 }
@@ -411,6 +460,7 @@ pub(super) struct Snapshot {
     height: u64,
     pub(super) subnet: SubnetInfo,
     neurons: Vec<NeuronInfo>,
+    mechanisms: Vec<Columns>,
 }
 
 impl Snapshot {
@@ -419,6 +469,7 @@ impl Snapshot {
             height,
             subnet: query::subnet(state, netuid)?,
             neurons: query::metagraph(state, netuid)?,
+            mechanisms: mechanisms::after_first(state, netuid),
         })
     }
 
@@ -427,6 +478,10 @@ impl Snapshot {
             ip: at.ip().to_string(),
             port: at.port().into(),
             ..Default::default()
+        };
+        let incentives = |info: &NeuronInfo| {
+            let others = self.mechanisms.iter().map(|columns| at(&columns.incentive, info.uid.into()));
+            Vec::from_iter(std::iter::once(info.incentive).chain(others).map(u32::from))
         };
         let message = |info: &NeuronInfo| proto::Neuron {
             uid: info.uid.into(),
@@ -438,6 +493,7 @@ impl Snapshot {
             stake: info.stake_weight,
             emission: info.emission.units(),
             incentive: info.incentive.into(),
+            mechanism_incentives: incentives(info),
             dividends: info.dividends.into(),
             consensus: info.consensus.into(),
             validator_trust: info.validator_trust.into(),
@@ -454,6 +510,7 @@ impl Snapshot {
             price,
             neurons,
             details: DetailsByHotkey::new(),
+            mechanisms: self.mechanisms.clone(),
         }
     }
 }

@@ -19,6 +19,7 @@
 use super::{
     answers::{Answer, Rewards, ScoreRequest, Stakes, encode},
     function_neurons::{self, Functions, Member, Vote},
+    mechanisms,
     neuron_details::{self, Commitment},
     of_harness,
     profit_and_loss::Results,
@@ -113,6 +114,7 @@ pub(super) enum Control {
     },
     SetWeights {
         netuid: u16,
+        mechanism: u8,
         hotkey: String,
         scores: Scores,
     },
@@ -336,12 +338,12 @@ impl Simulation {
                 };
                 encode(now.send(key, call)?)
             }
-            Control::SetWeights { netuid, hotkey, scores } => {
+            Control::SetWeights { netuid, mechanism, hotkey, scores } => {
                 let key = self.names.key(&hotkey)?;
                 let weights = function_neurons::scaled(&scores);
                 let call =
                     function_neurons::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
-                encode(now.send(key, call)?)
+                encode(now.send(key, mechanisms::weights_for(mechanism, call))?)
             }
             Control::Receipt { id } => now.receipt(&Hash::from_hex(&id).unwrap_or_default())?,
             Control::Checkpoint { name } => {

@@ -66,16 +66,19 @@ async fn weight_for_itself(client: &Client, validator: &NeuronRecord) -> Result<
         let mut weights = rows.iter().flat_map(|row| row.uids.iter().zip(&row.values));
 
         if weights.any(|(rated, weight)| *rated == uid && *weight > 0) {
-            let mut warning = format!(
-                "{} gives weight to its own UID {uid}, and the chain drops that weight",
-                validator.name
-            );
-            if uid == 0 {
-                warning += ". On mainnet, UID 0 is the owner's. To burn to it, add this miner to the network file: \
-                            { name = \"owner\", uid = 0, command = false }";
-            }
-            return Ok(Some(warning));
+            return Ok(Some(dropped_weight(&validator.name, uid as u16)));
         }
     }
     Ok(None)
+}
+
+/// The warning for a validator, other than the subnet's owner, that gives weight to itself.
+pub(crate) fn dropped_weight(validator: &str, uid: u16) -> String {
+    let mut warning =
+        format!("{validator} gives weight to its own UID {uid}, and the chain drops that weight");
+    if uid == 0 {
+        warning += ". On mainnet, UID 0 is the owner's. To burn to it, add this miner to the network file: \
+                    { name = \"owner\", uid = 0, command = false }";
+    }
+    warning
 }
