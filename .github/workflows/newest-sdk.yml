@@ -1,4 +1,4 @@
-# The other tests pin their clients. This one shows each week whether the SDK that users install today still works.
+# The other tests pin their clients. This one shows each week whether the newest SDK installs and works.
 name: newest-sdk
 on:
   schedule:

@@ -1,10 +1,10 @@
 #!/bin/sh
 # Tests with the official tools: the SDK (bittensor) in its releases 9, 10 and 11, and btcli. And with other clients of
-# the public network: turbobt, substrate-interface, agcli, and from npm @polkadot/api and polkadot-api.
+# the public network: turbobt, substrate-interface, agcli, subxt, and from npm @polkadot/api, polkadot-api and Subsquid.
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
-# With `unpinned`, some tests run with the newest SDK that pip installs.
+# With `unpinned`, some tests run with the newest SDK on PyPI. That fails if pip cannot install it.
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -58,7 +58,11 @@ fi
 for_newest="test_newest_btcli.py test_reverts.py test_own_process.py"
 
 if [ "$only" = unpinned ]; then
-    pip_install "$cache/unpinned" --upgrade bittensor pytest
+    # pip falls back to an older release if it cannot install the newest, so find that release first, and demand it.
+    rm -rf "$cache/unpinned"
+    pip_install "$cache/unpinned" --no-deps --ignore-requires-python --target "$home/newest" bittensor
+    newest=$("$cache/unpinned/bin/pip" freeze --path "$home/newest")
+    pip_install "$cache/unpinned" "$newest" pytest
     "$cache/unpinned/bin/pip" freeze | grep bittensor >&2
     # shellcheck disable=SC2086
     run unpinned $for_newest test_timelocks.py test_in_a_test.py
@@ -112,6 +116,12 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         run older test_turbobt.py test_older_clients.py ;;
     subxt)
         install subxt agcli-bittensor==0.1.0 pytest==8.3.5
+        # The tests have an empty home, in which cargo would find no toolchain.
+        export CARGO_HOME="${CARGO_HOME:-$HOME/.cargo}" RUSTUP_HOME="${RUSTUP_HOME:-$HOME/.rustup}"
+        export SUBXT_TARGET_DIR="$cache/subxt-target"
+        # The dependencies compile here, outside the test's time limit, and yield to the tests that run beside them.
+        nice cargo build --quiet --locked --lib --manifest-path testnet/tests/sdk/subxt/Cargo.toml \
+            --target-dir "$SUBXT_TARGET_DIR"
         run subxt test_subxt.py ;;
     javascript)
         install pytest pytest==8.3.5

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import io
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -15,10 +16,12 @@ NOT_MODELLED = "Not modelled by taonet."
 
 @dataclass(frozen=True)
 class Shape:
-    """A type without its own name: what it is, and its labelled parts."""
+    """A type: what it is, and its labelled parts."""
 
     kind: str
     parts: tuple[tuple[str, Shape], ...] = ()
+    #: The type's path with the names of its parameters, after those of the wrappers around it.
+    paths: tuple[str, ...] = dataclasses.field(default=(), compare=False)
 
     def covers(self, other: Shape) -> bool:
         """Whether both have the same fields and encoding. An enum may have further variants."""
@@ -58,6 +61,8 @@ class Metadata:
         #: The documentation of each error.
         self.errors: dict[str, str] = {}
         self.enums: dict[int, Variants] = {}
+        #: The path of each type, with the names of its parameters.
+        self.paths: list[str] = []
         self.shape = cache(lambda number: self.types[number]())
         self.types: list[Callable[[], Shape]] = self.many(self.read_type)
         self.many(self.read_pallet)
@@ -106,7 +111,9 @@ class Metadata:
     def read_type(self) -> Callable[[], Shape]:
         """Types refer to later ones, so the shape is computed on demand."""
         number, path = self.number(), self.many(self.text)
-        self.many(lambda: (self.text(), self.maybe(self.number)))
+        parameters = self.many(lambda: (self.text(), self.maybe(self.number)))
+        used = ", ".join(name for name, argument in parameters if argument is not None)
+        self.paths.append(f"{'::'.join(path)}<{used}>" if path else "")
         form, fields = self.byte(), []
         kind = ["struct", "enum", "list", "array", "tuple", "primitive", "compact"][form]
         if kind == "struct":
@@ -132,7 +139,11 @@ class Metadata:
             is_wrapper = self.unwraps and kind == "struct" and [name for name, _ in fields] == [""]
             return self.shape(fields[0][1]) if is_wrapper else self.of(kind, fields)
 
-        return shape
+        def with_path() -> Shape:
+            plain = shape()
+            return dataclasses.replace(plain, paths=(self.paths[number], *plain.paths))
+
+        return with_path
 
     def read_pallet(self) -> None:
         pallet = self.text()

@@ -41,6 +41,31 @@ def test_with_wrapped_balances_an_account_has_the_public_networks_types(start, t
     assert ours.items[item] == public.items[item]
 
 
+def other_paths(own, theirs):
+    """The paths in a type that mainnet does not have in the same place. Mainnet has more wrappers, such as `NetUid`."""
+    found = set(own.paths) - set(theirs.paths)
+    parts = dict(theirs.parts)
+    return found.union(*(other_paths(part, parts[label]) for label, part in own.parts if label in parts))
+
+
+def test_types_have_mainnets_paths_and_parameters(ours):
+    public = compare.public_metadata()
+    for key in ours.items.keys() & public.items.keys():
+        assert not other_paths(ours.items[key].shape, public.items[key].shape), key
+
+    # These are older or newer than that metadata, or belong to the pallet `Taonet`.
+    assert set(ours.paths) - set(public.paths) == {
+        "pallet_subtensor::pallet::EpochConsensus<>",
+        "pallet_subtensor::pallet::RootClaimTypeEnum<>",
+        "pallet_subtensor::pallet::SubnetLifecycleState<>",
+        "pallet_subtensor::rpc_info::basket_info::BasketClaimPreview<AccountId>",
+        "pallet_subtensor::rpc_info::subnet_info::SubnetEmissionWeightsInfo<>",
+        "pallet_subtensor::subnets::emission_weights::EmissionSlot<>",
+        "taonet::pallet::Call<>",
+        *(f"taonet_runtime::storage::types::{name}Info<>" for name in "Governance Guard GuardTerms Proposal".split()),
+    }
+
+
 def test_a_missing_or_changed_item_is_noticed(localnet):
     ours = compare.metadata_of(localnet.url)
     del ours.items["storage", "SubtensorModule.Tempo"]

@@ -1,4 +1,4 @@
-"""@polkadot/api, polkadot-api and ethers. The scripts in `javascript` do the work, with `NODE_PACKAGES`."""
+"""@polkadot/api, polkadot-api, Subsquid and ethers. The scripts in `javascript` do the work, with `NODE_PACKAGES`."""
 
 import os
 import subprocess
@@ -6,8 +6,10 @@ from pathlib import Path
 
 import pytest
 
+SCRIPTS = ["polkadot-js.mjs", "polkadot-api.mjs", "polkadot-api-1.mjs", "subsquid.mjs", "ethers.mjs"]
 
-@pytest.mark.parametrize("script", ["polkadot-js.mjs", "polkadot-api.mjs", "ethers.mjs"])
+
+@pytest.mark.parametrize("script", SCRIPTS)
 def test_a_client_reads_estimates_and_sends(start, script):
     network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
     # A module from stdin finds its imports in the working directory.

@@ -280,3 +280,38 @@ def test_the_storage_and_the_metagraph_agree_on_proofs_of_work(localnet, manual)
         sdk = bt.Subtensor(network.url)
         stored = sdk.substrate.query("SubtensorModule", "NetworkPowRegistrationAllowed", [1])
         assert stored == sdk.get_metagraph_info(1).pow_registration_allowed == is_allowed
+
+
+def test_a_head_is_new_before_it_is_final(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "manual")
+    with connect(network.url) as socket:
+        first = int(subscribe(socket, "chain_subscribeFinalizedHeads", [])()["number"], 16)
+        subscribe(socket, "chain_subscribeNewHeads", [])()
+
+        def expect(heights):
+            seen = {"chain_newHead": [], "chain_finalizedHead": []}
+            new, final = seen.values()
+            while len(final) < len(heights):
+                notice = json.loads(socket.recv())
+                seen[notice["method"]].append(int(notice["params"]["result"]["number"], 16))
+                assert final[-1:] != heights[-1:] or new == heights
+            assert final == heights
+
+        network.taonet("dev checkpoint before")
+        for count in (1, 150):
+            network.taonet(f"dev mine {count}")
+            expect(list(range(first + 1, first + count + 1)))
+            network.taonet("dev revert before")
+            expect([first])
+
+
+def test_an_expired_extrinsic_is_not_blamed_on_its_key(start):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
+    substrate = bt.Subtensor(network.url).substrate
+    call = substrate.compose_call("System", "remark", {"remark": "0x00"})
+    extrinsic = substrate.create_signed_extrinsic(call, ALICE, era={"period": 128})
+
+    network.taonet("dev mine 200")
+    with pytest.raises(Exception, match=r"has a bad signature.*may have expired.*Sign it again") as caught:
+        substrate.submit_extrinsic(extrinsic)
+    assert "key" not in str(caught.value)
