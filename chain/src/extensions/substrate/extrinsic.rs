@@ -66,6 +66,7 @@ const METADATA_HASHES: &[(u32, &str)] = &[
     (109, "125f4213cb243412ff93d4d2e103fe1c39780d3f950fdaa34492d84469127b51"),
     (110, "ca5f2c1557abc50e42749573587b1aaf75a564ca47f2aeeca6d401b72254d9ee"),
     (111, "0c83de43abe3353b23a10db8e72d709d44a91f8278c429fdfbdd5eacfe132dc8"),
+    (112, "8c972a7dddd69514f49a4826c4e517b64081c7b401fafc3962bcc79bea52c7c2"),
 ];
 
 /// The version of the format that signatures cover.
