@@ -1,21 +1,24 @@
-"""Measures old and large chains, in processor time and bytes. It needs Linux, and about ten minutes.
+"""Measures old and large chains. It needs Linux, and about twenty minutes.
 
-The first argument is the path of `taonet`. Others choose among the cases `old`, `large` and `day`.
+The program may be of an earlier release. Then put that release's Python package on `PYTHONPATH`.
 """
 
 from __future__ import annotations
 
+import argparse
 import json
 import os
 import re
 import resource
+import shutil
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from http.client import HTTPConnection
+from importlib import import_module
 from pathlib import Path
 from statistics import median
 from typing import Any
@@ -27,6 +30,8 @@ ACCOUNTS = SYSTEM + "b99d880ec681799c0cf30e8886371da9"
 EVENTS = SYSTEM + "80d41e5e16056765bc8461851072c9d7"
 # Reading ends after this long, so that a slow release can be measured too.
 PATIENCE_SECONDS = 10
+# The network whose age the case `age` measures.
+AGED = "--name", "day", "--nodes", 1, "--dtao", "--runtime", "latest"
 
 
 def row(what: str, value: float, unit: str) -> None:
@@ -47,14 +52,24 @@ class Network:
         self.environment = {**os.environ, "TAONET_HOME": home}
 
     def run(self, *words: object) -> Any:
-        command = [sys.argv[1], "--json", *map(str, words)]
+        command = ["taonet", "--json", *map(str, words)]
         done = subprocess.run(command, env=self.environment, capture_output=True, text=True, check=False)
         if done.returncode:
             sys.exit(done.stdout + done.stderr)
         return json.loads(done.stdout)
 
+    def seconds(self, *words: object) -> float:
+        """The time that a command takes on the clock."""
+        begun = time.monotonic()
+        self.run(*words)
+        return time.monotonic() - begun
+
     def start(self, *flags: object) -> None:
-        started = self.run("up", "-d", "--no-sync", "--sdk-port", 0, "--blocks", "manual", *flags)
+        self.up("--blocks", "manual", *flags)
+
+    def up(self, *flags: object) -> None:
+        started = self.run("up", "-d", "--no-sync", "--sdk-port", 0, *flags)
+        self.record = started["network"]
         self.node = started["network"]["nodes"][0]
         self.name: str = started["network"]["id"]
         self.pid: int = self.node["process"]["pid"]
@@ -187,8 +202,127 @@ def day() -> None:
         row("a node after a day of blocks: memory", proc_field(net.pid, "status", "VmRSS") / 1_024, "MiB")
 
 
+def grow(home: Path, blocks: int) -> None:
+    """Leaves a stopped network of this age in `home`. Unlike `dev mine`, a warp renews the validators' weights."""
+    net = Network(str(home))
+    net.start(*AGED)
+    try:
+        net.run("dev", "mine", 60, "--with-neurons")
+        net.run("dev", "checkpoint", "young")
+        net.run("dev", "warp", "--blocks", blocks - 60)
+    finally:
+        net.run("down", "--keep", net.name)
+
+
+@contextmanager
+def copy_of(kept: Path) -> Iterator[Network]:
+    """Runs the node of a copy of the network that `grow` has left."""
+    with tempfile.TemporaryDirectory() as home:
+        shutil.copytree(kept / "day", Path(home, "day"), symlinks=True)
+        net = Network(home)
+        net.up("--name", "day")
+        try:
+            net.run("net", "kill", *(neuron["name"] for neuron in net.record["neurons"]))
+            yield net
+        finally:
+            net.run("down", net.name)
+
+
+def revert_ms(net: Network, blocks: int) -> float:
+    net.run("dev", "checkpoint", f"before-{blocks}")
+
+    times = []
+    for _ in range(7):
+        net.run("dev", "mine", blocks)
+        times.append(net.seconds("dev", "revert", f"before-{blocks}"))
+    return median(times) * 1_000
+
+
+def age(kept: Path | None) -> None:
+    """Measures whole commands on a network with a day of blocks."""
+    with tempfile.TemporaryDirectory() as folder:
+        young = Path(folder, "young")
+        aged = kept or Path(folder, "aged")
+        grow(young, 100)
+        if not (aged / "day").exists():
+            grow(aged, DAY)
+
+        for name, home in ("on a new chain", young), ("after a day", aged):
+            with copy_of(home) as net:
+                row(f"reverting one block {name}", revert_ms(net, 1), "ms")
+                row(f"reverting 200 blocks {name}", revert_ms(net, 200), "ms")
+
+        for measure in state_file, python_history, new_node, long_revert:
+            with copy_of(aged) as net:
+                measure(net)
+
+
+def state_file(net: Network) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "day.taonet")
+        row("`save` after a day", net.seconds("save", file), "s")
+        row("a day's state file", file.stat().st_size / 2**20, "MiB")
+
+        other = Network(f"{folder}/home")
+        row("`up --state` with it", other.seconds("up", "-d", "--bare", "--sdk-port", 0, "--state", file), "s")
+        other.run("down")
+
+
+def python_history(net: Network) -> None:
+    sys.path.append(str(Path(__file__).resolve().parents[1] / "python"))
+    client = import_module("taonet").Network(net.record, net.environment)
+
+    # Read the longest span that the program manages in reasonable time.
+    for epochs in 200, 2_000, None:
+        begun = time.monotonic()
+        count = len({one.epoch for one in client.history(epochs=epochs)})
+        seconds = time.monotonic() - begun
+        if seconds > PATIENCE_SECONDS / 2:
+            break
+    row(f"Python's `history()`, for each of {count:,} epochs", seconds / count * 1_000, "ms")
+
+
+def new_node(net: Network) -> None:
+    row("`net add` after a day", net.seconds("net", "add"), "s")
+
+
+def long_revert(net: Network) -> None:
+    net.run("dev", "checkpoint", "old")
+    row("reverting a whole day", net.seconds("dev", "revert", "young"), "s")
+    row("reverting forwards by a day", net.seconds("dev", "revert", "old"), "s")
+    row("the node's peak memory in these two", proc_field(net.pid, "status", "VmHWM") / 1_024, "MiB")
+
+
+def start() -> None:
+    with tempfile.TemporaryDirectory() as home:
+        net = Network(home)
+        row("starting 64 nodes", net.seconds("up", "-d", "--bare", "--sdk-port", 0, "--nodes", 64), "s")
+        net.run("down")
+
+
+def main() -> None:
+    cases: dict[str, Callable[[], None]] = {"old": old, "large": large, "day": day}
+    cases |= {"age": lambda: age(arguments.day), "start": start}
+
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", type=Path, help="the path of taonet")
+    parser.add_argument("cases", nargs="*", help=f"some of: {' '.join(cases)}")
+    parser.add_argument("--day", type=Path, help="a folder that keeps the network of `age` for later runs")
+    arguments = parser.parse_intermixed_args()
+    if not os.access(arguments.program, os.X_OK):
+        parser.error(f"{arguments.program} is not a program")
+    if unknown := set(arguments.cases) - set(cases):
+        parser.error(f"there is no case {unknown.pop()}; choose among {' '.join(cases)}")
+
+    with tempfile.TemporaryDirectory() as folder:
+        # The Python package looks for the program on the search path.
+        Path(folder, "taonet").symlink_to(arguments.program.resolve())
+        os.environ["PATH"] = os.pathsep.join([folder, *os.get_exec_path()])
+
+        print("| what | here |\n|---|--:|")
+        for case in arguments.cases or cases:
+            cases[case]()
+
+
 if __name__ == "__main__":
-    CASES = {"old": old, "large": large, "day": day}
-    print("| what | here |\n|---|--:|")
-    for case in sys.argv[2:] or CASES:
-        CASES[case]()
+    main()
