@@ -35,7 +35,7 @@ use crate::{
         telemetry::{Metrics, Progress},
     },
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
-    store::{Checkpoints, RocksStore, Syncs},
+    store::{Checkpoints, Migration, RocksStore, Syncs},
     system::{connections::listen, network_id::NetworkId},
 };
 use branches::Branches;
@@ -158,7 +158,12 @@ async fn start_after(
     let access = config.settings.api_access(&config.dir)?;
     let directory_routes = directory::routes(&config.dir, &team);
 
-    let store = open_store(&config, syncs)?;
+    let migration = Migration::of(&config.database())?;
+    if migration.is_some() {
+        Box::pin(check_later_steps(&config, syncs)).await?;
+    }
+
+    let store = open_store(&config, syncs, migration)?;
     let branch = Branch { number: store.branch()?, first_height: store.head().height };
     let genesis_hash = config.genesis.hash();
 
@@ -313,10 +318,22 @@ async fn start_driver(
     Ok(DriverThread { stop, ended })
 }
 
-fn open_store(config: &NodeConfig, syncs: Syncs) -> Result<RocksStore, Error> {
+/// Tries out the steps that can refuse a start after the database is open. A node must not migrate its database, and
+/// only then find that it cannot run.
+async fn check_later_steps(config: &NodeConfig, syncs: Syncs) -> Result<(), Error> {
+    driver::last_signed::LastSigned::load(&config.dir, syncs)?;
+    NeuronLinks::new(watch::channel(Progress::default()).1).load(&config.dir, &config.genesis)?;
+
+    let network = Network { genesis: config.genesis.hash(), branch: 0 };
+    join_peers(config, network, &mut Registry::default()).await?.stop().await;
+    Ok(())
+}
+
+fn open_store(config: &NodeConfig, syncs: Syncs, migration: Option<Migration>) -> Result<RocksStore, Error> {
+    let history = config.settings.history();
+    let free_mib = config.settings.storage.free_mib;
     let mut store =
-        RocksStore::open_with(&config.database(), &config.genesis, config.settings.history(), syncs)?;
-    store.keep_free(config.settings.storage.free_mib)?;
+        RocksStore::open_with(&config.database(), &config.genesis, history, syncs, free_mib, migration)?;
 
     // A held development network makes its first block only on a developer's command.
     if config.settings.held && config.genesis.is_dev() && store.head().height == config.genesis.height {

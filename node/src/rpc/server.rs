@@ -111,9 +111,11 @@ pub(super) const CONNECTION_LIMITS: Limits = Limits {
 /// The type of a TLS handshake record: the first byte that a TLS client sends.
 const TLS_HANDSHAKE: u8 = 22;
 
-/// The only method without a deadline for its answer. The method may wait for a future block, and the client chooses
+/// A method without a deadline for its answer. The method may wait for a future block, and the client chooses
 /// how long to wait.
 pub(super) const WAITING_METHOD: &str = "/taonet.v1.Chain/GetTransaction";
+/// This has no deadline either. A revert may have to migrate a long history, and goes on even if its client has left.
+const REVERT_METHOD: &str = "/taonet.v1.Development/Revert";
 
 /// The deadlines of a connection and of each request.
 #[derive(Clone, Copy, Debug)]
@@ -260,7 +262,7 @@ async fn handle_request(
     };
 
     request.extensions_mut().insert(Arc::clone(&connection));
-    let may_wait = request.uri().path() == WAITING_METHOD;
+    let may_wait = [WAITING_METHOD, REVERT_METHOD].contains(&request.uri().path());
     let answer = router.call(request.map(|body| with_deadline(Body::new(body), timeouts.request)));
     // Handlers read the client's address from this task-local, for their own limits per address.
     let answer = CLIENT.scope(connection.address, answer);

@@ -18,10 +18,12 @@
 //! silently leaves them out.
 
 use super::{
+    ancestors::CheckpointId,
     columns::{Column, Database, FORMAT, FORMAT_4, Syncs, classify, encode, meta},
     format2,
     lock::Lock,
     open::{open_to_read, remove, with_suffix},
+    progress::Progress,
     reader::View,
 };
 use crate::Error;
@@ -64,6 +66,7 @@ pub(crate) struct CheckpointInfo {
 
 /// A checkpoint that is open for reading. It is unrelated to `store::Saved`, the state file of `taonet save`.
 pub(crate) struct Saved {
+    pub(super) id: CheckpointId,
     pub(super) database: Database,
     /// The last block, as the database has it.
     pub(crate) head: Head,
@@ -144,6 +147,8 @@ impl Checkpoints {
             fs::rename(&dir, &old).map_err(io)?;
         }
         fs::rename(&unfinished, &dir).map_err(io)?;
+        database.ancestors.add(CheckpointId { name: info.name.clone(), block: info.head.id });
+
         make_durable(&self.0)?;
         // The folder of the checkpoints may be new too.
         make_durable(&self.0.join(".."))?;
@@ -164,7 +169,8 @@ impl Checkpoints {
                 let converted = with_suffix(&dir, &format!(".format-{FORMAT_4}"));
                 if !converted.exists() {
                     let unfinished = with_suffix(&dir, ".new");
-                    format2::convert(&dir, &unfinished, &lock)?;
+                    let progress = Progress::begin(&self.0.with_file_name("db"));
+                    format2::convert(&dir, &unfinished, &lock, progress)?;
                     fs::rename(&unfinished, &converted).map_err(io)?;
                 }
                 database = open_to_read(&converted, Column::all(), lock)?;
@@ -175,7 +181,8 @@ impl Checkpoints {
 
         let head = database.get::<Head>(Column::Meta, meta::HEAD)?.filter(|head| head.id == info.head.id);
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
-        Ok(Saved { database, head, transactions: info.transactions })
+        let id = CheckpointId { name: info.name, block: head.id };
+        Ok(Saved { id, database, head, transactions: info.transactions })
     }
 }
 

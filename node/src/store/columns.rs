@@ -34,8 +34,9 @@
 //! The names of columns and of `meta` keys are on disk, and so are the borsh layouts of the types here. A new column
 //! also needs a new empty database (`empty.rs`), and a place in `saved.rs` if state files should have it.
 //! `Column::of_blocks` includes it unless it is excluded there, so reverts and snapshots will replace its contents.
+//! `revert/scope.rs` must know which of its keys a block writes.
 
-use super::{kept::Kept, lock::Lock};
+use super::{ancestors::Ancestors, kept::Kept, lock::Lock};
 use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, PrefixRange, ReadOptions, WriteBatch};
@@ -210,6 +211,7 @@ pub(super) struct Database {
     pub(super) expiry: Arc<Mutex<Kept>>,
     /// Shared by the reads that are running.
     pub(super) reading: RwLock<()>,
+    pub(super) ancestors: Ancestors,
     pub(super) syncs: Syncs,
     /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
     /// after `db`.
@@ -252,16 +254,8 @@ impl Database {
         self.db.write(batch).map_err(|error| self.failed(&error))
     }
 
-    /// Fails if the disk has less than `needed_mib` MiB of free space.
     pub(super) fn require_space(&self, needed_mib: u64) -> Result<(), Error> {
-        let dir = &self.dir;
-        let disk = rustix::fs::statvfs(dir).map_err(|error| Error::storage(dir, error))?;
-        let free_mib = disk.f_bavail.saturating_mul(disk.f_frsize) >> 20;
-
-        if free_mib >= needed_mib {
-            return Ok(());
-        }
-        Err(Error::NoSpace { dir: dir.clone(), free_mib, needed_mib })
+        require_space(&self.dir, needed_mib)
     }
 
     /// Syncs RocksDB's own write-ahead log to the disk. Once this returns, all writes so far survive a power failure,
@@ -282,6 +276,17 @@ impl Database {
     pub(super) fn failed(&self, error: &rocksdb::Error) -> Error {
         classify(&self.dir, error)
     }
+}
+
+/// Fails if the disk of `dir` has less than `needed_mib` MiB of free space.
+pub(super) fn require_space(dir: &Path, needed_mib: u64) -> Result<(), Error> {
+    let disk = rustix::fs::statvfs(dir).map_err(|error| Error::storage(dir, error))?;
+    let free_mib = disk.f_bavail.saturating_mul(disk.f_frsize) >> 20;
+
+    if free_mib >= needed_mib {
+        return Ok(());
+    }
+    Err(Error::NoSpace { dir: dir.into(), free_mib, needed_mib })
 }
 
 /// Classifies a RocksDB error as [`Error::Corrupt`] (damaged or missing data), [`Error::Config`] (files of a newer

@@ -5,6 +5,7 @@
 use super::{
     columns::{Column, Database, meta},
     kept::Kept,
+    progress::Progress,
     versions,
 };
 use crate::Error;
@@ -48,11 +49,13 @@ impl Kept {
 fn unbroken_from(database: &Database, column: Column, head: u64) -> Result<u64, Error> {
     let mut entries = database.db.raw_iterator_cf(database.column(column)?);
     let mut first = head.saturating_add(1);
+    let mut progress = Progress::begin(&database.dir);
 
     entries.seek_to_last();
     while first > 1 && entries.key().map(versions::height_in) == Some(first - 1) {
         first -= 1;
         entries.prev();
+        progress.step(format_args!("looking for the start of the history: block {first}"));
     }
 
     entries.status().map_err(|error| database.failed(&error))?;

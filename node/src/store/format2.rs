@@ -13,7 +13,7 @@
 //! 4. Votes for the next height are dropped, because they name a block with a root of format 2.
 //! 5. A checkpoint stays as it is. The first revert to it writes a converted copy beside it.
 //!
-//! `RocksStore::open` calls `migrate` at every start, and `Checkpoints::open` calls `convert`. Both end in
+//! `migration.rs` calls `migrate` after its checks, and `Checkpoints::open` calls `convert`. Both end in
 //! `OldDatabase::write`, which lists what the new database gets. `blocks` converts blocks and their results, and
 //! `state` converts the entries of the state and the undo records. The old database is opened with today's columns, and
 //! its `Head` is decoded with today's type, so changes to those must keep format 2 readable.
@@ -29,6 +29,7 @@ use super::{
     columns::{Column, Database, FORMAT_4 as NEW_FORMAT, encode, meta},
     lock::Lock,
     open::{self, open_files, open_to_read, remove, stored_format, with_suffix},
+    progress::Progress,
 };
 use crate::{Error, system::files};
 use rocksdb::{IteratorMode, WriteBatch};
@@ -38,7 +39,6 @@ use std::{
     io,
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, Instant},
 };
 use taonet_chain::{
     Genesis, Hash, Head,
@@ -52,20 +52,12 @@ pub(super) const FORMAT: u32 = 2;
 const BACKUP_SUFFIX: &str = ".format-2";
 /// The suffix of the old database while three renames replace it.
 const REPLACED_SUFFIX: &str = ".replaced";
-/// The time between two lines about the progress.
-const PROGRESS: Duration = Duration::from_secs(2);
 
-/// Migrates the database in `dir`, if it has format 2.
+/// Migrates the database in `dir`, which had format 2 a moment ago.
 pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
-    recover_exchange(dir)?;
-    let is_old = || stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
-    if !is_old() {
-        return Ok(());
-    }
-
+    let progress = Progress::begin(dir);
     let io = |error: io::Error| Error::storage(dir, format!("it cannot be migrated: {error}"));
     let dir = &dir.canonicalize().map_err(io)?;
-    tracing::info!("migrating {} from format {FORMAT} to format {NEW_FORMAT}", dir.display());
 
     // The nodes of a network take turns, so that none renames a database while another reads it.
     // The layout is `<network>/<node>/<database>`.
@@ -73,19 +65,18 @@ pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
     let _turn = File::open(network).and_then(|folder| folder.lock().map(|()| folder)).map_err(io)?;
     let lock = Lock::take(dir)?;
     // Another process may have migrated the database while this one waited.
-    if !is_old() {
+    if stored_format(dir).is_none_or(|(format, _)| format != FORMAT) {
         return Ok(());
     }
 
-    open::require_log(dir)?;
     let own = OldDatabase::open(dir, &lock)?;
-    open::check_genesis(&own.database, &genesis.hash())?;
     let ahead = own.furthest_neighbour(network, &lock)?;
+    progress.announce_migration("the first release");
 
     let new_dir = with_suffix(dir, ".new");
     let backup = with_suffix(dir, BACKUP_SUFFIX);
     let height = ahead.as_ref().unwrap_or(&own).head.height;
-    own.convert(ahead.as_ref(), &new_dir, &lock)?;
+    own.convert(ahead.as_ref(), &new_dir, &lock, progress)?;
     if height == 0 {
         // A node without blocks must have the very state that a new node builds.
         open::write_block_zero(&open_files(&new_dir, false, Arc::clone(&lock))?, genesis)?;
@@ -107,7 +98,7 @@ pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
 }
 
 /// Undoes or finishes the renames of a migration that died between them.
-fn recover_exchange(dir: &Path) -> Result<(), Error> {
+pub(super) fn recover_exchange(dir: &Path) -> Result<(), Error> {
     // The migration renames the target of a link, which may now be missing.
     let target = fs::read_link(dir).ok().zip(dir.parent()).map(|(target, parent)| parent.join(target));
     let dir = target.as_deref().unwrap_or(dir);
@@ -122,8 +113,8 @@ fn recover_exchange(dir: &Path) -> Result<(), Error> {
 }
 
 /// Writes the database of a checkpoint to `to`, in the current format.
-pub(super) fn convert(from: &Path, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
-    OldDatabase::open(from, lock)?.convert(None, to, lock)
+pub(super) fn convert(from: &Path, to: &Path, lock: &Arc<Lock>, progress: Progress) -> Result<(), Error> {
+    OldDatabase::open(from, lock)?.convert(None, to, lock, progress)
 }
 
 /// A database of format 2.
@@ -192,12 +183,18 @@ impl OldDatabase {
     }
 
     /// Writes the new database to `to`. `ahead` has blocks that this database lacks.
-    fn convert(&self, ahead: Option<&OldDatabase>, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
+    fn convert(
+        &self,
+        ahead: Option<&OldDatabase>,
+        to: &Path,
+        lock: &Arc<Lock>,
+        progress: Progress,
+    ) -> Result<(), Error> {
         remove(to)?;
         fs::create_dir_all(to).map_err(|error| Error::storage(to, error))?;
         let database = Arc::new(open_files(to, true, Arc::clone(lock))?);
 
-        let mut new = Writer { database, batch: WriteBatch::default(), entries: 0, reported: Instant::now() };
+        let mut new = Writer { database, batch: WriteBatch::default(), entries: 0, progress };
         let written = self.write(ahead, &mut new);
         drop(new);
         if written.is_err() {
@@ -300,26 +297,19 @@ impl OldDatabase {
 
 type RawEntry = (Box<[u8]>, Box<[u8]>);
 
-/// Writes the new database in batches, and logs the progress.
+/// Writes the new database in batches, and reports the progress.
 struct Writer {
     database: Arc<Database>,
     batch: WriteBatch,
     entries: usize,
-    reported: Instant,
+    progress: Progress,
 }
 
 impl Writer {
     fn put(&mut self, column: Column, key: &[u8], value: &[u8]) -> Result<(), Error> {
         self.batch.put_cf(self.database.column(column)?, key, value);
         self.entries += 1;
-        if self.reported.elapsed() >= PROGRESS {
-            tracing::info!(
-                "migrating: {} entries written, now in the column {}",
-                self.entries,
-                column.name()
-            );
-            self.reported = Instant::now();
-        }
+        self.progress.step(format_args!("migrating: {} entries written", self.entries));
         if self.batch.size_in_bytes() >= BATCH_BYTES { self.flush() } else { Ok(()) }
     }
 

@@ -28,8 +28,10 @@
 //! The replica calls the store through the trait `Store`. Read `try_commit` first, which adds a block to the `Group`,
 //! and then `write`. Code that reads blocks or scans the state in RocksDB must go through `flushed`, or it misses the
 //! group. `snapshot.rs`, `revert.rs` and `old_chains.rs` add further methods to `RocksStore`. Whatever replaces the
-//! state must also reset what this struct keeps in memory: `head`, `cache`, `next` and `votes`.
+//! state must also reset what this struct keeps in memory: `head`, `cache`, `next` and `votes`, and the
+//! database's `ancestors`.
 
+mod ancestors;
 mod bounds;
 mod cache;
 mod checkpoint;
@@ -37,12 +39,15 @@ mod columns;
 mod empty;
 mod expiry;
 mod format2;
+mod journal;
 mod kept;
 mod lock;
+mod migration;
 mod old_blocks;
 mod old_chains;
 mod open;
 mod past;
+mod progress;
 mod prune;
 mod ranges;
 mod reader;
@@ -62,12 +67,15 @@ pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_val
 pub use columns::Syncs;
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
+pub(crate) use migration::Migration;
 #[doc(hidden)]
 pub use old_blocks::ROUTINE_EVENTS;
 pub(crate) use old_blocks::number_of;
 pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
 pub(crate) use past::{PastCache, StateAt};
+#[doc(hidden)]
+pub use progress::ProgressNote;
 pub use reader::{Entry, Reader, View};
 pub(crate) use revert::{Difference, Revert};
 pub use saved::Saved;
@@ -165,24 +173,35 @@ struct Group {
 impl RocksStore {
     /// Opens the database in `dir`, or creates it from `genesis`. A database of an earlier release is migrated.
     pub fn open(dir: &Path, genesis: &Genesis, history: History) -> Result<RocksStore, Error> {
-        RocksStore::open_with(dir, genesis, history, Syncs::On)
+        // The caller has had no chance to say how much space must stay free.
+        let mut store = RocksStore::open_with(dir, genesis, history, Syncs::On, 0, Migration::of(dir)?)?;
+        store.free_mib = DEFAULT_FREE_MIB;
+        Ok(store)
     }
 
+    /// Like [`RocksStore::open`]. With less than `free_mib` of free space, it fails before it changes the database.
     pub(crate) fn open_with(
         dir: &Path,
         genesis: &Genesis,
         history: History,
         syncs: Syncs,
+        free_mib: u64,
+        migration: Option<Migration>,
     ) -> Result<RocksStore, Error> {
-        format2::migrate(dir, genesis)?;
+        match migration {
+            Some(migration) => migration.begin(dir, genesis, free_mib)?,
+            None if dir.exists() => columns::require_space(dir, free_mib)?,
+            None => {}
+        }
+
         let database = open::open(dir, genesis, syncs)?;
+        journal::finish(&database)?;
 
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         let next = database.entries::<WalEntry>(Column::Log)?.len() as u64;
 
         let database = Arc::new(database);
-        let free_mib = DEFAULT_FREE_MIB;
         let store = RocksStore {
             database,
             history,
@@ -199,6 +218,7 @@ impl RocksStore {
             group: RefCell::default(),
         };
 
+        store.require_space()?;
         store.prepare_history()?;
         Ok(store)
     }
@@ -584,6 +604,7 @@ impl Store for RocksStore {
         self.flush();
         if let Some(head) = self.try_install(set_changes, log).unwrap_or_else(|error| fatal(error)) {
             self.head = head;
+            self.database.ancestors.clear();
             self.cache = TableCache::new();
             self.next = log.len() as u64;
             self.votes.clear();

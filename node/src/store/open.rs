@@ -17,6 +17,7 @@
 //!    distribution. With a newer library, it still writes files that 7.8 can read.
 
 use super::{
+    ancestors::Ancestors,
     columns::{Column, Database, FORMAT, FORMAT_4, Syncs, classify, encode, meta},
     empty,
     kept::Kept,
@@ -66,7 +67,8 @@ const SHARD_BLOCK_BYTES: usize = 16 << 10;
 /// The maximum number of open files. It is low, so that many nodes on one machine do not run out of file descriptors.
 const OPEN_FILES: i32 = 256;
 
-/// Opens the database in `dir`, or creates it from `genesis`.
+/// Opens the database in `dir`, or creates it from `genesis`. One of format 4 must have passed the checks of
+/// `migration.rs`.
 pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Database, Error> {
     let lock = Lock::take(dir)?;
 
@@ -81,18 +83,9 @@ pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Databa
     }
 
     require_log(dir)?;
-    let mut options = database_options();
-    if format == Some(FORMAT_4) {
-        // A database of another network must stay as its own release can open it.
-        check_genesis(&open_to_read(dir, [Column::Meta].into_iter(), Arc::clone(&lock))?, &genesis.hash())?;
-        options.create_missing_column_families(true);
-    }
-
-    let database = Database { syncs, ..open_with(dir, &options, lock)? };
-    if format == Some(FORMAT_4) {
-        // `RocksStore::prepare_history` adds the rest.
-        database.put(Column::Meta, meta::FORMAT, &FORMAT)?;
-    }
+    let database =
+        if format == Some(FORMAT_4) { open_upgraded(dir, lock)? } else { open_files(dir, false, lock)? };
+    let database = Database { syncs, ..database };
 
     match database.get(Column::Meta, meta::FORMAT)? {
         Some(FORMAT) => check_genesis(&database, &genesis.hash())?,
@@ -216,13 +209,32 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Da
     open_with(dir, &database_options(), lock)
 }
 
+/// Opens a database of format 4 or later for writing, and gives it the columns and the number of the current format.
+/// `RocksStore::prepare_history` adds the rest.
+pub(super) fn open_upgraded(dir: &Path, lock: Arc<Lock>) -> Result<Database, Error> {
+    let mut options = database_options();
+    options.create_missing_column_families(true);
+
+    let database = open_with(dir, &options, lock)?;
+    database.put(Column::Meta, meta::FORMAT, &FORMAT)?;
+    Ok(database)
+}
+
 fn open_with(dir: &Path, options: &Options, lock: Arc<Lock>) -> Result<Database, Error> {
     let cache = Cache::new_lru_cache(CACHE_BYTES);
     let expiry = Arc::default();
     let columns = Column::all()
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &expiry)));
     let db = DB::open_cf_descriptors(options, dir, columns).map_err(|error| classify(dir, &error))?;
-    Ok(Database { db, dir: dir.into(), expiry, reading: RwLock::default(), syncs: Syncs::On, _lock: lock })
+    Ok(Database {
+        db,
+        dir: dir.into(),
+        expiry,
+        reading: RwLock::default(),
+        ancestors: Ancestors::default(),
+        syncs: Syncs::On,
+        _lock: lock,
+    })
 }
 
 /// Opens some columns of a database without changing any of its files.
@@ -244,6 +256,7 @@ pub(super) fn open_to_read(
         dir: dir.into(),
         expiry: Arc::default(),
         reading: RwLock::default(),
+        ancestors: Ancestors::default(),
         syncs: Syncs::On,
         _lock: lock,
     })

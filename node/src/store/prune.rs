@@ -12,6 +12,7 @@
 //!    before the span, under the span's first height. A *mark* under that height says that the state before it can be
 //!    read. Each batch begins a new span.
 //! 3. A deletion makes the next compaction rewrite its whole column. So the large columns are cut rarely.
+//! 4. `revert/scope.rs` derives the keys that pruning has written from the bounds before and after it.
 
 use super::{
     BATCH_BYTES, BLOCKS_PER_UNDO, DEFAULT_HISTORY, History, Results, RocksStore,
@@ -101,7 +102,7 @@ impl RocksStore {
             database.put(Column::Meta, meta::KEPT, &kept)?;
         }
 
-        database.complete_undo_index(database.kept()?.undo_from..head.saturating_add(1))
+        database.complete_undo_index(database.kept()?.undo_from..head.saturating_add(1), self.free_mib)
     }
 
     /// Starts to prune, if the last `written` blocks have completed a step.

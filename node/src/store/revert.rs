@@ -1,11 +1,11 @@
 //! Reverts the open database to a checkpoint.
 //!
 //! Rules:
-//! 1. A revert compares the database with that of the checkpoint, and writes the difference as one batch. So a crash
-//!    leaves the node either before the revert or after it. The checkpoint is only read.
-//! 2. The same batch begins a new *branch* of the chain. It drops the consensus log and the snapshot, because their
+//! 1. A revert compares the database with that of the checkpoint, and writes the difference atomically (`journal.rs`).
+//!    So a crash leaves the node either before the revert or after it. The checkpoint is only read.
+//! 2. The same write begins a new *branch* of the chain. It drops the consensus log and the snapshot, because their
 //!    signatures belong to the old branch. Block production becomes manual, so the node waits for a command.
-//! 3. If the checkpoint's last block is in the database, the blocks that both have are not compared.
+//! 3. Where it is known which keys can differ, only those are compared (`scope.rs`).
 //! 4. A node that follows a revert of its peers does not know the checkpoint. It goes back to block 0 instead, and
 //!    keeps a copy of its chain ([`super::old_chains`]).
 //! 5. After a lost quorum, a node begins a new branch in the same way, but keeps all its blocks and its settings.
@@ -15,19 +15,24 @@
 //! steps. `Column::of_blocks` is every column except the snapshot, the log and `meta`, so a new key of `meta` that
 //! belongs to the chain must be handled by hand here. `WalEntry::Joined` is the log entry that lets a node vote.
 
+mod comparison;
+mod scope;
+
 use super::{
     RocksStore, TableCache,
+    ancestors::CheckpointId,
     checkpoint::Saved,
     columns::{Column, encode, meta},
     fatal,
+    journal::Journal,
     kept::Kept,
     open::put_block_zero,
     snapshot::END,
-    versions::height_in,
 };
 use crate::Error;
-use rocksdb::WriteBatch;
-use std::{cmp::Ordering, sync::PoisonError};
+use comparison::Comparison;
+use scope::Scope;
+use std::sync::PoisonError;
 use taonet_chain::{Genesis, Head};
 use taonet_consensus::{Control, Production, SnapshotManifest, WalEntry};
 
@@ -42,7 +47,9 @@ pub(crate) struct Revert {
 
 /// The writes that move the database to another branch. They are valid until the store is next written to.
 pub(crate) struct Difference {
-    batch: WriteBatch,
+    journal: Journal,
+    /// The checkpoint that the database equals afterwards, if any.
+    checkpoint: Option<CheckpointId>,
     head: Head,
     /// The number of entries in the new log.
     logged: u64,
@@ -52,15 +59,12 @@ impl RocksStore {
     /// Computes the writes of a revert. Changes nothing, so the node can continue after an error.
     pub(crate) fn difference(&self, revert: &Revert) -> Result<Difference, Error> {
         let database = self.flushed();
-        let Saved { database: saved, head, .. } = &revert.checkpoint;
+        let Saved { id, database: saved, head, .. } = &revert.checkpoint;
         self.finish_pruning()?;
         self.require_space()?;
 
-        let mut batch = WriteBatch::default();
-        for column in Column::of_blocks() {
-            self.compare(column, &revert.checkpoint, &mut batch)?;
-        }
-
+        let mut journal = self.compare(&revert.checkpoint)?.journal;
+        let batch = &mut journal.batch;
         let column = database.column(Column::Meta)?;
 
         let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
@@ -76,8 +80,8 @@ impl RocksStore {
         }
 
         // The log must not be empty, or a node at block 0 would assume that it has lost its log.
-        self.replace_wal(&mut batch, &[WalEntry::Joined])?;
-        Ok(Difference { batch, head: head.clone(), logged: 1 })
+        self.replace_wal(batch, &[WalEntry::Joined])?;
+        Ok(Difference { journal, checkpoint: Some(id.clone()), head: head.clone(), logged: 1 })
     }
 
     /// Computes the writes that reset the database to block 0, but on `branch` and with `log`.
@@ -88,14 +92,15 @@ impl RocksStore {
         log: &[WalEntry],
     ) -> Result<Difference, Error> {
         let database = self.flushed();
-        let mut batch = WriteBatch::default();
+        let mut journal = Journal::default();
+        let batch = &mut journal.batch;
         self.finish_pruning()?;
         self.require_space()?;
 
         for column in Column::of_blocks() {
             batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
         }
-        let head = put_block_zero(database, genesis, &mut batch)?;
+        let head = put_block_zero(database, genesis, batch)?;
 
         let column = database.column(Column::Meta)?;
         for key in
@@ -105,8 +110,8 @@ impl RocksStore {
         }
         batch.put_cf(column, meta::BRANCH, encode(&branch));
 
-        self.replace_wal(&mut batch, log)?;
-        Ok(Difference { batch, head, logged: log.len() as u64 })
+        self.replace_wal(batch, log)?;
+        Ok(Difference { journal, checkpoint: None, head, logged: log.len() as u64 })
     }
 
     /// Computes the writes that let the node vote on a new branch, after its last block.
@@ -115,11 +120,12 @@ impl RocksStore {
         self.finish_pruning()?;
         self.require_space()?;
 
-        let mut batch = WriteBatch::default();
+        let mut journal = Journal::default();
+        let batch = &mut journal.batch;
         batch.put_cf(database.column(Column::Meta)?, meta::BRANCH, encode(&branch));
-        self.replace_wal(&mut batch, &[WalEntry::Joined])?;
+        self.replace_wal(batch, &[WalEntry::Joined])?;
 
-        Ok(Difference { batch, head: self.head.clone(), logged: 1 })
+        Ok(Difference { journal, checkpoint: None, head: self.head.clone(), logged: 1 })
     }
 
     /// Carries out a revert, and syncs it to the disk. An error stops the node.
@@ -127,7 +133,10 @@ impl RocksStore {
         self.try_revert(difference).unwrap_or_else(|error| fatal(error));
     }
 
-    fn try_revert(&mut self, Difference { batch, head, logged }: Difference) -> Result<(), Error> {
+    fn try_revert(
+        &mut self,
+        Difference { journal, checkpoint, head, logged }: Difference,
+    ) -> Result<(), Error> {
         // The snapshot for joining nodes belongs to the old branch.
         let was_copying = self.copy.take().is_some();
         if was_copying || self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)?.is_some() {
@@ -135,9 +144,14 @@ impl RocksStore {
         }
         self.snapshot.take();
 
-        // The batch may bring back entries that had expired, so compactions must drop none until the next pruning.
+        // The revert may bring back entries that had expired, so compactions must drop none until the next pruning.
         *self.database.expiry.lock().unwrap_or_else(PoisonError::into_inner) = Kept::default();
-        self.database.write(batch)?;
+        journal.write(&self.database)?;
+
+        match checkpoint {
+            Some(checkpoint) => self.database.ancestors.revert_to(checkpoint),
+            None => self.database.ancestors.clear(),
+        }
 
         self.head = head;
         self.next = logged;
@@ -147,74 +161,15 @@ impl RocksStore {
         self.database.fsync_wal()
     }
 
-    /// Adds the writes to `batch` that make a column equal to that of the checkpoint.
-    fn compare(&self, column: Column, checkpoint: &Saved, batch: &mut WriteBatch) -> Result<(), Error> {
-        let database = &self.database;
-        let Saved { database: saved, head, .. } = checkpoint;
+    /// Compares the columns of the chain with those of a checkpoint.
+    fn compare<'a>(&'a self, checkpoint: &'a Saved) -> Result<Comparison<'a>, Error> {
+        let scope = Scope::of(&self.database, self.head.height, checkpoint)?;
 
-        if !saved.has(column) {
-            batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
-            return Ok(());
+        let mut comparison = Comparison::new(&self.database, checkpoint, self.free_mib)?;
+        for column in Column::of_blocks() {
+            comparison.compare(column, &scope.in_column(column))?;
         }
-
-        // If the checkpoint's last block is in the database, the blocks up to it that both have are the same.
-        let has_common_blocks =
-            column.is_by_height() && database.get::<u64>(Column::Heights, &head.id.0)?.is_some();
-        let after_head = head.height.saturating_add(1).to_be_bytes();
-
-        // A compaction may be dropping expired entries at this moment, so they count as missing.
-        let kept = database.kept()?;
-
-        // Below this height, a change of the setting `history` may have left gaps in either database.
-        let theirs_kept =
-            saved.get::<Kept>(Column::Meta, meta::KEPT)?.unwrap_or_else(|| Kept::after(head.height));
-        let unbroken_from = match column {
-            Column::Undo => kept.undo_deleted.max(theirs_kept.undo_deleted),
-            _ => kept.blocks_from.max(theirs_kept.blocks_from),
-        };
-
-        // Walk through both columns in the order of their keys, as in a merge. `Less` means that only this database
-        // has the key, and `Greater` that only the checkpoint has it.
-        let handle = database.column(column)?;
-        let mut ours = database.db.raw_iterator_cf(handle);
-        let mut theirs = saved.db.raw_iterator_cf(saved.column(column)?);
-        ours.seek_to_first();
-        theirs.seek_to_first();
-
-        loop {
-            let order = match (ours.key(), theirs.key()) {
-                (None, None) => break,
-                (Some(_), None) => Ordering::Less,
-                (None, Some(_)) => Ordering::Greater,
-                (Some(our_key), Some(their_key)) => our_key.cmp(their_key),
-            };
-
-            match (order, ours.item(), theirs.item()) {
-                (Ordering::Less, Some((key, _)), _) => batch.delete_cf(handle, key),
-                (Ordering::Equal, Some((key, _)), _)
-                    if has_common_blocks && (unbroken_from..=head.height).contains(&height_in(key)) =>
-                {
-                    ours.seek(after_head);
-                    theirs.seek(after_head);
-                    continue;
-                }
-                (Ordering::Equal, Some((key, old)), Some((_, new)))
-                    if old == new && !kept.has_expired(column, key, old) => {}
-                // The key is missing here, or has another value.
-                (_, _, Some((key, value))) => batch.put_cf(handle, key, value),
-                _ => {}
-            }
-
-            if order.is_le() {
-                ours.next();
-            }
-            if order.is_ge() {
-                theirs.next();
-            }
-        }
-
-        ours.status().map_err(|error| database.failed(&error))?;
-        theirs.status().map_err(|error| saved.failed(&error))
+        Ok(comparison)
     }
 }
 

@@ -5,39 +5,56 @@
 //! | 13 | `taonet state` and a line end |
 //! | 4 | the version of this layout, [`VERSION`] |
 //! | 4 + n | the description of the network, UTF-8 |
-//! | any | the entries, each: the column's place in [`COLUMNS`] (1), the key (4 + n), the value (4 + n) |
+//! | any | the entries, compressed (`saved/compression.rs`) except in version 1 |
 //! | 32 | SHA-256 of all bytes before it |
 //!
 //! Rules:
-//! 1. Numbers are little endian. `4 + n` is a length, followed by that many bytes.
+//! 1. Numbers are little endian. `4 + n` is a length, followed by that many bytes. An entry is its column's place in
+//!    [`COLUMNS`] (1), its key (4 + n) and its value (4 + n).
 //! 2. The entries are those of `columns.rs`, with the database's format among them. So a later release migrates them as
 //!    it migrates any database.
 //! 3. Votes and the snapshot for peers belong to one node, and are left out. So is the index of the undo records,
-//!    which a node builds again.
+//!    which a node builds again, and so are expired entries, which no reader sees.
 //!
 //! Saving is `Saved::of_database` and then `write`. Loading is `Saved::read` and then `restore`, which creates a node's
-//! database. In between, the entries stay encoded as in the file. `head` is only a copy for callers to read, whereas
+//! database. In between, the entries are held uncompressed. `head` is only a copy for callers to read, whereas
 //! `write` saves a changed `description`, and a changed `control` if the database had one.
+
+mod compression;
+mod deltas;
 
 use super::{
     BATCH_BYTES,
+    checkpoint::sync,
     columns::{Column, Database, FORMAT, FORMAT_4, encode, meta, take},
+    journal,
+    kept::Kept,
     lock::Lock,
-    open::{open_files, open_to_read},
+    open::{open_files, open_to_read, open_upgraded},
+    snapshot::END,
 };
 use crate::{Error, system::files};
 use borsh::BorshDeserialize;
+use compression::Invalid;
 use rocksdb::{IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
-use std::{fs::File, io::Read, iter, path::Path};
+use std::{
+    fs::{self, File},
+    io::{self, Read},
+    iter,
+    path::Path,
+};
 use taonet_chain::Head;
 use taonet_consensus::{Control, WalEntry};
 
-/// The size limit for a state file. The default network stays below it, however long it runs.
-const MAX_STATE_FILE_BYTES: u64 = 1 << 30;
+/// The size limit for a state file, and for its entries before compression. The default network stays below it, however
+/// long it runs. Unit tests have a limit that they can afford to reach.
+const MAX_STATE_FILE_BYTES: u64 = if cfg!(test) { 16 << 20 } else { 1 << 30 };
 
 const MAGIC: &[u8] = b"taonet state\n";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
+/// The version of the releases up to 0.7.0.
+const UNCOMPRESSED_VERSION: u32 = 1;
 
 /// The saved columns. Files name them by their places, so a new column goes to the end.
 const COLUMNS: [Column; 10] = [
@@ -61,7 +78,7 @@ pub struct Saved {
     pub head: Head,
     /// How blocks were made, and the offset of the clock.
     pub control: Control,
-    /// The database's entries, encoded as in the file.
+    /// The database's entries, uncompressed.
     entries: Vec<u8>,
 }
 
@@ -91,6 +108,7 @@ impl Saved {
     /// Fails if the database is damaged, has another format, or is too large for a state file.
     pub fn of_database(dir: &Path) -> Result<Saved, Error> {
         let database = open_source(dir)?;
+        head_of(&database)?;
 
         let mut entries = Vec::new();
         for_each_entry(&database, |place, key, value| {
@@ -106,13 +124,19 @@ impl Saved {
     /// If the new node's key `may_have_signed` at the next height, the node rejoins as if it had lost its log.
     #[doc(hidden)]
     pub fn copy_database(from: &Path, to: &Path, may_have_signed: bool) -> Result<u64, Error> {
-        let source = open_source(from)?;
-        let mut new = NewDatabase::create(to)?;
-        for_each_entry(&source, |place, key, value| new.put(COLUMNS[usize::from(place)], key, value))?;
+        let head = head_of(&open_source(from)?)?;
+        let lock = Lock::take(to)?;
+        link_files(from, to).map_err(|error| Error::storage(to, error))?;
 
-        let head = source.get::<Head>(Column::Meta, meta::HEAD)?;
-        let head = head.ok_or_else(|| source.corrupt(Column::Meta, "the last block is missing"))?;
+        // The votes and the snapshot belong to the other node.
+        let database = open_upgraded(to, lock)?;
+        let mut batch = WriteBatch::default();
+        for column in [Column::Log, Column::Snapshot] {
+            batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
+        }
+        batch.delete_cf(database.column(Column::Meta)?, meta::SNAPSHOT);
 
+        let new = NewDatabase { database, batch };
         new.finish(if may_have_signed { WalEntry::Observing } else { WalEntry::Joined })?;
         Ok(head.height)
     }
@@ -142,8 +166,7 @@ impl Saved {
             ));
         }
 
-        let mut start = [MAGIC, &VERSION.to_le_bytes()].concat();
-        put(&mut start, self.description.as_bytes());
+        let mut start = Vec::new();
         let control = encode(&self.control);
         if meta_value(&self.entries, meta::CONTROL).is_some_and(|stored| stored != control) {
             // The caller has changed `control`. A reader takes the first entry with this key, so put one in front. The
@@ -153,10 +176,12 @@ impl Saved {
             put(&mut start, &control);
         }
 
-        // Insert the header before the entries, to avoid a second copy of them in memory.
-        let mut bytes = self.entries;
-        bytes.reserve_exact(start.len() + 32);
-        bytes.splice(..0, start);
+        check_size(file, start.len() + self.entries.len())?;
+
+        let mut bytes = [MAGIC, &VERSION.to_le_bytes()].concat();
+        put(&mut bytes, self.description.as_bytes());
+        compression::compress(&start, &mut bytes);
+        compression::compress(&self.entries, &mut bytes);
         bytes.extend(Sha256::digest(&bytes));
 
         check_size(file, bytes.len())?;
@@ -196,15 +221,33 @@ impl Saved {
 
         let (version, mut rest) =
             body.strip_prefix(MAGIC).and_then(<[u8]>::split_first_chunk::<4>).ok_or_else(damaged)?;
-        if u32::from_le_bytes(*version) > VERSION {
+        let version = u32::from_le_bytes(*version);
+        if version > VERSION {
             return Err(newer());
         }
 
         let description = take(&mut rest).and_then(|text| String::from_utf8(text.to_vec()).ok());
         let description = description.ok_or_else(damaged)?;
-        let start = body.len() - rest.len();
-        let end = body.len();
 
+        let entries = if version > UNCOMPRESSED_VERSION {
+            compression::expand(rest, MAX_STATE_FILE_BYTES as usize).map_err(|invalid| match invalid {
+                Invalid::Damaged => damaged(),
+                Invalid::TooLarge => {
+                    let sentence =
+                        format!("the state file expands to more than {} MiB", MAX_STATE_FILE_BYTES >> 20);
+                    Error::config(file, sentence, "Name a file that `taonet save` wrote.")
+                }
+            })?
+        } else {
+            // Cut the entries out, to avoid a second copy of them in memory.
+            let start = body.len() - rest.len();
+            let end = body.len();
+            bytes.truncate(end);
+            bytes.drain(..start);
+            bytes
+        };
+
+        let mut rest = &entries[..];
         let format = meta_value(rest, meta::FORMAT).and_then(|format| u32::try_from_slice(format).ok());
         if format.ok_or_else(damaged)? > FORMAT {
             return Err(newer());
@@ -215,10 +258,7 @@ impl Saved {
             entry(&mut rest).ok_or_else(damaged)?;
         }
 
-        // Keep only the entries.
-        bytes.truncate(end);
-        bytes.drain(..start);
-        Saved::new(description, bytes).ok_or_else(damaged)
+        Saved::new(description, entries).ok_or_else(damaged)
     }
 
     /// Creates the database `dir` of a node that has signed nothing at the next height.
@@ -231,7 +271,11 @@ impl Saved {
         while let Some(Entry { column, key, value }) = entry(&mut rest) {
             new.put(column, key, value)?;
         }
-        // This comes last, so that it overrides the stored entry.
+
+        // These come last, so that they override the stored entries. Format 4 only lacks what any node adds by itself.
+        if meta_value(&self.entries, meta::FORMAT) == Some(&encode(&FORMAT_4)[..]) {
+            new.put(Column::Meta, meta::FORMAT, &encode(&FORMAT))?;
+        }
         new.put(Column::Meta, meta::CONTROL, &encode(&self.control))?;
         new.finish(WalEntry::Joined)
     }
@@ -248,15 +292,53 @@ fn open_source(dir: &Path) -> Result<Database, Error> {
     Ok(database)
 }
 
+/// The last block of a database. Fails if the database is not whole.
+fn head_of(database: &Database) -> Result<Head, Error> {
+    match database.get(Column::Meta, meta::HEAD)? {
+        Some(head) => Ok(head),
+        None if journal::exists(&database.dir) => {
+            let remedy = "Start the node if it is stopped, and try again when it answers.";
+            Err(Error::config(&database.dir, "the node is in the middle of a revert", remedy))
+        }
+        None => Err(database.corrupt(Column::Meta, "the last block is missing")),
+    }
+}
+
+/// Gives the new folder `to` the files of a database. RocksDB's tables never change, so they are linked if possible.
+fn link_files(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir(to)?;
+
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let from = entry.path();
+        let to = to.join(entry.file_name());
+        if !from.is_file() {
+            continue;
+        }
+
+        if from.extension().is_none_or(|extension| extension != "sst") {
+            // These need no sync, because RocksDB replaces them when it opens the database.
+            fs::copy(&from, &to)?;
+        } else if fs::hard_link(&from, &to).is_err() {
+            fs::copy(&from, &to)?;
+            sync(&to)?;
+        }
+    }
+    Ok(())
+}
+
 /// Calls `visit` with the column's place, the key and the value of each entry that is saved.
 fn for_each_entry(
     database: &Database,
     mut visit: impl FnMut(u8, &[u8], &[u8]) -> Result<(), Error>,
 ) -> Result<(), Error> {
+    let kept: Kept = database.get(Column::Meta, meta::KEPT)?.unwrap_or_default();
+
     for (place, column) in (0u8..).zip(COLUMNS).filter(|(_, column)| database.has(*column)) {
         for entry in database.db.iterator_cf(database.column(column)?, IteratorMode::Start) {
             let (key, value) = entry.map_err(|error| database.failed(&error))?;
-            if column != Column::Meta || ![meta::SNAPSHOT, meta::INDEXED].contains(&&*key) {
+            let is_local = column == Column::Meta && [meta::SNAPSHOT, meta::INDEXED].contains(&&*key);
+            if !is_local && !kept.has_expired(column, &key, &value) {
                 visit(place, &key, &value)?;
             }
         }
@@ -337,26 +419,4 @@ fn meta_value<'b>(mut entries: &'b [u8], wanted: &[u8]) -> Option<&'b [u8]> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use taonet_chain::{DevOptions, Genesis};
-
-    #[test]
-    fn a_chain_that_is_too_large_for_a_state_file_is_copied() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let from = folder.path().join("from");
-        let to = folder.path().join("to");
-        let database =
-            crate::store::open::open(&from, &Genesis::dev(DevOptions::default()), crate::store::Syncs::On)
-                .expect("created");
-        let value = vec![7_u8; 16 << 20];
-        let last = MAX_STATE_FILE_BYTES >> 24;
-        for height in 0..=last {
-            database.put(Column::Undo, &height.to_be_bytes(), &value).expect("written");
-        }
-        drop(database);
-        assert_eq!(Saved::copy_database(&from, &to, false).expect("copied"), 0);
-        let copied = open_source(&to).and_then(|copy| copy.get(Column::Undo, &last.to_be_bytes()));
-        assert!(copied.expect("readable") == Some(value));
-    }
-}
+mod tests;

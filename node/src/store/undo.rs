@@ -4,22 +4,17 @@
 //! the records alone, and state files leave it out.
 
 use super::{
-    BATCH_BYTES, DEFAULT_FREE_MIB,
+    BATCH_BYTES,
     columns::{Column, Database, encode, meta, take},
+    progress::Progress,
     versions::Shards,
 };
 use crate::Error;
 use rocksdb::WriteBatch;
-use std::{
-    mem,
-    ops::Range,
-    time::{Duration, Instant},
-};
+use std::{mem, ops::Range};
 
 /// The value of `indexed` in the column `meta` once the index is complete. Commits keep it so.
 const COMPLETE: u64 = u64::MAX;
-/// The time between two lines about the progress.
-const PROGRESS: Duration = Duration::from_secs(2);
 
 /// The place of an old value in its undo record.
 pub(super) type Offset = u32;
@@ -66,7 +61,7 @@ impl Database {
 
     /// Indexes those records at `heights` that the index lacks. Each batch notes how far it has come, so a process
     /// that is killed continues there.
-    pub(super) fn complete_undo_index(&self, heights: Range<u64>) -> Result<(), Error> {
+    pub(super) fn complete_undo_index(&self, heights: Range<u64>, free_mib: u64) -> Result<(), Error> {
         let first = self.get(Column::Meta, meta::INDEXED)?.unwrap_or(heights.start);
         if first == COMPLETE {
             return Ok(());
@@ -74,25 +69,19 @@ impl Database {
 
         let mut index = Shards::default();
         let mut bytes = 0;
-        let mut reported = Instant::now();
+        let mut progress = Progress::begin(&self.dir);
         for record in self.by_height(Column::Undo, first..heights.end)? {
             let (height, record) = record?;
             self.index_record(&mut index, height, &record)?;
 
             bytes += record.len();
             if bytes >= BATCH_BYTES {
-                self.require_space(DEFAULT_FREE_MIB)?;
+                self.require_space(free_mib)?;
                 self.write_index(mem::take(&mut index), height + 1)?;
                 bytes = 0;
             }
 
-            if reported.elapsed() >= PROGRESS {
-                tracing::info!(
-                    "migrating: the history is indexed up to block {height} of {}",
-                    heights.end - 1
-                );
-                reported = Instant::now();
-            }
+            progress.step(format_args!("indexing the history: block {height} of {}", heights.end - 1));
         }
 
         self.write_index(index, COMPLETE)

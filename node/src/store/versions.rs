@@ -24,7 +24,7 @@ pub(super) fn height_in(key: &[u8]) -> u64 {
     key.last_chunk().copied().map_or(0, u64::from_be_bytes)
 }
 
-fn shard_key(key: &[u8], height: u64) -> Vec<u8> {
+pub(super) fn shard_key(key: &[u8], height: u64) -> Vec<u8> {
     let mut escaped = Vec::with_capacity(key.len() + 16);
     escaped.push(SHARD);
     for &byte in key {

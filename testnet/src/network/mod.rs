@@ -50,6 +50,7 @@
 pub mod backend;
 pub(crate) mod blocks;
 pub(crate) mod calls;
+pub(crate) mod database_work;
 pub(crate) mod endpoint;
 pub(crate) mod faults;
 pub(crate) mod health;

@@ -8,7 +8,7 @@
 //! 1. A network is up when every node answers, and all nodes have the same block and state root at height [`HEIGHT`].
 //!    If a scenario controls the network, the network is up as soon as its nodes are connected.
 //! 2. If a node does not pass a check within [`TIMEOUT`], the error names the node and the check, and shows the node's
-//!    last log lines.
+//!    last log lines. That time begins anew while a migration or a revert advances.
 //! 3. Signals are sent only to processes that are known to belong to this network ([`super::process`], rule 1).
 //! 4. A function returns only when its effect is complete: a killed node has exited, a paused node has stopped, and a
 //!    resumed or restarted node answers.
@@ -16,6 +16,7 @@
 //!    the node.
 
 use super::{
+    database_work,
     process::{Process, stop_all},
     process_manager::taonet,
     stored::{
@@ -104,6 +105,16 @@ impl NodeRecord {
     /// Builds the error for a failed check of this node. The message includes the last lines of the node's log.
     pub fn failure(&self, check: impl fmt::Display) -> ApiError {
         failure_with_log(&self.name, check, &self.log)
+    }
+
+    /// Waits for an answer before which the node may have to work on its database, and shows that work.
+    pub(super) async fn after_database_work<T>(
+        &self,
+        answer: impl Future<Output = T>,
+    ) -> Result<T, ApiError> {
+        let pid = self.process.map(|process| process.pid);
+        let answer = database_work::wait(&self.name, &self.folder().database(), pid, TIMEOUT, answer).await;
+        answer.ok_or_else(|| self.failure(format!("no answer at {} in {TIMEOUT:?}", self.rpc)))
     }
 
     /// The error of a node that has ended before it answered. A signal leaves nothing in the log, so it is named.
@@ -218,7 +229,7 @@ pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Pr
 /// # Errors
 /// Fails if the process ended, or does not answer.
 pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
-    let answer = timeout(TIMEOUT, async {
+    let answer = record.after_database_work(async {
         loop {
             // A successful connection is not enough, so also ask for the status. A node accepts connections before it
             // opens its database and its peer-to-peer port, and opening those can still fail.
@@ -238,11 +249,8 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
         }
     });
 
-    match answer.await {
-        Ok(Some(client)) => Ok(Node { record: record.clone(), client }),
-        Ok(None) => Err(record.ended_early()),
-        Err(_) => Err(record.failure(format!("no answer at {} in {TIMEOUT:?}", record.rpc))),
-    }
+    let client = answer.await?.ok_or_else(|| record.ended_early())?;
+    Ok(Node { record: record.clone(), client })
 }
 
 /// Waits until every node is connected to all others.

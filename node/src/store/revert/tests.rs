@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::store::{
-    CheckpointInfo, Checkpoints, History,
+    CheckpointInfo, Checkpoints, History, journal,
+    prune::ByteLimits,
     tests::{Fixture, vote},
 };
 use rocksdb::IteratorMode;
@@ -116,4 +117,89 @@ fn a_checkpoint_that_lacks_its_last_block_is_refused() {
     young.info.head = advance(&mut fixture, &mut store, 1, "old").info.head;
     let error = difference(&fixture, &store, &young).err().expect("refused");
     assert!(matches!(error, Error::Corrupt { .. }), "{error}");
+}
+
+#[test]
+fn a_revert_to_an_ancestor_undoes_the_pruning_since_then() {
+    let ample = ByteLimits { old_blocks: u64::MAX, epochs: u64::MAX };
+    for limits in [ample, ByteLimits { old_blocks: 3_000, epochs: 9_000 }] {
+        let mut fixture = Fixture::new();
+        let mut store = fixture.open_with(History::Blocks(4)).expect("a store");
+        store.limits = limits;
+
+        let first = advance(&mut fixture, &mut store, 66, "first");
+        let second = advance(&mut fixture, &mut store, 2, "second");
+        // After the first revert to `first`, the checkpoint `second` is no ancestor any more.
+        for (blocks, past) in
+            [(1, &second), (4, &second), (5, &second), (2, &first), (1, &second), (0, &second)]
+        {
+            advance(&mut fixture, &mut store, blocks, "later");
+            for column in Column::all().filter(|column| column.is_index() || column.has_shards()) {
+                let column = store.database.column(column).expect("a column");
+                store.database.db.compact_range_cf(column, None::<&[u8]>, None::<&[u8]>);
+            }
+
+            let difference = difference(&fixture, &store, past).expect("a difference");
+            store.revert(difference);
+            assert_at(&mut fixture, &store, past);
+        }
+    }
+}
+
+#[test]
+fn the_work_of_reverting_one_block_does_not_grow_with_the_chain() {
+    for history in [History::Archive, History::Blocks(4)] {
+        let mut fixture = Fixture::new();
+        let mut store = fixture.open_with(history).expect("a store");
+
+        let [young, old] = [10, 100].map(|blocks| {
+            let past = advance(&mut fixture, &mut store, blocks, "before");
+            fixture.commit(&mut store, &[]);
+            let checkpoint = Checkpoints::of(fixture.dir.path()).open(past.info).expect("it opens");
+            store.compare(&checkpoint).expect("compared").compared
+        });
+        assert!(young > 0 && old < young * 3 / 2, "{young} entries at first, and then {old}");
+    }
+}
+
+#[test]
+fn a_large_revert_is_all_or_nothing_although_it_is_written_in_parts() {
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open_with(History::Archive).expect("a store");
+    let dir = store.dir().to_owned();
+    let young = advance(&mut fixture, &mut store, 1, "young");
+    let old = advance(&mut fixture, &mut store, 60, "old");
+    let back = difference(&fixture, &store, &young).expect("a difference");
+    store.revert(back);
+
+    // The process dies before the journal is committed.
+    std::mem::forget(difference(&fixture, &store, &old).expect("a difference"));
+    assert!(journal::exists(&dir));
+    drop(store);
+    let store = fixture.open_with(History::Archive).expect("a store");
+    assert_at(&mut fixture, &store, &young);
+    assert!(!journal::exists(&dir));
+
+    let forwards = difference(&fixture, &store, &old).expect("a difference");
+    forwards.journal.commit(&store.database).expect("committed");
+    drop(store);
+
+    // Damage stops the replay halfway, as another crash would.
+    let file = dir.join("JOURNAL");
+    let whole = fs::read(&file).expect("read");
+    let mut flipped = whole.clone();
+    flipped[whole.len() - 1] ^= 1;
+    for bytes in [&whole[..whole.len() / 2], &flipped] {
+        fs::write(&file, bytes).expect("written");
+        assert!(matches!(fixture.open_with(History::Archive), Err(Error::Corrupt { .. })));
+
+        let error = crate::store::Saved::of_database(&dir).err().expect("half a chain is not saved");
+        assert!(error.to_string().contains("a revert"), "{error}");
+    }
+
+    fs::write(&file, whole).expect("written");
+    let store = fixture.open_with(History::Archive).expect("a store");
+    assert_at(&mut fixture, &store, &old);
+    assert_eq!(store.branch().ok(), Some(2));
+    assert!(!journal::exists(&dir));
 }

@@ -12,7 +12,7 @@
 use super::lookup;
 use crate::{
     cli::output::{CliError, Output},
-    network::{health::node_requests, record::Home},
+    network::{database_work, health::node_requests, record::Home},
 };
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
@@ -40,6 +40,7 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
         }
     }
     node_requests::announce_waits(is_in(WITH_ONE_RESULT, name) && !global.quiet);
+    database_work::show_steps(!global.quiet && name != "top");
 
     match node_address(matches, global, name) {
         Some(address) if is_in(OF_A_NETWORK, name) => {

@@ -1,4 +1,4 @@
-//! The migration of a database of format 2. `releases.rs` compares the values of the migrated network.
+//! The migration of databases, mostly of format 2. `releases.rs` compares the values of the migrated network.
 
 use super::{FIRST, Stored};
 use crate::home::{TAONET, number};
@@ -174,4 +174,64 @@ fn old_blocks_are_neither_explained_nor_proven_nor_sent_to_peers() {
         |_| number(&stored.run(&format!("query status --rpc {}", stored.rpc(1))), "height") >= height;
     assert!((0..5_000).any(joined), "n1 has not joined");
     stored.agree_on(stored.pay());
+}
+
+/// Runs a command, and returns the nodes whose migrations it has announced.
+fn announced(stored: &Stored, line: &str) -> Vec<String> {
+    let output = stored.home.taonet(&Vec::from_iter(line.split(' ')));
+    let talk = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{line}: {talk}");
+
+    let warnings = talk.lines().filter(|line| line.ends_with("which cannot open it afterwards"));
+    warnings.filter_map(|line| line.split(' ').nth(1)).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_migration_is_announced_once_by_the_command_that_causes_it() {
+    let stored = Stored::named("0.6.0", "grown").with_free_ports();
+    assert_eq!(announced(&stored, "-n grown --json --quiet net restart n1"), ["n1"]);
+    assert!(announced(&stored, "net restart n1").is_empty());
+
+    let setup = super::folder("0.6.0").join("network.toml");
+    stored.run("down --keep grown");
+    assert_eq!(announced(&stored, &format!("up -d --name grown --setup {}", setup.display())), ["n0"]);
+    stored.run("down grown");
+
+    // A state file stays as it is, so there is nothing to warn of.
+    let file = stored.home.0.path().join("grown.taonet");
+    assert!(announced(&stored, &format!("up -d --bare --sdk-port 0 --state {}", file.display())).is_empty());
+
+    assert_eq!(announced(&Stored::of(FIRST).with_free_ports(), "net restart n0"), ["n0"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_start_leaves_the_database_as_it_was() {
+    for release in [FIRST, "0.6.0"] {
+        let stored = Stored::of(release).with_free_ports();
+        let dir = stored.network.join("n0");
+        let old = contents(&dir.join("db"));
+        let config = || Config::load(&dir).expect("the node's files");
+        let refused = async |config: Config, says: &str| {
+            let error = taonet_node::node::spawn(config).await.err().expect("refused");
+            assert!(error.to_string().contains(says), "{release}: {error}");
+            assert!(contents(&dir.join("db")) == old, "{release}: the database was changed before: {error}");
+            assert!(
+                !dir.join("db.progress").exists(),
+                "{release}: a migration was announced before: {error}"
+            );
+        };
+
+        let mut full = config();
+        full.settings.storage.free_mib = u64::MAX;
+        refused(full, "MiB free").await;
+
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+        let port = listener.local_addr().expect("bound").port();
+        let mut taken = config();
+        taken.settings.p2p.listen = vec![format!("/ip4/127.0.0.1/tcp/{port}")];
+        refused(taken, &port.to_string()).await;
+
+        fs::write(dir.join("last-signed"), "nonsense").expect("written");
+        refused(config(), "last-signed").await;
+    }
 }
