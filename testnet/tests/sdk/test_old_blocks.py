@@ -43,7 +43,7 @@ def test_every_kept_epoch_can_be_read_although_its_parent_is_deleted(start):
     while_new = {}
     for _ in range(2):
         network.taonet("dev warp --epochs 1 -u 1")
-        block = network.taonet("query subnet 1")["last_epoch_block"]
+        block = network.taonet("query metagraph 1")["subnet"]["last_epoch_block"]
         while_new[block] = read(block)
     network.taonet("dev mine 300")
 
