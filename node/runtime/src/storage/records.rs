@@ -8,7 +8,7 @@ use crate::BlockState;
 use taonet_chain::{
     AccountId,
     call::Field,
-    extrinsic::types::public::I64F64,
+    extrinsic::types::public,
     ledger::{
         burned, identities, keys, records,
         subnets::{self, ROOT},
@@ -74,7 +74,7 @@ pub(super) fn last_bonds_reset(at: &BlockState<'_>, (netuid, hotkey): (u16, Acco
 /// One of the averages of a subnet's flows, with the block of its last update. Without a record, that is this block.
 pub(super) fn flow(
     part: fn(FlowAverages) -> I64F64,
-) -> impl Fn(&BlockState<'_>, u16) -> Option<(u64, I64F64)> {
+) -> impl Fn(&BlockState<'_>, u16) -> Option<(u64, public::I64F64)> {
     move |at: &BlockState<'_>, netuid| {
         let subnet = subnets::state_of(at.state, netuid)?;
         if netuid == ROOT {
@@ -84,7 +84,7 @@ pub(super) fn flow(
         let average = part(subnet.flow_averages);
         Some((
             records::flow_update(at.state, netuid).unwrap_or(at.height),
-            I64F64 { bits: average.to_bits() },
+            public::I64F64 { bits: average.to_bits() },
         ))
     }
 }
