@@ -11,7 +11,9 @@ SCRIPTS = ["polkadot-js.mjs", "polkadot-api.mjs", "polkadot-api-1.mjs", "subsqui
 
 @pytest.mark.parametrize("script", SCRIPTS)
 def test_a_client_reads_estimates_and_sends(start, script):
-    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
+    # Version 1 of polkadot-api starts only after it has seen a new block.
+    blocks = "1s" if script == "polkadot-api-1.mjs" else "instant"
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", blocks)
     # A module from stdin finds its imports in the working directory.
     done = subprocess.run(
         ["node", "--input-type=module"],
