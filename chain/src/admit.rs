@@ -47,6 +47,7 @@ errors! {
         NonceAhead(next: u64) "the nonce is too high; the signer's next nonce is {next}";
         CannotPayFee { needed: Tao, balance: Tao } "the fee is {needed} TAO and the signer has {balance} TAO";
         Call(error: CallError) "{}: {}", error.name(), error.sentence();
+        DevelopmentRestricted "only governance may make development calls on this network, because restrict_dev is set";
     }
 }
 
@@ -76,6 +77,11 @@ impl InvalidTransaction {
             Self::NonceAhead(_) => ("NonceAhead", Code::InvalidArgument, ASK_NONCE),
             Self::CannotPayFee { .. } => ("CannotPayFee", Code::InsufficientBalance, "Fund the signer."),
             Self::Call(error) => (error.name(), error.code(), error.remedy()),
+            Self::DevelopmentRestricted => {
+                let remedy =
+                    "Sign with the sudo key, or ask its holder to make the change or to send you TAO.";
+                ("DevelopmentRestricted", Code::NotAuthorized, remedy)
+            }
         }
     }
 
@@ -202,6 +208,11 @@ pub(crate) fn check(
         None => return Err(InvalidTransaction::NonceUsed(next)),
         Some(ahead) if ahead > max_ahead => return Err(InvalidTransaction::NonceAhead(next)),
         Some(_) => {}
+    }
+
+    // This comes before the fee, so that nobody fetches TAO for a call that would be refused anyway.
+    if settings.dev && calls::is_reserved_for_governance(state, &body.signer, &body.call) {
+        return Err(InvalidTransaction::DevelopmentRestricted);
     }
 
     // The signer must be able to pay. For a call that may pay out of a stake, `check_execution` decides that.

@@ -416,7 +416,7 @@ calls! {
 
     /// Mints TAO for an account.
     150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, by ONLY_ANY, Development;
-    /// Sets a parameter. Any account can sign this call, at any time.
+    /// Sets a parameter. The signer needs no rights over it, and no rate limit applies.
     151 dev_set_param DevSetParam { netuid: Option<u16>, param: ParamId, value: i128 }
         costs 200, by ONLY_ANY, Development;
     /// Makes a call in the name of any account.
@@ -432,6 +432,8 @@ calls! {
     /// Like `burned_register`, but replaces the neuron with this UID, even if it is immune or a slot is free.
     156 dev_register_at DevRegisterAt { netuid: u16, uid: u16, hotkey: AccountId }
         costs 1_000, by ONLY_ANY, Development;
+    /// Sets the parameter `restrict_dev`, which no other call can change.
+    157 dev_restrict DevRestrict { enabled: bool } costs 200, by ONLY_ANY, Development;
 
     // Proxies (proxies.md). A *delegate* makes calls in the name of a *real* account.
 

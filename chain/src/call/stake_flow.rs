@@ -159,7 +159,8 @@ impl Call {
             | BatchSetWeights { .. } | BatchCommitWeights { .. } | AssociateEvmKey { .. }
             | EnableVotingPowerTracking { .. } | DisableVotingPowerTracking { .. } | ForceSetBalance { .. }
             | AddCollateral { .. } | SetMinCollateral { .. } | PowRegister { .. } | TrimNullUids { .. }
-            | ClaimRootWithHotkey { .. } | StakeIntoBasket { .. } | DevRegisterAt { .. } => return None,
+            | ClaimRootWithHotkey { .. } | StakeIntoBasket { .. } | DevRegisterAt { .. }
+            | DevRestrict { .. } => return None,
         })
     }
 

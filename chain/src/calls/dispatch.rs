@@ -51,6 +51,7 @@ pub fn dispatch(
     origin: &AccountId,
     call: &Call,
 ) -> CallResult {
+    ensure(!is_reserved_for_governance(state, origin, call), CallError::BadOrigin)?;
     dispatch_as(state, block, Origin::key(origin), call)
 }
 
@@ -91,6 +92,16 @@ pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<()
     let is_allowed = !call.is_development() || params::settings(state).dev;
     ensure(is_allowed, CallError::NotADevelopmentNetwork)?;
     old_rules::setters::check_call_is_known(state, call)
+}
+
+/// Whether `restrict_dev` forbids `signer` to make this call.
+///
+/// Inner calls need no such check, which would cost a contract gas. No native call can contain a development call
+/// (`Inner`), and in the request of an extrinsic or a contract only root can make one (`Accepts`).
+pub(crate) fn is_reserved_for_governance(state: &dyn StateRead, signer: &AccountId, call: &Call) -> bool {
+    call.is_development()
+        && added_params::is_dev_restricted(state)
+        && ensure_sudo(state, Origin::key(signer)).is_err()
 }
 
 /// Checks whether a call would succeed now, by executing it without keeping its changes. `SwapColdkeyAnnounced` is too
@@ -414,6 +425,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::DevSetParam { netuid, param, value } => {
             governance::set_param(state, block, Setter::Developer, *netuid, (*param, *value))
         }
+        Call::DevRestrict { enabled } => governance::restrict_dev(state, *enabled),
         Call::DevImpersonate { account, call } => {
             ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;
             dispatch(state, block, account, call.call())

@@ -18,6 +18,7 @@
 //!    only if the new factor exceeds the old minimum in RAO (matches subtensor).
 //! 3. On development networks anybody can set any parameter of the network's runtime, at any time, to any value in its
 //!    range. The exceptions are the built-in constants, the runtime itself, and single parts of a split.
+//!    With `restrict_dev`, only governance can do so.
 //!
 //! Rules for authorities:
 //! 4. Governance appoints the list of authorities and chooses the consensus mode.
@@ -89,6 +90,7 @@ pub(crate) fn set_param(
     netuid: Option<u16>,
     (id, value): (ParamId, i128),
 ) -> CallResult {
+    ensure(id != ParamId::restrict_dev, CallError::InvalidValue)?;
     let param = Param::by_id(id).ok_or(CallError::InvalidValue)?;
     old_rules::setters::check_param(state, param, netuid)?;
 
@@ -120,6 +122,15 @@ pub(crate) fn set_param(
     }
 
     Ok(events)
+}
+
+/// Sets `restrict_dev`. It has its own call so that networks of every revision can use it. Earlier releases would put a
+/// `set_param` with its number into a block as a failure, but they cannot decode this call at all.
+pub(super) fn restrict_dev(state: &mut Overlay<'_>, enabled: bool) -> CallResult {
+    let setting = Setting { param: ParamId::restrict_dev, value: enabled.into() };
+    ensure(added_params::set(state, Place::Network, setting.param, setting.value), CallError::InvalidValue)?;
+
+    Ok(vec![Event::ParamSet { netuid: None, setting }])
 }
 
 /// Sets `alpha_low` and `alpha_high`. They bound *liquid alpha*, the variable rate at which validators' bonds move.

@@ -29,7 +29,7 @@ pub use bounds::errors_of_bounds;
 pub use create::lock_cost;
 pub(crate) use create::{check_creation_rate, check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
-pub(crate) use dispatch::{check_development, try_call};
+pub(crate) use dispatch::{check_development, is_reserved_for_governance, try_call};
 pub(crate) use dissolve::continue_dissolution;
 pub use dissolve::{is_dissolution_pending, subnet_slots};
 pub(crate) use entries::cost_of_fee_check;

@@ -18,6 +18,7 @@ pub(crate) mod neuron;
 mod owner;
 mod pinned;
 pub(crate) mod properties;
+mod restricted;
 mod revised;
 mod runtime_495;
 pub(crate) mod single_calls;
@@ -289,7 +290,9 @@ fn reluctant() -> MemoryState {
 /// The parameters of the runtime that most tests have. Those of a newer rule are tested with that rule.
 fn params_of_425() -> impl Iterator<Item = &'static Param> {
     Param::all().filter(|param| {
-        crate::params::runtimes::Runtime::FIRST.has(param.id) && param.id.correction().is_none()
+        crate::params::runtimes::Runtime::FIRST.has(param.id)
+            && param.id.correction().is_none()
+            && param.id != ParamId::restrict_dev
     })
 }
 

@@ -69,6 +69,18 @@ pub fn runtime(state: &dyn StateRead) -> &'static Runtime {
     number.map_or(Runtime::FIRST, Runtime::up_to)
 }
 
+/// Whether `restrict_dev` is set.
+#[doc(hidden)]
+pub fn is_dev_restricted(state: &dyn StateRead) -> bool {
+    ADDED_NETWORK_PARAMS.get(state, &ParamId::restrict_dev).is_some()
+}
+
+/// Whether this is a development network without `restrict_dev`, on which everybody is trusted.
+#[doc(hidden)]
+pub fn is_dev_open(state: &dyn StateRead) -> bool {
+    params::settings(state).dev && !is_dev_restricted(state)
+}
+
 /// Whether the network follows a rule of its runtime.
 pub(crate) fn has_rule(state: &dyn StateRead, rule: RuntimeRule) -> bool {
     runtime(state).has_rule(rule, params::revision(state))

@@ -468,6 +468,8 @@ params! {
         "Blocks that an owner must wait between two changes of the split of the subnet's alpha.";
     1_105 takeover_age u64 = 2_629_800, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "How old a subnet must be before conviction can replace its owner.";
+    1_106 restrict_dev bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
+        "Whether only governance may make development calls, and nobody may control time, reverts or faults.";
 }
 
 impl NetworkParams {

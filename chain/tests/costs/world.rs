@@ -547,6 +547,7 @@ fn governance() -> Vec<Row> {
         row("//Alice", Call::DevImpersonate { account: authority, call: inner }),
         row("//Alice", Call::DevSetMovingPrice { netuid: 1, price: 1 << 32 }),
         row("//Alice", Call::DevSetSubnetOwner { netuid: 1, owner: authority }),
+        row("//Alice", Call::DevRestrict { enabled: true }),
     ]
 }
 

@@ -3,6 +3,7 @@
 //!
 //! Rules:
 //! 1. These services refuse every request unless the genesis marks the network as a development network.
+//!    With `restrict_dev`, they only answer questions and undo what was set before.
 //! 2. Before a client mines blocks or makes a checkpoint, it must pause all nodes. A node that is not paused refuses
 //!    the request. Reverting to a checkpoint needs no pause: the revert starts a new *branch* of the chain, on which
 //!    earlier votes are invalid.
@@ -10,7 +11,8 @@
 //! The handlers check a request and pass it on. The *driver*, the loop that runs consensus, changes the mode and mines
 //! (`driver/mining.rs`). A revert goes to `node/branches.rs`, which pauses all reads while the driver carries it out.
 //! Each request affects only this node. A new method must call `check_development` or `check_links`, directly or
-//! through `status`. Guests of a shared network can call only the methods that `visitors.rs` lists.
+//! through `status`, and `check_unrestricted` if it changes anything. Guests of a shared network can call only the
+//! methods that `visitors.rs` lists.
 
 use super::{
     blocks::Answers,
@@ -27,7 +29,10 @@ use crate::{
     },
     store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
 };
-use taonet_chain::{Code, ledger::subnets};
+use taonet_chain::{
+    Code,
+    ledger::{added_params::is_dev_restricted, subnets},
+};
 use taonet_consensus::{Error, Production};
 use tokio::{
     sync::{mpsc, oneshot},
@@ -57,11 +62,16 @@ grpc_service! {
                 return Err(ApiError::invalid(sentence, "Choose interval, manual or instant."));
             }
         };
+
+        if production != Production::Interval {
+            service.check_unrestricted().await?;
+        }
         Ok(control(&service.status(Some(production)).await?))
     }
 
     async fn mine(service, request: MineRequest) -> Answers<proto::Mined> {
         service.check_development()?;
+        service.check_unrestricted().await?;
         let permit = service.reader.open_stream()?;
         let until = service.check_goal(request.until).await?;
         let validators = request.validators.iter().map(|hotkey| convert::account(hotkey));
@@ -82,6 +92,7 @@ grpc_service! {
 
     async fn make_checkpoint(service, request: MakeCheckpointRequest) -> proto::Checkpoint {
         let proto::MakeCheckpointRequest { name, replace } = request;
+        service.check_unrestricted().await?;
         let status = service.paused_status().await?;
 
         // A checkpoint that is being replaced counts neither for the name nor for the limit.
@@ -123,6 +134,20 @@ impl Service {
             sentence,
             Error::NotDevelopment.remedy(),
         ))
+    }
+
+    /// A request is not signed, so a node cannot tell governance from anybody else.
+    async fn check_unrestricted(&self) -> Result<(), ApiError> {
+        if !self.reader.read(|view| Ok(is_dev_restricted(view))).await? {
+            return Ok(());
+        }
+
+        let network = self.context.genesis.id();
+        let sentence =
+            format!("time, reverts and faults cannot be controlled on {network}: restrict_dev is set");
+        let remedy = "Use another network for this. Governance can also open this one to everybody, with \
+                      `taonet dev set-param restrict_dev false`.";
+        Err(ApiError::named(Code::NotAuthorized, ErrorName::DevelopmentRestricted, sentence, remedy))
     }
 
     fn check_links(&self) -> Result<(), ApiError> {
@@ -172,6 +197,7 @@ impl Service {
 
     async fn revert_to(&self, request: proto::RevertRequest) -> Result<(), ApiError> {
         self.check_development()?;
+        self.check_unrestricted().await?;
         let proto::RevertRequest { name, branch, offset_ms, dry_run } = request;
 
         let checkpoints = self.context.checkpoints.clone();
@@ -286,12 +312,27 @@ grpc_service! {
 
     async fn set_links(service, request: LinkConditions) -> proto::LinkConditions {
         service.check_links()?;
+        if !request.links.is_empty() {
+            service.check_unrestricted().await?;
+        }
+
         let links = &service.context.links;
         let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
         links.set(from_proto(&request)?).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());
         Ok(to_proto(&links.get()))
     }
+}
+
+/// Whether a request sets no fault and opens no port.
+fn only_heals(request: &proto::NeuronLinkList, present: &proto::NeuronLinkList) -> bool {
+    let ports = |link: &proto::NeuronLink| (link.api_port, link.sdk_port);
+
+    request.links.iter().all(|link| {
+        link.faults.iter().all(|faults| *faults == proto::NeuronFaults::default())
+            && link.fail_next() == 0
+            && present.links.iter().any(|open| ports(open) == ports(link))
+    })
 }
 
 grpc_service! {
@@ -304,6 +345,10 @@ grpc_service! {
 
     async fn set_neuron_links(service, request: NeuronLinkList) -> proto::NeuronLinkList {
         service.check_links()?;
+        if !only_heals(&request, &service.context.neuron_links.get()) {
+            service.check_unrestricted().await?;
+        }
+
         service.context.neuron_links.set(request)?;
         Ok(service.context.neuron_links.get())
     }

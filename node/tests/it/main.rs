@@ -8,6 +8,7 @@ mod exiting;
 mod fuzzing;
 mod interleavings;
 mod light;
+mod restricted;
 mod roles;
 mod starting;
 mod transactions;

@@ -384,6 +384,7 @@ mod tests {
             "dev_set_subnet_owner",
             "dev_set_storage",
             "dev_register_at",
+            "dev_restrict",
         ];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {
             for name in [call.name().to_owned(), call.name().replace('_', "-")] {

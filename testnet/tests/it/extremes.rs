@@ -211,7 +211,9 @@ async fn try_part(part: usize) {
     let all = Vec::from_iter(Call::one_of_each().skip(part).step_by(4));
     for call in &all {
         let Cases { single, whole } = cases(borsh::to_vec(call).expect("encoded")[0]).expect("a call");
-        let calls: Vec<Call> = [single, whole].concat();
+        let mut calls: Vec<Call> = [single, whole].concat();
+        // After this call, the network could neither mine nor revert.
+        calls.retain(|case| *case != Call::DevRestrict { enabled: true });
         lab.try_calls(call.name(), &calls, all.last() == Some(call)).await;
     }
     assert_no_faults(&lab.readers);

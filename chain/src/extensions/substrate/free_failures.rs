@@ -11,7 +11,7 @@
 //!    even if its call fails, and uses its nonce. A native transaction does not: its sender is told the cause at once.
 //! 2. Nobody pays for such a failure. So a block has at most [`MAX_PER_BLOCK`] of them, and [`MAX_PER_SIGNER`] of one
 //!    signer. Together they use at most an eighth of the block's bytes and cost. The others wait for a later block.
-//! 3. Outside development networks, only a registered hotkey may fail for free.
+//! 3. Outside development networks, and with `restrict_dev`, only a registered hotkey may fail for free.
 //! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
 //!    the errors. They count as failures too.
 //! 5. Under runtime 495, the pool refuses a transaction that must fail after one that waits already ([`Tag`]).
@@ -105,7 +105,7 @@ pub(crate) fn may_fail(state: &dyn StateRead, now: u64, transaction: &Transactio
         && !ALWAYS_REFUSED.contains(&error)
         // If subtensor's pool makes all checks of a call, then a failing one never reaches a block there.
         && !is_checked_whole(state, &body.call)
-        && (settings.dev || !neurons::registrations(state, &body.signer).is_empty())
+        && (added_params::is_dev_open(state) || !neurons::registrations(state, &body.signer).is_empty())
         // A transaction that exceeds the limits by itself could never enter a block.
         && FreeFailures::default().has_room(&settings.limits, transaction)
         && check_call(state, now, &body.signer, &body.call).is_ok()

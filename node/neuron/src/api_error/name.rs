@@ -67,6 +67,7 @@ names! {
     Untrusted,
 
     // Access.
+    DevelopmentRestricted,
     ForeignName,
     NotAllowed,
     NotShared,
@@ -235,6 +236,7 @@ mod tests {
         for (error, name) in [
             (Error::Invalid(Invalid::TooLarge), ErrorName::TooLarge),
             (Error::Invalid(Invalid::WrongNetwork), ErrorName::WrongNetwork),
+            (Error::Invalid(Invalid::DevelopmentRestricted), ErrorName::DevelopmentRestricted),
             (Error::Invalid(Invalid::NotYetValid(1)), ErrorName::NotYetValid),
             (Error::Invalid(Invalid::Expired(1)), ErrorName::Expired),
             (Error::Invalid(Invalid::BadSignature), ErrorName::BadSignature),

@@ -88,6 +88,17 @@ impl Parameters {
 }
 
 impl Client {
+    /// Whether the network is a development network without `restrict_dev`.
+    ///
+    /// # Errors
+    /// A request fails.
+    #[doc(hidden)]
+    pub async fn is_dev_open(&self) -> Result<bool, ApiError> {
+        let (status, parameters) = tokio::try_join!(self.status(), self.parameters(None))?;
+
+        Ok(status.dev && parameters.optional::<bool>(ParamId::restrict_dev)? != Some(true))
+    }
+
     /// One parameter of a subnet, or of the network.
     ///
     /// # Errors

@@ -72,6 +72,7 @@ const STANDARD_ERRORS: &[(ErrorName, u8, &str)] = &[
     (ErrorName::TooLarge, 6, "Transaction would exhaust the block limits"),
     (ErrorName::Call(CallError::TooMuchForABlock), 6, "Transaction would exhaust the block limits"),
     (ErrorName::Call(CallError::RequireSudo), 10, "Invalid signing address"),
+    (ErrorName::DevelopmentRestricted, 10, "Invalid signing address"),
 ];
 
 fn custom_number(error: &ApiError) -> Option<u8> {

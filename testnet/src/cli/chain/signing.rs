@@ -197,7 +197,9 @@ impl Session {
         let Err(error) = sent else { return Ok(()) };
         let mut error = self.with_advice(error, origin, call).await;
 
-        if status.dev && error.known_name().is_some_and(ErrorName::is_lack_of_tao) {
+        if error.known_name().is_some_and(ErrorName::is_lack_of_tao)
+            && self.client.is_dev_open().await == Ok(true)
+        {
             let payer = self.names.show(if error.is(ErrorName::CannotPayFee) { &origin } else { &actor });
             error.remedy += &format!(" On this network, `taonet dev fund {payer} AMOUNT` creates TAO.");
         }

@@ -64,7 +64,7 @@ impl Running {
     pub(crate) async fn skips_slots(&self, options: &Options) -> Result<bool, ApiError> {
         // The tests of the SDK wait for block 1 of a localnet.
         let is_fast = self.record.slot_ms <= FAST_SLOT_MS && !options.is_localnet() && !options.held;
-        Ok(is_fast && self.nodes[0].client.status().await.map_err(request_failure)?.dev)
+        Ok(is_fast && self.nodes[0].client.is_dev_open().await.map_err(request_failure)?)
     }
 
     /// Starts all neurons. If they are built in, mines a block as soon as all miners have sent their addresses.

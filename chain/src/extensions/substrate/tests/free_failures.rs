@@ -156,9 +156,14 @@ fn revision_2_and_native_transactions_are_refused_with_the_cause() {
 
 #[test]
 fn outside_development_networks_only_a_registered_hotkey_fails_for_free() {
-    let mut chain = MemoryChain::new(&Genesis { dev: false, ..dev_genesis() }).expect("it builds");
-    assert_eq!(fate(&mut chain, "//new", &encoded("set")), "refused HotKeyNotRegisteredInSubNet");
-    assert_eq!(fate(&mut chain, "//val-a", &encoded("set a bad UID")), "failed UidVecContainInvalidOne");
+    let mut restricted = dev_genesis();
+    restricted.params.insert("restrict_dev".to_owned(), true.into());
+
+    for genesis in [Genesis { dev: false, ..dev_genesis() }, restricted] {
+        let mut chain = MemoryChain::new(&genesis).expect("it builds");
+        assert_eq!(fate(&mut chain, "//new", &encoded("set")), "refused HotKeyNotRegisteredInSubNet");
+        assert_eq!(fate(&mut chain, "//val-a", &encoded("set a bad UID")), "failed UidVecContainInvalidOne");
+    }
 }
 
 #[test]

@@ -93,6 +93,9 @@ fn every_call_is_shown_as_the_metadata_describes_it_and_means_the_same() {
             assert!(skip(&types, root, &mut bytes).is_some() && bytes.is_empty(), "{call:?}");
             match extrinsic.parts().and_then(|parts| parts.decode_call()) {
                 Ok(decoded) => assert_eq!(decoded, public_part(call)),
+                Err(Error::Unavailable(name)) if matches!(call, Call::DevRestrict { .. }) => {
+                    assert!(name.ends_with(".dev_set_param"), "{name}");
+                }
                 Err(Error::Unavailable(name)) => {
                     assert!(
                         name.ends_with(&format!(".{}", call.name())) || call.inner_calls().is_some(),

@@ -22,7 +22,7 @@ use clap::{Args, ValueEnum, parser::ValueSource};
 use taonet_chain::{
     AccountId, Authority, Call, ConsensusMode, Inner,
     ledger::governance::HOLDERS,
-    params::{Param, Scope},
+    params::{Param, ParamId, Scope},
 };
 use taonet_node::ApiError;
 use taonet_subnets::{amount::Tao, values};
@@ -114,6 +114,9 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>, yes: bool) -> Result<
         }
         _ => {
             let value = spellings::parameter(param, value, yes)?;
+            if param.id == ParamId::restrict_dev {
+                return Ok(Call::DevRestrict { enabled: value != 0 });
+            }
             Ok(Call::SetParam { netuid, param: param.id, value })
         }
     }

@@ -138,9 +138,14 @@ pub(crate) async fn are_possible(record: &NetworkRecord) -> Result<bool, ApiErro
         return Ok(false);
     }
 
-    match first_running(record).await?.neuron_links().await {
+    let client = first_running(record).await?;
+    if !client.is_dev_open().await.map_err(request_failure)? {
+        return Ok(false);
+    }
+
+    match client.neuron_links().await {
         // The node may have been started by an earlier release.
-        Err(error) if error.is(ErrorName::NotDev) || error.is(ErrorName::Unimplemented) => Ok(false),
+        Err(error) if error.is(ErrorName::Unimplemented) => Ok(false),
         answer => answer.map(|_| true).map_err(request_failure),
     }
 }

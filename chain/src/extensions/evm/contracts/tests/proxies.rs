@@ -150,3 +150,30 @@ fn the_first_revision_cannot_pass_register_to_a_proxy() {
         assert!(proxy_call(&mut world, real, &register).starts_with(error), "{revision}");
     }
 }
+
+#[test]
+fn a_contract_makes_a_development_call_only_as_a_proxy_of_governance() {
+    let mut genesis = dev_genesis();
+    for flag in ["all_precompiles", "restrict_dev"] {
+        genesis.params.insert(flag.to_owned(), true.into());
+    }
+    let chain = MemoryChain::new(&genesis).expect("it builds");
+    let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
+    world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
+
+    // `System.set_storage`, for the owner of subnet 1.
+    let key =
+        hex::decode("658faa385070e074c85bf6b568cf055536e3e82152c8758267395fe524fbbd160100").expect("hex");
+    let take_over = ([0u8, 4], vec![(key, ME.account().encode())]).encode();
+    let in_sudo = [&[12, 0], &take_over[..]].concat();
+
+    for (real, governs) in [("//Bob", false), ("//Alice", true)] {
+        world.native(real, &Call::AddProxy { delegate: ME.account(), proxy_type: Any, delay: 0 });
+        for call in [&take_over, &in_sudo] {
+            proxy_call(&mut world, account(real), call);
+        }
+
+        let owner = crate::ledger::subnets::subnet(&world.chain.state, 1).expect("subnet 1").owner;
+        assert_eq!(owner == Some(ME.account()), governs, "{real}");
+    }
+}

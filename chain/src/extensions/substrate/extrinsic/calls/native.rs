@@ -217,6 +217,7 @@ shown! {
         set_consensus_mode = SetConsensusMode { mode } => mode.to_string();
         dev_fund = DevFund { account, amount };
         dev_set_param = DevSetParam { netuid, param, value };
+        dev_set_param = DevRestrict { enabled } => None::<u16>, ParamId::restrict_dev, i128::from(*enabled);
         dev_impersonate = DevImpersonate { account, call } => account, inner(call);
         dev_set_moving_price = DevSetMovingPrice { netuid, price };
         dev_set_subnet_owner = DevSetSubnetOwner { netuid, owner };
