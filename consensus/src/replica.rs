@@ -18,6 +18,7 @@ mod agreement;
 mod attendance;
 mod branches;
 pub mod control;
+mod duplicate;
 mod first_height;
 mod messages;
 mod recall;
@@ -45,6 +46,7 @@ use crate::{
 };
 use agreement::CurrentHeight;
 use attendance::Attendance;
+use duplicate::KeyWatch;
 use first_height::Gathering;
 use messages::NextHeight;
 use recall::Recall;
@@ -70,6 +72,7 @@ pub struct Replica<S> {
     following: Following,
     chain: Chain<S>,
     signing: SigningState,
+    key_watch: KeyWatch,
     wal_checksum: LogChecksum,
     /// Whether blocks have been committed since the last sync.
     has_unsynced_blocks: bool,
@@ -134,6 +137,7 @@ impl<S: Store> Replica<S> {
             following: Following::default(),
             chain,
             signing: SigningState::Lost,
+            key_watch: KeyWatch::default(),
             wal_checksum: LogChecksum::EMPTY,
             has_unsynced_blocks: false,
             recall,
@@ -173,8 +177,10 @@ impl<S: Store> Replica<S> {
             return out.push(Outgoing::Halted { height, reason: taonet_chain::Error::NotTrusted });
         }
 
+        self.note_unseen_blocks();
         self.rejoin();
         self.load_settings();
+        self.end_controls_if_restricted();
         self.await_start();
         self.settle();
         self.heartbeat();

@@ -30,6 +30,7 @@ pub(crate) mod last_signed;
 mod mining;
 mod rejoin;
 mod revert;
+mod seat;
 
 pub(crate) use mining::ControlStatus;
 pub(crate) use rejoin::Rejoin;
@@ -48,6 +49,7 @@ use crate::{
 use clock::{Clock, Timers};
 use mining::Mining;
 use revert::Reverting;
+use seat::SeatLog;
 use std::{
     any::Any,
     mem,
@@ -190,6 +192,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         check_invariants: parts.check_invariants,
         authorities: AuthoritySet::default(),
         last_block_ms: None,
+        seat_log: SeatLog::default(),
         mining: None,
         reverting: None,
         transactions: Vec::new(),
@@ -270,6 +273,7 @@ struct Driver {
     /// The authorities that were last sent to the network layer.
     authorities: AuthoritySet,
     last_block_ms: Option<u64>,
+    seat_log: SeatLog,
     mining: Option<Mining>,
     /// A revert that must be carried out before the next step.
     reverting: Option<Reverting>,
@@ -481,7 +485,10 @@ impl Driver {
         self.update_authorities().await;
         self.record_blocks();
         contained("log the recovery", || self.log_rejoining());
+        contained("log the seat", || self.seat_log.update(&self.replica));
         self.publish_progress();
+
+        self.check_duplicate_key()?;
         halted.map_or(Ok(()), Err)
     }
 

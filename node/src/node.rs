@@ -279,7 +279,7 @@ async fn start_driver(
     syncs: Syncs,
 ) -> Result<DriverThread, Error> {
     let is_shared = context.team.has_visitors || context.team.is_joined;
-    let rejoin = driver::Rejoin::new(&config.dir, &network, is_shared, follow, syncs)?;
+    let rejoin = driver::Rejoin::new(&config.dir, context.node, &network, is_shared, follow, syncs)?;
 
     // A key that has never signed may vote at once, although the database is empty.
     let is_new = take_never_signed(&config.dir, syncs).map_err(|error| {

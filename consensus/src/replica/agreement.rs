@@ -6,6 +6,7 @@
 
 use super::{
     Chain, Replica,
+    duplicate::OwnVotes,
     signing::{LogChecksum, SigningState},
 };
 use crate::{
@@ -47,6 +48,7 @@ pub(super) struct CurrentHeight {
     pub(super) to_build: Option<u32>,
     /// The block that the agreement has decided, until it is committed.
     pub(super) decision: Option<BlockId>,
+    pub(super) own_votes: OwnVotes,
 }
 
 impl CurrentHeight {
@@ -61,6 +63,7 @@ impl CurrentHeight {
             certificate: None,
             to_build: None,
             decision: None,
+            own_votes: OwnVotes::default(),
         }
     }
 
@@ -132,6 +135,7 @@ impl<S: Store> Replica<S> {
                 let place = (self.height(), round, kind);
                 let vote = Vote::sign(key, &self.config.network, place, value);
 
+                self.note_own_vote(&vote);
                 self.broadcast_after_wal_sync(Message::Vote(vote.clone()));
                 return Some(Input::Vote(vote));
             }
@@ -274,10 +278,12 @@ impl<S: Store> Replica<S> {
             Err(reason) => return self.halt(reason),
         };
 
-        // The block, the changes to the state and the next height's log are stored in one atomic write.
         let head = taonet_chain::next_head(&block, &outcome);
-        let log = self.next_log();
         let block = CommittedBlock { block, certificate };
+        self.review_signatures(&block);
+
+        // The block, the changes to the state and the next height's log are stored in one atomic write.
+        let log = self.next_log();
         self.chain.store.commit(&block, &outcome, &log);
         self.take_attendance(&block, is_received);
 
@@ -334,11 +340,15 @@ impl<S: Store> Replica<S> {
         if is_received {
             self.follow_chain_clock();
         }
+        self.end_controls_if_restricted();
 
         // Every height has an agreement of its own, which begins in round 0.
         let agreement = self.chain.agreement(self.signing.may_sign().then_some(self.me));
         self.current = CurrentHeight::new(agreement, self.now);
         self.replay_wal(log);
+        if settled.is_none() {
+            self.note_unseen_blocks();
+        }
         if has_recovered {
             self.announce_recovery();
         }

@@ -19,6 +19,8 @@
 //! 4. The settings are stored and survive a crash. These rules apply only if the genesis marks the network as a
 //!    development network. Other networks use the system time. A node that was away gets the settings from its peers
 //!    (`settings.rs`).
+//! 5. With `restrict_dev`, blocks come at intervals and nobody mines. The chain may have been moved ahead before, so a
+//!    node still follows a decided block that it would have refused as too early. It does not store that offset.
 //!
 //! `Replica::start_if_ready` asks `may_start` in every step. `self.now` is the node's clock, with the offset, and
 //! `wall` is always the system time. `Control::clock` and `Control::wall` convert between the two.
@@ -32,7 +34,14 @@ use crate::{
     tendermint::{Input, Step},
     timing::{self, Control, Production, Time},
 };
-use taonet_chain::{AccountId, Vote, keys::DevKey, ledger::params::settings};
+use taonet_chain::{
+    AccountId, Vote,
+    keys::DevKey,
+    ledger::{
+        added_params::{is_dev_open, is_dev_restricted},
+        params::settings,
+    },
+};
 
 impl<S: Store> Replica<S> {
     /// The developer's settings.
@@ -86,13 +95,32 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Sets the clock forward and stores the new offset. Does nothing outside development networks.
+    /// Sets the clock forward and stores the new offset. Does nothing unless the controls are open.
     pub(super) fn forward_clock(&mut self, to: Time) {
         let ahead = to.saturating_sub(self.now);
-        if ahead > 0 && settings(&self.chain.store).dev {
+        if ahead > 0 && is_dev_open(&self.chain.store) {
             self.now = to;
             self.control.forward(ahead);
             self.chain.store.keep_control(&self.control);
+        }
+    }
+
+    /// Applies rule 5 to the state after the head.
+    pub(super) fn end_controls_if_restricted(&mut self) {
+        if !is_dev_restricted(&self.chain.store) || !settings(&self.chain.store).dev {
+            return;
+        }
+
+        // Nobody could resume a network that was paused when the parameter was set.
+        if self.control.production != Production::Interval {
+            self.control.production = Production::Interval;
+            self.chain.store.keep_control(&self.control);
+        }
+
+        let decided_at = self.chain.head.timestamp_ms;
+        if !timing::is_timely(&self.config.timing, decided_at, self.now) {
+            self.control.forward(decided_at - self.now);
+            self.now = decided_at;
         }
     }
 
@@ -138,7 +166,7 @@ impl<S: Store> Replica<S> {
 
     /// Checks whether blocks can be mined now.
     pub fn check_mining(&self, keys: &[DevKey]) -> Result<(), Error> {
-        if !settings(&self.chain.store).dev {
+        if !is_dev_open(&self.chain.store) {
             return Err(Error::NotDevelopment);
         }
 

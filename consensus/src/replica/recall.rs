@@ -37,6 +37,13 @@ impl Recall {
         Recall { asked, ..Recall::default() }
     }
 
+    /// Forgets all answers, and accepts only those to a new question.
+    pub(super) fn ask_again(&mut self, now: Time) {
+        self.asked = now.max(self.asked.saturating_add(1));
+        self.latest.clear();
+        self.witnesses.clear();
+    }
+
     pub(super) fn on_disconnected(&mut self, peer: &NodeId) {
         self.recovering.remove(peer);
     }

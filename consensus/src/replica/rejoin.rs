@@ -16,6 +16,7 @@
 //!
 //! Rules 2 and 3 believe witnesses, and a witness that was wrongly told that it is new knows nothing. So neither rule
 //! lets a node vote below its own last signature, except for the locked block that it had decided just before.
+//! Both also wait until no other node seems to use the key (`duplicate.rs`).
 //!
 //! `rejoin` runs when the replica opens, and again after each status and each answer, so it must be safe to repeat. It
 //! lets the node vote by logging `Joined` or `Rejoined`, from which `wal.rs` sets the `SigningState` (`signing.rs`).
@@ -68,13 +69,23 @@ impl<S: Store> Replica<S> {
 
     /// The log with which the next height begins. It is empty if the node votes there.
     pub(super) fn next_log(&self) -> Vec<WalEntry> {
-        // The block of this height needed one of these witnesses, so it was decided after this node lost its log. The
-        // node cannot have signed at any later height.
-        let behind = self.recall.witnesses.iter().filter(|(_, height)| **height < self.height());
-        let is_past_the_loss = self.is_quorum(behind.map(|(witness, _)| witness));
+        let may_vote = self.is_past_the_loss() && self.is_key_silent_until(self.height());
 
-        let state = if is_past_the_loss && !self.was_further() { SigningState::Voting } else { self.signing };
+        let state = if may_vote { SigningState::Voting } else { self.signing };
         state.initial_log(self.me)
+    }
+
+    /// Whether the block of this height needs a witness that had not reached it. It is then decided after this node
+    /// lost its log, so the node cannot have signed at any later height.
+    pub(super) fn is_past_the_loss(&self) -> bool {
+        self.is_quorum(self.witnesses_behind()) && !self.was_further()
+    }
+
+    /// The witnesses that had not reached the height in progress when they answered.
+    pub(super) fn witnesses_behind(&self) -> impl Iterator<Item = &NodeId> {
+        let behind = self.recall.witnesses.iter().filter(|(_, height)| **height < self.height());
+
+        behind.map(|(witness, _)| witness)
     }
 
     /// Lets the node vote in the middle of the height in progress, if that is safe.
@@ -88,9 +99,10 @@ impl<S: Store> Replica<S> {
             self.surroundings.last_signed = None;
         }
 
-        if self.has_signed_nothing() {
+        let is_key_free = self.is_key_free();
+        if self.has_signed_nothing() || is_key_free && self.awaits_only_silence() {
             self.append_to_wal_and_handle(WalEntry::Joined);
-        } else if self.signing == SigningState::Lost && self.power_of(&self.me) > 0 {
+        } else if is_key_free && self.signing == SigningState::Lost && self.power_of(&self.me) > 0 {
             self.rejoin_after_abstaining();
         }
     }
@@ -173,7 +185,7 @@ impl<S: Store> Replica<S> {
         self.has_signed_above(self.height())
     }
 
-    fn has_signed_above(&self, height: u64) -> bool {
+    pub(super) fn has_signed_above(&self, height: u64) -> bool {
         self.last_signed()
             .is_some_and(|last| last.branch >= self.config.network.branch && last.height > height)
     }

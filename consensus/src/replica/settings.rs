@@ -10,6 +10,7 @@
 //!    node has configured peers, it takes a mode only from them.
 //! 4. A node that has lost its store takes the first peer's clock even if that is behind, as it is after a revert.
 //!    Until then it tells nobody its own settings.
+//! 5. With `restrict_dev`, a node ignores both commands and the settings of its peers.
 //!
 //! The *mode* says when blocks are produced (`Production`). The node's clock, `self.now`, is the system time plus an
 //! *offset*, and `control.wall` converts it back. `set_production` handles a developer's command. `on_settings` handles
@@ -23,7 +24,7 @@ use crate::{
     store::Store,
     timing::{Control, Production, Time},
 };
-use taonet_chain::ledger::params::settings;
+use taonet_chain::ledger::added_params::is_dev_open;
 
 /// How often a node repeats its settings to its peers.
 const PERIOD_MS: Time = 1_000;
@@ -65,7 +66,7 @@ impl<S: Store> Replica<S> {
 
     /// Sets the mode on a command.
     pub(super) fn set_production(&mut self, production: Production) {
-        if settings(&self.chain.store).dev {
+        if is_dev_open(&self.chain.store) {
             // A command must count as newer than the last one, even if that came from a node with a faster clock.
             let changed = self.control.wall(self.now).max(self.following.changed.saturating_add(1));
             self.keep_production(production, changed);
@@ -87,7 +88,7 @@ impl<S: Store> Replica<S> {
 
     /// Whether this node has lost its store, and has not got the settings from a peer yet.
     fn lacks_settings(&self) -> bool {
-        !self.following.has_clock && !self.signing.may_sign() && settings(&self.chain.store).dev
+        !self.following.has_clock && !self.signing.may_sign() && is_dev_open(&self.chain.store)
     }
 
     pub(super) fn own_settings(&self) -> Option<Settings> {
@@ -115,7 +116,7 @@ impl<S: Store> Replica<S> {
 
     /// Adopts a peer's mode if it is newer, and its clock if it is ahead.
     pub(super) fn on_settings(&mut self, from: NodeId, theirs: Settings) -> Acceptance {
-        if !self.listens_to(&from) || !settings(&self.chain.store).dev {
+        if !self.listens_to(&from) || !is_dev_open(&self.chain.store) {
             return Acceptance::Ignore;
         }
 

@@ -16,7 +16,7 @@
 //!
 //! Outside development networks, those peers must also have at least as much power as the peers elsewhere, so that a
 //! Byzantine authority cannot lure nodes away. A node with neither blocks nor a log also goes back to an earlier
-//! branch, if nobody is left on its own.
+//! branch, if nobody is left on its own. Here, a network with `restrict_dev` does not count as a development network.
 //!
 //! A *branch* is a number that rises when a network is reverted, or resumed after a lost quorum. `on_other_branch` runs
 //! for each status from another branch, and only notes its decision. The program that drives the replica carries it out
@@ -25,7 +25,7 @@
 use super::{Replica, signing::LogPosition};
 use crate::{message::NodeId, store::Store, timing::Time};
 use std::collections::BTreeMap;
-use taonet_chain::ledger::params::settings;
+use taonet_chain::ledger::added_params::is_dev_open;
 
 /// How long a node waits before it draws conclusions from where its peers are. The nodes of a network do not start or
 /// revert at the same moment, and one that is merely the last must not give up its chain.
@@ -43,6 +43,8 @@ pub struct Surroundings {
     pub owners: Option<Vec<NodeId>>,
     /// [`Replica::last_signed`] of the node's previous run. A store that ends before it has lost a part of its log.
     pub last_signed: Option<LogPosition>,
+    /// Whether no other node should have this node's key, which is not so for a development key.
+    pub has_secret_key: bool,
 }
 
 /// The branches on which the connected peers have reported their status.
@@ -148,7 +150,7 @@ impl<S: Store> Replica<S> {
 
         // The node may have fetched its blocks from a peer that has missed the revert too. The quorum may then be
         // waiting for both, so one peer must be enough.
-        if settings(&self.chain.store).dev {
+        if is_dev_open(&self.chain.store) {
             return !settled.is_empty() || self.chain.is_new() && self.trusts(peer);
         }
         let elsewhere = self.peer_branches.peers.keys().filter(|other| !settled.contains(other));

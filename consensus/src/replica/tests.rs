@@ -1,8 +1,10 @@
 //! Helpers for testing a single replica. The tests hold the keys of all other authorities and play their parts.
 
 mod agreement;
+mod duplicate;
 mod fuzz;
 mod rejoin;
+mod restricted;
 mod slow_link;
 mod snapshots;
 mod sync;

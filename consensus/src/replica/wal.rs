@@ -96,7 +96,10 @@ impl<S: Store> Replica<S> {
                 self.keep_block(block);
                 self.feed(Input::Proposal(proposal, validity));
             }
-            WalEntry::Vote(vote) => self.feed(Input::Vote(vote)),
+            WalEntry::Vote(vote) => {
+                self.note_received_vote(&vote);
+                self.feed(Input::Vote(vote));
+            }
             WalEntry::Timeout { round, step } => self.feed(Input::Timeout { round, step }),
         }
     }
@@ -105,6 +108,7 @@ impl<S: Store> Replica<S> {
         // This entry must be durable. After a restart, `Config::trust_empty` may no longer be set. The node then relies
         // on this entry to know that it may vote.
         self.must_sync = true;
+        self.note_joined();
         self.feed(Input::Join { me: self.me, round, locked });
 
         if self.has_whole_log() {

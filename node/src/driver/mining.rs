@@ -56,12 +56,15 @@ const NUMBERED_AUTHORITIES: u16 = 128;
 
 /// The publicly known keys. Every authority of a development network uses one of these keys. Deriving them takes as
 /// long as mining dozens of blocks.
-pub(super) static DEVELOPMENT_KEYS: LazyLock<Vec<DevKey>> = LazyLock::new(|| {
+pub(super) static DEVELOPMENT_KEYS: LazyLock<Vec<DevKey>> = LazyLock::new(|| development_keys().collect());
+
+/// Derives the [`DEVELOPMENT_KEYS`] one by one.
+pub(super) fn development_keys() -> impl Iterator<Item = DevKey> {
     let numbered = (0..NUMBERED_AUTHORITIES).map(DevOptions::authority_uri);
     let neurons = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));
     let named = DEV_ACCOUNTS.into_iter().chain(neurons).map(str::to_owned);
-    numbered.chain(named).filter_map(|uri| DevKey::new(&uri)).collect()
-});
+    numbered.chain(named).filter_map(|uri| DevKey::new(&uri))
+}
 
 /// The state of block production on a development network.
 #[derive(Clone, Debug)]

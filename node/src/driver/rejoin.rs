@@ -13,7 +13,11 @@
 //! `rejoining()` says why an authority does not know what it has signed, and is `None` if it does know. `is_blank()`
 //! says that the node has no blocks and may not sign.
 
-use super::{Driver, Origin, last_signed::LastSigned, mining::DEVELOPMENT_KEYS};
+use super::{
+    Driver, Origin,
+    last_signed::LastSigned,
+    mining::{DEVELOPMENT_KEYS, development_keys},
+};
 use crate::{
     api_error::{ApiError, ErrorName},
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
@@ -46,6 +50,7 @@ pub(crate) struct Rejoin {
 impl Rejoin {
     pub(crate) fn new(
         dir: &Path,
+        account: NodeId,
         network: &Network,
         is_shared: bool,
         follow: mpsc::Sender<u32>,
@@ -57,6 +62,7 @@ impl Rejoin {
             // On a shared network, these are the keys that the owner's nodes can have.
             owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(DevKey::account).collect()),
             last_signed: None,
+            has_secret_key: development_keys().all(|key| key.account() != account),
         };
         let last_signed = LastSigned::load(dir, syncs)?;
 
@@ -113,6 +119,18 @@ impl Driver {
             );
         }
         Ok(())
+    }
+
+    /// Stops the node if another one runs with its key. Peers know a node by its key, so even without voting it would
+    /// take messages away from the other.
+    pub(super) fn check_duplicate_key(&self) -> Result<(), Error> {
+        let Some(height) = self.replica.duplicate_key() else { return Ok(()) };
+
+        let sentence =
+            format!("another node is running with this node's key, and has voted on block {height}");
+        let remedy = "a key that votes from two nodes gets jailed, so stop the other node before you start this one, \
+                      or give this one a key of its own";
+        Err(Error::config(&self.rejoin.dir, sentence, remedy))
     }
 
     /// Explains why the replica would refuse to mine after a lost database.
@@ -176,6 +194,10 @@ impl Driver {
                  put back a database that has those blocks, or give them up with `taonet net recover`",
                 self.replica.last_signed().map_or(0, |last| last.height),
                 self.replica.head().height
+            ),
+            Some(_) if before.is_none() && self.rejoin.surroundings.has_secret_key => tracing::warn!(
+                "this authority does not know what its key has signed; it waits for the answers of the other \
+                 authorities, and checks that no other node votes with its key"
             ),
             Some(_) if before.is_none() => tracing::warn!(
                 "this authority does not know what its key has signed; it votes again as soon as all other authorities \

@@ -17,6 +17,7 @@ mod snapshot;
 mod tail;
 mod verdict;
 
+pub(crate) mod jail;
 pub(crate) mod monitor;
 pub(crate) mod observer;
 

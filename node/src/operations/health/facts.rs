@@ -7,7 +7,9 @@
 use crate::{proto, rpc::convert};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::time::UNIX_EPOCH;
-use taonet_chain::{AccountId, Authority, AuthoritySet, Hash, genesis::Timing};
+use taonet_chain::{
+    AccountId, Authority, AuthoritySet, Hash, genesis::Timing, ledger::authorities::JailTerm,
+};
 use taonet_consensus::Production;
 use taonet_p2p::DialFailure;
 
@@ -73,6 +75,9 @@ pub struct Facts {
     /// The addresses to which it cannot connect. A node tells these to its clients, but not to its peers.
     #[borsh(skip)]
     pub dial_failures: Vec<DialFailure>,
+    /// Its jail term. It is not encoded, so that earlier releases can read the rest. A client reads it from the chain.
+    #[borsh(skip)]
+    pub jail: Option<JailTerm>,
 }
 
 /// A valid transaction, and how long it has waited.

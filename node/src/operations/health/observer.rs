@@ -13,7 +13,10 @@ use std::{
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
-use taonet_chain::{AccountId, Transaction, VoteKind, admit_verified, ledger::accounts};
+use taonet_chain::{
+    AccountId, Transaction, VoteKind, admit_verified,
+    ledger::{accounts, authorities::jail_term},
+};
 use taonet_consensus::{Config, Production, Replica, Step, Store, Time};
 
 /// The facts are renewed after this time, and at once after a block or a change of mode.
@@ -211,6 +214,7 @@ impl Observed {
         facts.clock_ms = clock_ms;
         facts.production = production;
         facts.authorities.clone_from(&head.authorities);
+        facts.jail = if facts.has_seat() { None } else { jail_term(replica.store(), &facts.account) };
         facts.may_vote = replica.guard().is_open();
         facts.round = agreement.round();
         facts.prevotes = agreement.votes(facts.round, VoteKind::Prevote).map(|vote| vote.voter).collect();

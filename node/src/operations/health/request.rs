@@ -1,6 +1,6 @@
 //! Asks a node for the facts that a health check needs.
 
-use super::{DIAL_FAILURES_PATH, FACTS_PATHS, facts::Facts, snapshot::HealthSnapshot};
+use super::{DIAL_FAILURES_PATH, FACTS_PATHS, facts::Facts, jail, snapshot::HealthSnapshot};
 use crate::{ApiError, Client, client::other_version, proto::Control};
 
 /// Lets a [`Client`] ask for a node's facts.
@@ -22,6 +22,7 @@ impl AskFacts for Client {
                 let page = self.get(DIAL_FAILURES_PATH).await;
                 own.dial_failures = page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
             }
+            jail::add_terms(self, &mut snapshot.nodes).await;
             return Ok(snapshot);
         }
 

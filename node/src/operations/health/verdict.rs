@@ -41,6 +41,7 @@ impl HealthSnapshot {
             return Verdict { problems, lacks_voters: true, ..verdict };
         }
 
+        verdict.notes.extend(self.jail_notes());
         for account in self.silent.iter().filter(|account| !self.is_trusted(account)) {
             verdict.notes.push(format!("the peer {} does not answer", self.name(account)));
         }

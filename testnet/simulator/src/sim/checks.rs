@@ -64,6 +64,9 @@ pub enum Violation {
     /// A storm (a simulation with random faults) ended with `failure`. `trace` has one line for each of the last
     /// events, and `command` repeats the storm.
     Storm { seed: u64, nodes: u16, failure: Box<Violation>, trace: Vec<String>, command: String },
+    /// A node believes that another one runs with its key, although none does.
+    #[doc(hidden)]
+    FalseAlarm { node: usize, height: u64 },
 }
 
 impl fmt::Display for Violation {
@@ -91,6 +94,9 @@ impl fmt::Display for Violation {
             }
             Violation::Halted { node, height, reason } => {
                 write!(f, "node {node} cannot execute the decided block {height}: {reason}")
+            }
+            Violation::FalseAlarm { node, height } => {
+                write!(f, "node {node} took its own vote at height {height} for that of another node")
             }
             Violation::Ledger { height, broken } => write!(f, "after block {height}, {broken}"),
             Violation::Open { node } => write!(f, "the store of node {node} is damaged after a crash"),

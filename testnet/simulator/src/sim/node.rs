@@ -159,6 +159,8 @@ pub(super) struct Node {
     pub(super) branch: u32,
     /// Whether the node has joined a shared network, and does not belong to its owner.
     pub(super) is_guest: bool,
+    /// Whether the node watches for another one with its key.
+    pub(super) has_secret_key: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
     pub(super) crash_point: CrashPoint,
@@ -219,6 +221,7 @@ impl Node {
             peers: Vec::new(),
             branch: 0,
             is_guest: false,
+            has_secret_key: false,
             restarts: 0,
             crash_point: CrashPoint::default(),
             skew_ms: 0,

@@ -466,6 +466,10 @@ impl World {
             return Err(Violation::NotDurable { node });
         }
 
+        if let Some(height) = self.replica(node).and_then(Replica::duplicate_key) {
+            return Err(Violation::FalseAlarm { node, height });
+        }
+
         if let Some(replica) = self.replica(node) {
             self.nodes[node].last_signed = replica.last_signed();
         }

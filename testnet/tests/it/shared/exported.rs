@@ -1,6 +1,7 @@
 //! `taonet export nodes`, whose networks run as real processes, and elected authorities in a network file.
 
 mod joining;
+mod protection;
 
 use super::{Background, ip, status};
 use crate::home::{Home, TAONET, nodes, number, refused, run, said, text, until};

@@ -109,6 +109,9 @@ impl Run {
 
         let mut world = World::shared(options, storm.seed, &plan.guests)?;
         plan.apply(&mut world);
+        if storm.seed % 3 == 2 {
+            world.treat_keys_as_secret();
+        }
 
         let end = world.now() + storm.duration_ms;
         let timing = storm.timing;
@@ -354,7 +357,7 @@ const GRACE_ROUNDS: u32 = 2;
 const ABSTAINED_ROUNDS: u32 = 4;
 
 /// After this many calm periods, a node that lost its disk votes like any other.
-const MAX_RECOVERIES: usize = 3;
+const MAX_RECOVERIES: usize = 8;
 
 /// The number of heights that must be decided: the current height and the next.
 const HEIGHTS: u64 = 2;

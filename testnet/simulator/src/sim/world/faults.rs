@@ -103,6 +103,14 @@ impl World {
             had_blocks: own.has_lost_blocks || own.branch > 0,
             owners: is_shared.then(|| owners.collect()),
             last_signed: own.last_signed,
+            has_secret_key: own.has_secret_key,
+        }
+    }
+
+    /// From its next start on, each honest node watches for another one with its key. None may ever find one.
+    pub(crate) fn treat_keys_as_secret(&mut self) {
+        for node in &mut self.nodes {
+            node.has_secret_key = !self.checks.accountability.faulty.contains(&node.id);
         }
     }
 

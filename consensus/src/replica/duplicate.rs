@@ -1,0 +1,160 @@
+//! Notices that another node runs with this node's key. `docs/spec/consensus.md` has the same rules under "A key that
+//! runs twice".
+//!
+//! A vote is *foreign* if it was signed with this node's key, but does not follow from this node's log. It may come
+//! from another node, or from this one before it lost its database.
+//!
+//! Rules:
+//! 1. A node that votes and sees a foreign vote has an incomplete log. From the next height on it counts as lost.
+//! 2. A lost node votes again only once its key has been silent for [`SILENT_BLOCKS`] blocks, or the chain has stalled.
+//!    The rules of `rejoin.rs` must hold as well.
+//! 3. If a foreign precommit was signed after the witnesses had answered, the key runs twice. The node then never votes
+//!    again, and the program that drives it must stop it ([`Replica::duplicate_key`]).
+//! 4. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
+//!
+//! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
+//! before its block is committed.
+
+use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
+use crate::store::Store;
+use std::collections::BTreeSet;
+use taonet_chain::{CommittedBlock, Vote, VoteKind};
+
+/// A certificate has the votes of only one quorum, so a single block without a key says little about it.
+pub(super) const SILENT_BLOCKS: u64 = 10;
+
+/// What a node has seen of its own key in this run.
+#[derive(Debug, Default)]
+pub(super) struct KeyWatch {
+    /// The last height at which the key may have been used by another node.
+    last_used: Option<u64>,
+    /// Whether only rule 2 keeps the node from voting.
+    awaits_only_silence: bool,
+    /// The height at which another node has certainly used the key.
+    duplicate_at: Option<u64>,
+}
+
+/// The votes with this node's key at the height in progress.
+#[derive(Debug, Default)]
+pub(super) struct OwnVotes {
+    signed: BTreeSet<Vote>,
+    has_foreign_vote: bool,
+    /// Whether a foreign vote is the precommit of a block, which nobody signs before a quorum has prevoted.
+    has_foreign_precommit: bool,
+    /// Whether the node began to vote within this height. Its forgotten votes may then still arrive.
+    has_joined: bool,
+}
+
+impl<S: Store> Replica<S> {
+    /// The height at which another running node has voted with this node's key, if one has.
+    #[doc(hidden)]
+    pub fn duplicate_key(&self) -> Option<u64> {
+        self.key_watch.duplicate_at
+    }
+
+    pub(super) fn note_own_vote(&mut self, vote: &Vote) {
+        if self.surroundings.has_secret_key {
+            self.current.own_votes.signed.insert(vote.clone());
+        }
+    }
+
+    pub(super) fn note_received_vote(&mut self, vote: &Vote) {
+        let own = &mut self.current.own_votes;
+        if !self.surroundings.has_secret_key || vote.voter != self.me || own.signed.contains(vote) {
+            return;
+        }
+
+        // Signatures are deterministic, so this leaves out those of earlier branches and of mined blocks.
+        let place = (vote.height, vote.round, vote.kind);
+        if *vote == Vote::sign(&self.config.key, &self.config.network, place, vote.value) {
+            own.has_foreign_vote = true;
+            own.has_foreign_precommit |= vote.kind == VoteKind::Precommit && vote.value.is_some();
+        }
+    }
+
+    pub(super) fn note_joined(&mut self) {
+        self.current.own_votes.has_joined = true;
+        self.key_watch = KeyWatch::default();
+    }
+
+    /// After a start or a snapshot, the node has not seen who signed the last blocks. It assumes that its key did.
+    pub(super) fn note_unseen_blocks(&mut self) {
+        let is_lost_authority = self.signing == SigningState::Lost && self.power_of(&self.me) > 0;
+
+        if self.surroundings.has_secret_key && is_lost_authority && !self.chain.is_new() {
+            self.key_watch.last_used = Some(self.chain.head.height);
+        }
+    }
+
+    /// Applies the rules to the height that `decided` ends.
+    pub(super) fn review_signatures(&mut self, decided: &CommittedBlock) {
+        if !self.surroundings.has_secret_key || self.current.own_votes.has_joined {
+            return;
+        }
+
+        for vote in decided.certificate.votes() {
+            self.note_received_vote(&vote);
+        }
+        let OwnVotes { has_foreign_vote, has_foreign_precommit, .. } = self.current.own_votes;
+
+        if self.signing != SigningState::Lost {
+            if has_foreign_vote {
+                self.distrust_log();
+            }
+            return;
+        }
+
+        // The votes of a distant authority may always come too late for a certificate, but its blocks arrive.
+        if has_foreign_vote || decided.block.header.proposer == self.me {
+            self.key_watch.last_used = Some(self.height());
+        }
+        if has_foreign_precommit && self.began_after_answers() {
+            self.key_watch.duplicate_at = Some(self.height());
+        }
+        self.key_watch.awaits_only_silence = self.is_past_the_loss();
+    }
+
+    fn distrust_log(&mut self) {
+        self.signing = SigningState::Lost;
+        self.config.trust_empty = false;
+        self.key_watch = KeyWatch { last_used: Some(self.height()), ..KeyWatch::default() };
+
+        // Earlier answers say nothing about what the key has signed since.
+        self.recall.ask_again(self.control.wall(self.now));
+    }
+
+    /// Whether no quorum can have prevoted at the height in progress before the witnesses answered.
+    fn began_after_answers(&self) -> bool {
+        // Witnesses may have been told wrongly that they are new. The node's own note then knows better.
+        if self.has_signed_above(self.chain.head.height) {
+            return false;
+        }
+
+        // The others may be no quorum without this key. Fewer witnesses are then enough, if none contradicts them.
+        let behind = Vec::from_iter(self.witnesses_behind());
+        let all_agree = behind.len() == self.recall.witnesses.len() && !self.is_quorum([&self.me]);
+
+        self.is_quorum(behind.into_iter().chain(all_agree.then_some(&self.me)))
+    }
+
+    /// Whether the key has been unused for long enough, up to and including the block at `height`.
+    pub(super) fn is_key_silent_until(&self, height: u64) -> bool {
+        let KeyWatch { last_used, duplicate_at, .. } = self.key_watch;
+
+        duplicate_at.is_none() && last_used.is_none_or(|used| height >= used.saturating_add(SILENT_BLOCKS))
+    }
+
+    /// Whether rules 2 and 3 let the node begin to vote within the height in progress.
+    pub(super) fn is_key_free(&self) -> bool {
+        let patience = self.config.timing.slot_ms.saturating_add(SETTLING_MS);
+        let has_stalled = self.now >= self.current.entered.saturating_add(patience)
+            && self.peers.heights().all(|(peer, height)| height <= self.height() || !self.trusts(&peer));
+
+        self.is_key_silent_until(self.chain.head.height) || has_stalled && self.duplicate_key().is_none()
+    }
+
+    /// Whether the node would have voted since this height began, had its key been silent for long enough.
+    pub(super) fn awaits_only_silence(&self) -> bool {
+        self.key_watch.awaits_only_silence
+    }
+}

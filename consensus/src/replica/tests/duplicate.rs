@@ -1,0 +1,125 @@
+//! A key that runs twice, and a node that only meets its own past. The replica is the first of four authorities.
+
+use super::*;
+use crate::{
+    message::Recollection,
+    replica::{duplicate::SILENT_BLOCKS, surroundings::SETTLING_MS},
+};
+
+const WITH_MY_KEY: [usize; 3] = [0, 1, 2];
+const WITHOUT_IT: [usize; 3] = [1, 2, 3];
+
+/// A node without blocks on `branch`. With `trust_empty`, it has been told that its key is new.
+fn empty(branch: u32, trust_empty: bool) -> TestReplica {
+    let mut node = TestReplica::new(4, 0);
+    let (head, changes) = node.genesis.build().expect("a preset");
+    let network = Network { branch, ..node.network };
+    let config = Config { network, trust_empty, ..node.replica.config.clone() };
+    let surroundings = Surroundings { has_secret_key: true, ..Surroundings::default() };
+
+    let store = MemoryStore::new(head, &changes, 100);
+    node.replica = Replica::open_in(surroundings, config, store, NOW, &mut node.out).expect("a valid store");
+    node
+}
+
+impl TestReplica {
+    /// These peers answer that they have their logs, and have not started `height`.
+    fn hear_witnesses(&mut self, peers: &[usize], height: u64) {
+        let old = Recollection::of_old_node(self.replica.recall.asked);
+        for peer in peers {
+            let answer = Recollection { height, round: None, unreached_round: 1, ..old };
+            self.receive(*peer, Message::Recollection(answer));
+        }
+    }
+
+    /// Commits blocks that these authorities have signed on branch 0.
+    fn fetch_blocks(&mut self, count: u64, signers: [usize; 3]) {
+        for _ in 0..count {
+            let height = self.replica.height();
+            let block = self.block(1, NOW + height * 250);
+            let value = block.id();
+            let votes = signers.map(|signer| self.vote(signer, VoteKind::Precommit, 0, Some(value)));
+            let signatures = votes.map(|vote| (vote.voter, vote.signature)).to_vec();
+
+            assert_eq!(self.replica.execute(value, block), Ok(()));
+            self.replica.current.certificate = Some(Certificate { height, round: 0, value, signatures });
+            self.replica.commit(value);
+        }
+    }
+
+    fn stall(&mut self) {
+        self.now += 2 * SETTLING_MS;
+        self.report(1, self.replica.height());
+    }
+
+    fn may_sign(&self) -> bool {
+        self.replica.signing_key().is_some()
+    }
+}
+
+#[test]
+fn a_second_node_never_votes_even_if_it_was_told_that_its_key_is_new() {
+    for (trust_empty, witnesses) in [(false, &[1, 2, 3][..]), (true, &[1, 2, 3]), (false, &[1, 2])] {
+        let mut node = empty(0, trust_empty);
+        node.fetch_blocks(3, WITH_MY_KEY);
+        node.hear_witnesses(witnesses, 4);
+        assert!(!node.may_sign());
+
+        node.fetch_blocks(3, WITHOUT_IT);
+        assert!(!node.may_sign(), "the other node's votes may only have been late");
+
+        node.fetch_blocks(1, WITH_MY_KEY);
+        assert_eq!(node.replica.duplicate_key(), Some(7));
+
+        node.fetch_blocks(SILENT_BLOCKS, WITHOUT_IT);
+        node.stall();
+        assert!(!node.may_sign());
+    }
+}
+
+#[test]
+fn signatures_from_before_the_loss_only_delay_the_node() {
+    let mut node = empty(0, false);
+    node.hear_witnesses(&[1, 2, 3], 4);
+    node.fetch_blocks(4, WITH_MY_KEY);
+
+    // It was the first to decide block 4, and had prevoted once more.
+    node.receive(1, Message::Vote(node.vote(0, VoteKind::Prevote, 0, Some(Hash([7; 32])))));
+    node.fetch_blocks(SILENT_BLOCKS, WITHOUT_IT);
+    assert!(!node.may_sign());
+
+    node.fetch_blocks(1, WITHOUT_IT);
+    assert!(node.may_sign());
+}
+
+#[test]
+fn witnesses_that_lag_behind_raise_no_alarm() {
+    let mut node = empty(0, false);
+    node.hear_witnesses(&[1, 2], 2);
+    node.hear_witnesses(&[3], 6);
+    node.fetch_blocks(5, WITH_MY_KEY);
+
+    assert_eq!(node.replica.duplicate_key(), None);
+}
+
+#[test]
+fn a_chain_that_stalls_gets_the_vote_without_further_blocks() {
+    for later_blocks in [0, 2] {
+        let mut node = empty(0, false);
+        node.fetch_blocks(3, WITH_MY_KEY);
+        node.hear_witnesses(&[1, 2, 3], 4);
+        node.fetch_blocks(later_blocks, WITHOUT_IT);
+        assert!(!node.may_sign());
+
+        node.stall();
+        assert!(node.may_sign(), "after {later_blocks} blocks");
+    }
+}
+
+#[test]
+fn signatures_from_before_a_revert_are_not_foreign() {
+    let mut node = empty(1, true);
+    node.fetch_blocks(3, WITH_MY_KEY);
+
+    assert!(node.may_sign());
+}

@@ -1,0 +1,59 @@
+//! What `restrict_dev` does to the controls of a development network.
+
+use super::*;
+use crate::{message::Settings, timing::Production};
+
+const PAUSED: Production = Production::Manual { horizon: 0 };
+const DAY_MS: Time = 86_400_000;
+
+fn decide(node: &mut TestReplica, block: Block) {
+    let value = block.id();
+    let height = block.header.height;
+
+    assert_eq!(node.replica.execute(value, block), Ok(()));
+    node.replica.current.certificate = Some(Certificate { height, round: 0, value, signatures: Vec::new() });
+    node.replica.commit(value);
+}
+
+/// A node that was paused when its network was closed.
+fn closed() -> TestReplica {
+    let mut node = TestReplica::started(4, 0);
+    node.step(Incoming::Produce(PAUSED));
+
+    let sudo = Keypair::from_uri("//Alice").expect("a constant");
+    let signer = sudo.account();
+    let genesis = node.network.genesis;
+    let call = Call::DevRestrict { enabled: true };
+    let body = Body { signer, nonce: 0, genesis, valid_from: 0, valid_until: 9, tip: Tao::ZERO, call };
+
+    let block = node.block_with(1, NOW, vec![Transaction::sign(&sudo, body)]);
+    decide(&mut node, block);
+    node
+}
+
+#[test]
+fn neither_a_command_nor_an_authority_controls_the_time() {
+    let mut node = closed();
+    node.step(Incoming::Produce(PAUSED));
+    node.step(Incoming::Connected(node.id(1)));
+
+    let mut control = Control { production: PAUSED, ..Control::default() };
+    control.forward(DAY_MS);
+    let settings = Settings { control, changed: NOW + DAY_MS, clock: NOW + DAY_MS };
+    assert_eq!(node.receive(1, Message::Settings(settings)), Acceptance::Ignore);
+
+    assert_eq!(node.replica.control(), Control::default());
+    assert_eq!(node.replica.check_mining(&[]), Err(Error::NotDevelopment));
+}
+
+#[test]
+fn the_clock_follows_a_chain_that_is_ahead_but_not_a_hasty_proposer() {
+    let mut node = closed();
+
+    for (ahead, followed) in [(node.genesis.timing().max_drift_ms, 0), (DAY_MS, DAY_MS)] {
+        let block = node.block(1, NOW + ahead);
+        decide(&mut node, block);
+        assert_eq!(node.replica.control().clock(NOW), NOW + followed);
+    }
+    assert_eq!(node.replica.store().control(), Control::default());
+}
