@@ -41,7 +41,7 @@ double votes go unnoticed%consensus/src/replica/agreement.rs%if !is_known \&\& s
 certificates give no evidence%consensus/src/replica/sync.rs%self.add_evidence(evidence);%drop(evidence);
 new nodes watch like wiped ones%$rejoin%self.config.trust_empty || begins_alone%begins_alone
 lost nodes are witnesses%consensus/src/replica/recall.rs%if answer.remembers {%if true {
-a wiped node votes one height early%$rejoin%height < self.height());%height <= self.height());
+a wiped node votes one height early%$rejoin%reached < height);%reached <= height);
 a lost quorum resumes by itself%$rejoin%if self.lacks_witnesses() {%if false {
 a lost quorum ignores guests%$surroundings%self.trusts(peer) || self.searches_for_chain()%self.trusts(peer)
 no abstention from reached rounds%$rejoin%.map(|answer| answer.unreached_round)%.map(|_| 1)

@@ -10,15 +10,21 @@
 //!    The rules of `rejoin.rs` must hold as well.
 //! 3. If a foreign precommit was signed after the witnesses had answered, the key runs twice. The node then never votes
 //!    again, and the program that drives it must stop it ([`Replica::duplicate_key`]).
-//! 4. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
+//! 4. A peer of both nodes takes them for one, and sends its messages to them in turn. The second node may then hardly
+//!    get any blocks, so peers also show a lost node its key's precommit of the block that they have just decided.
+//! 5. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
 //!
 //! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
 //! before its block is committed.
 
 use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
-use crate::store::Store;
+use crate::{
+    message::{Message, NodeId},
+    store::Store,
+    timing::Time,
+};
 use std::collections::BTreeSet;
-use taonet_chain::{CommittedBlock, Vote, VoteKind};
+use taonet_chain::{Certificate, CommittedBlock, Vote, VoteKind};
 
 /// A certificate has the votes of only one quorum, so a single block without a key says little about it.
 pub(super) const SILENT_BLOCKS: u64 = 10;
@@ -32,6 +38,8 @@ pub(super) struct KeyWatch {
     awaits_only_silence: bool,
     /// The height at which another node has certainly used the key.
     duplicate_at: Option<u64>,
+    /// The certificate of the last block, if this node has collected the votes itself.
+    last_decision: Option<Certificate>,
 }
 
 /// The votes with this node's key at the height in progress.
@@ -59,17 +67,50 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn note_received_vote(&mut self, vote: &Vote) {
-        let own = &mut self.current.own_votes;
-        if !self.surroundings.has_secret_key || vote.voter != self.me || own.signed.contains(vote) {
-            return;
+        if !self.current.own_votes.signed.contains(vote) && self.has_own_signature(vote) {
+            self.current.own_votes.has_foreign_vote = true;
+            self.current.own_votes.has_foreign_precommit |= commits_to_block(vote);
         }
+    }
 
-        // Signatures are deterministic, so this leaves out those of earlier branches and of mined blocks.
+    /// Signatures are deterministic, so signing again leaves out those of earlier branches and of mined blocks.
+    fn has_own_signature(&self, vote: &Vote) -> bool {
         let place = (vote.height, vote.round, vote.kind);
-        if *vote == Vote::sign(&self.config.key, &self.config.network, place, vote.value) {
-            own.has_foreign_vote = true;
-            own.has_foreign_precommit |= vote.kind == VoteKind::Precommit && vote.value.is_some();
+
+        self.surroundings.has_secret_key
+            && vote.voter == self.me
+            && *vote == Vote::sign(&self.config.key, &self.config.network, place, vote.value)
+    }
+
+    /// Shows a peer that has lost its log that its key has voted for the last block (rule 4).
+    pub(super) fn show_last_vote(&mut self, peer: NodeId) {
+        let decision = self.key_watch.last_decision.as_ref();
+
+        if let Some(vote) = decision.and_then(|decision| decision.votes().find(|vote| vote.voter == peer)) {
+            self.respond(peer, Message::Votes(vec![vote]));
         }
+    }
+
+    /// Applies rule 3 to the vote that a witness has shown. This node may not know the authorities of that height yet,
+    /// so it allows the witnesses to have been one more block behind.
+    pub(super) fn review_shown_vote(&mut self, from: NodeId, votes: &[Vote]) {
+        if let [vote] = votes
+            && self.signing == SigningState::Lost
+            && commits_to_block(vote)
+            && let earlier = vote.height.saturating_sub(1)
+            && self.witnesses_below(earlier).any(|witness| *witness == from)
+            && self.began_after_answers(earlier)
+            && self.has_own_signature(vote)
+        {
+            self.key_watch.duplicate_at = Some(vote.height);
+        }
+    }
+
+    /// A lost node stays out of step with its peers. Otherwise each of their answers might go to the other node.
+    pub(super) fn pause_until_heartbeat(&self, usual: Time) -> Time {
+        let is_watching = self.surroundings.has_secret_key && self.signing == SigningState::Lost;
+
+        if is_watching { usual - usual / 7 } else { usual }
     }
 
     pub(super) fn note_joined(&mut self) {
@@ -87,8 +128,13 @@ impl<S: Store> Replica<S> {
     }
 
     /// Applies the rules to the height that `decided` ends.
-    pub(super) fn review_signatures(&mut self, decided: &CommittedBlock) {
-        if !self.surroundings.has_secret_key || self.current.own_votes.has_joined {
+    pub(super) fn review_signatures(&mut self, decided: &CommittedBlock, is_received: bool) {
+        if !self.surroundings.has_secret_key {
+            return;
+        }
+
+        self.key_watch.last_decision = (!is_received).then(|| decided.certificate.clone());
+        if self.current.own_votes.has_joined {
             return;
         }
 
@@ -108,7 +154,7 @@ impl<S: Store> Replica<S> {
         if has_foreign_vote || decided.block.header.proposer == self.me {
             self.key_watch.last_used = Some(self.height());
         }
-        if has_foreign_precommit && self.began_after_answers() {
+        if has_foreign_precommit && self.began_after_answers(self.height()) {
             self.key_watch.duplicate_at = Some(self.height());
         }
         self.key_watch.awaits_only_silence = self.is_past_the_loss();
@@ -123,15 +169,15 @@ impl<S: Store> Replica<S> {
         self.recall.ask_again(self.control.wall(self.now));
     }
 
-    /// Whether no quorum can have prevoted at the height in progress before the witnesses answered.
-    fn began_after_answers(&self) -> bool {
+    /// Whether no quorum can have prevoted at `height` before the witnesses answered.
+    fn began_after_answers(&self, height: u64) -> bool {
         // Witnesses may have been told wrongly that they are new. The node's own note then knows better.
-        if self.has_signed_above(self.chain.head.height) {
+        if self.has_signed_above(height.saturating_sub(1)) {
             return false;
         }
 
         // The others may be no quorum without this key. Fewer witnesses are then enough, if none contradicts them.
-        let behind = Vec::from_iter(self.witnesses_behind());
+        let behind = Vec::from_iter(self.witnesses_below(height));
         let all_agree = behind.len() == self.recall.witnesses.len() && !self.is_quorum([&self.me]);
 
         self.is_quorum(behind.into_iter().chain(all_agree.then_some(&self.me)))
@@ -157,4 +203,8 @@ impl<S: Store> Replica<S> {
     pub(super) fn awaits_only_silence(&self) -> bool {
         self.key_watch.awaits_only_silence
     }
+}
+
+fn commits_to_block(vote: &Vote) -> bool {
+    vote.kind == VoteKind::Precommit && vote.value.is_some()
 }

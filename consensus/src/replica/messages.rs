@@ -49,7 +49,10 @@ impl<S: Store> Replica<S> {
             Message::Transaction(transaction) => self.on_transaction(transaction),
             Message::Proposal(proposed) => self.on_proposal(*proposed),
             Message::Vote(vote) => self.on_vote(vote),
-            Message::Votes(votes) => self.on_votes(votes),
+            Message::Votes(votes) => {
+                self.review_shown_vote(from, &votes);
+                self.on_votes(votes)
+            }
             Message::Status(status) => self.on_status(from, status),
             Message::Fetch(_) | Message::FetchAuthoritySetChanges(_) | Message::FetchChunks { .. } => {
                 self.on_request(from, message)

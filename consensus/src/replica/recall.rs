@@ -82,6 +82,7 @@ impl<S: Store> Replica<S> {
             return Acceptance::Ignore;
         }
         self.respond(from, Message::Recollection(self.recollection(asked)));
+        self.show_last_vote(from);
         self.repair_blank_peer(from);
         Acceptance::Accept
     }

@@ -78,12 +78,12 @@ impl<S: Store> Replica<S> {
     /// Whether the block of this height needs a witness that had not reached it. It is then decided after this node
     /// lost its log, so the node cannot have signed at any later height.
     pub(super) fn is_past_the_loss(&self) -> bool {
-        self.is_quorum(self.witnesses_behind()) && !self.was_further()
+        self.is_quorum(self.witnesses_below(self.height())) && !self.was_further()
     }
 
-    /// The witnesses that had not reached the height in progress when they answered.
-    pub(super) fn witnesses_behind(&self) -> impl Iterator<Item = &NodeId> {
-        let behind = self.recall.witnesses.iter().filter(|(_, height)| **height < self.height());
+    /// The witnesses that had not reached `height` when they answered.
+    pub(super) fn witnesses_below(&self, height: u64) -> impl Iterator<Item = &NodeId> {
+        let behind = self.recall.witnesses.iter().filter(move |(_, reached)| **reached < height);
 
         behind.map(|(witness, _)| witness)
     }

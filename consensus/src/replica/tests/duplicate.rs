@@ -93,6 +93,19 @@ fn signatures_from_before_the_loss_only_delay_the_node() {
 }
 
 #[test]
+fn a_new_precommit_that_a_witness_shows_is_proof_without_any_block() {
+    let mut node = empty(0, false);
+    node.hear_witnesses(&[1, 2, 3], 500);
+
+    for (signer, height, expected) in [(0, 501, None), (1, 502, None), (0, 502, Some(502))] {
+        let place = (height, 0, VoteKind::Precommit);
+        let signed = Vote::sign(&node.keys[signer], &node.network, place, Some(Hash([7; 32])));
+        node.receive(1, Message::Votes(vec![Vote { voter: node.id(0), ..signed }]));
+        assert_eq!(node.replica.duplicate_key(), expected);
+    }
+}
+
+#[test]
 fn witnesses_that_lag_behind_raise_no_alarm() {
     let mut node = empty(0, false);
     node.hear_witnesses(&[1, 2], 2);
