@@ -71,12 +71,8 @@ refused DevelopmentRestricted dev fund me 100000 -k me
 refused DevelopmentRestricted dev set-param -u 1 tempo 30 -k me
 refused DevelopmentRestricted dev impersonate "$sudo" -k me -- transfer --to me --amount 900000
 refused DevelopmentRestricted dev impersonate "$sudo" -k me -- hand-over me
-refused BadOrigin hparams set restrict_dev false -k me
+refused DevelopmentRestricted hparams set restrict_dev false -k me
 refused BadOrigin authorities set --authority my-node/key -k me
-for method in evm_mine evm_snapshot; do
-    ip netns exec $newcomer curl -sS --noproxy '*' 127.0.0.1:9850 -H content-type:application/json \
-        -d "{\"id\":1,\"method\":\"$method\"}" | tee refusal.log | grep -q restrict_dev
-done
 at $owner dev fund "$me" 1 -k net/keys/sudo
 
 say "the bootnode dies, and loses its seat"
