@@ -18,7 +18,7 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Hash, state::MemoryState};
+use taonet_chain::{AccountId, Call, Hash, Sr25519Keypair, state::MemoryState};
 use taonet_neuron::{
     api_error::ApiError,
     client::{Access, Client},
@@ -27,7 +27,10 @@ use taonet_neuron::{
 };
 use taonet_simulator::{
     HarnessError,
-    harness::{Done, NetworkSpec, RemoteChain, View},
+    harness::{
+        Done, NetworkSpec, RemoteChain, SubnetSpec, View,
+        keys::{KeyName, uri},
+    },
 };
 use tokio::time::timeout;
 use up::{NodeAddress, Up};
@@ -67,7 +70,7 @@ impl Nodes {
     ) -> Result<Nodes, HarnessError> {
         setup.network.slot_ms.get_or_insert(SLOT_MS);
         let file = network_file::text(&setup)?;
-        let names = RemoteChain::new(setup)?;
+        let names = names_of(&setup)?;
         let requests = Runtime::new("nodes", log::to_output("nodes"))?;
 
         let mut up = Up::start(program, folder, &file).map_err(HarnessError::backend)?;
@@ -131,6 +134,18 @@ impl Nodes {
     fn running(&self) -> Vec<Client> {
         self.nodes.iter().filter(|node| node.is_running).map(|node| node.client.clone()).collect()
     }
+}
+
+/// The names of a description. Only `taonet up` finds out which programs need the SDK's keys, so both kinds are named.
+fn names_of(setup: &NetworkSpec) -> Result<RemoteChain, HarnessError> {
+    let mut names = RemoteChain::new(setup.clone())?;
+
+    for name in setup.subnets.iter().flat_map(SubnetSpec::neurons) {
+        if let Some(key) = uri(name, KeyName::Hot).and_then(|uri| Sr25519Keypair::from_uri(&uri).ok()) {
+            names.name(key.account(), name);
+        }
+    }
+    Ok(names)
 }
 
 /// Lets the nodes decide this height, and returns one that has the block. Without a partition, all must get it.

@@ -392,7 +392,8 @@ impl SubnetSpec {
     }
 
     /// The names of all neurons: first those in the genesis, then those that register later.
-    pub(super) fn neurons(&self) -> impl Iterator<Item = &str> {
+    #[doc(hidden)]
+    pub fn neurons(&self) -> impl Iterator<Item = &str> {
         let first = self.members().filter(|member| !member.joins);
         first.chain(self.members().filter(|member| member.joins)).map(|member| member.name)
     }

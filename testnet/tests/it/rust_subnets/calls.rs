@@ -4,10 +4,17 @@ use super::{assert_shares, nodes, on_both_backends};
 use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator};
 use taonet_testkit::{
     Alpha, Backend, Builder, Call, HarnessError, Sim, SubnetSpec, Tao, Testnet,
-    chain::{Event, ledger::params},
+    chain::{
+        Event,
+        ledger::{neurons, params},
+    },
 };
 
-on_both_backends!(stake_decides_between_validators_with_different_code, parameters_can_change);
+on_both_backends!(
+    stake_decides_between_validators_with_different_code,
+    parameters_can_change,
+    a_stolen_address_earns_nothing
+);
 
 /// A validator that rewards the miners that name this colour. It counts its rounds.
 fn prefers(colour: &'static str) -> Validator {
@@ -76,6 +83,20 @@ fn parameters_can_change(backend: Backend) -> Result<()> {
 
     net.run_epochs(2)?;
     assert_shares(&net, &[("ann", 0.5), ("cleo", 0.5)]);
+    Ok(())
+}
+
+fn a_stolen_address_earns_nothing(backend: Backend) -> Result<()> {
+    let mut net = Testnet::start(backend, colours(), network().miner("thief", "red+offline:0.."))?;
+    net.run_blocks(3)?;
+
+    let netuid = net.view().netuid("colours")?;
+    let of_ann = neurons::axon(net.view().state(), netuid, &net.view().account("ann.hot")?);
+    net.submit("thief", Call::ServeAxon { netuid, axon: of_ann.ok_or("no address")?.info })?;
+    net.run_epochs(1)?;
+
+    assert_shares(&net, &[("ann", 1.0)]);
+    assert!(net.log("old")?.contains("thief: refused with status 401"), "{}", net.log("old")?);
     Ok(())
 }
 

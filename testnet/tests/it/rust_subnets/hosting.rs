@@ -15,7 +15,10 @@ use std::{
     time::Duration,
 };
 use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator, Weights};
-use taonet_simulator::harness::{Builder, Sim, SubnetSpec};
+use taonet_simulator::{
+    harness::{Builder, Sim, SubnetSpec},
+    scenario::read_setup,
+};
 use taonet_testkit::{Backend, Testnet};
 use tempfile::TempDir;
 
@@ -53,6 +56,27 @@ fn assert_passed(output: &Output) {
     assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
 }
 
+fn incentives_of_a_full_subnet(epochs: u64) -> Result<Vec<f64>> {
+    let network = Sim::builder()
+        .subnet(SubnetSpec::named("claims").tempo(10))
+        .owned_by("judge")
+        .validator("judge", 5_000, "honest")
+        .sybils("m", 255, "echo");
+
+    let mut net = Testnet::start(Backend::Sim, claims(), network)?;
+    net.run_epochs(epochs)?;
+    assert!(!net.log("judge")?.contains("WARN"), "{}", net.log("judge")?);
+    Ok(net.metagraph()?.iter().map(|neuron| neuron.incentive).collect())
+}
+
+#[test]
+#[ignore = "exhaustive"]
+fn exhaustive_a_full_subnet_loses_no_answer_in_ten_epochs() -> Result<()> {
+    let incentives = incentives_of_a_full_subnet(10)?;
+    assert_eq!(incentives.iter().filter(|incentive| **incentive > 0.0).count(), 255);
+    Ok(())
+}
+
 #[test]
 fn a_full_subnet_runs_and_repeats_with_1024_files() -> Result<()> {
     if env::var_os(CHILD).is_none() {
@@ -61,20 +85,9 @@ fn a_full_subnet_runs_and_repeats_with_1024_files() -> Result<()> {
         return Ok(());
     }
 
-    let network = Sim::builder()
-        .subnet(SubnetSpec::named("claims").tempo(5))
-        .owned_by("judge")
-        .validator("judge", 5_000, "honest")
-        .sybils("m", 255, "echo");
-    let incentives = || -> Result<Vec<f64>> {
-        let mut net = Testnet::start(Backend::Sim, claims(), network.clone())?;
-        net.run_epochs(1)?;
-        Ok(net.metagraph()?.iter().map(|neuron| neuron.incentive).collect())
-    };
-
-    let first = incentives()?;
+    let first = incentives_of_a_full_subnet(1)?;
     assert_eq!(first.iter().filter(|incentive| **incentive > 0.0).count(), 255);
-    assert_eq!(first, incentives()?);
+    assert_eq!(first, incentives_of_a_full_subnet(1)?);
     Ok(())
 }
 
@@ -183,6 +196,18 @@ fn an_idle_neuron_has_its_name(backend: Backend) -> Result<()> {
     let net = Testnet::start(backend, claims(), setup.into())?;
 
     assert_eq!(net.metagraph()?["idle"].info.hotkey, net.view().account("idle.hot")?);
+    Ok(())
+}
+
+#[test]
+fn a_program_with_the_keys_of_the_sdk_has_its_name() -> Result<()> {
+    let file = "network.authorities = 1
+        [[subnet]]
+        name = 'claims'
+        miners = [{ name = 'ann', command = 'tail -f /dev/null', wait = false }]";
+    let net = Testnet::start(nodes(), claims(), read_setup(file)?.into())?;
+
+    assert!(net.metagraph()?.get("ann").is_some(), "{}", net.metagraph()?);
     Ok(())
 }
 
