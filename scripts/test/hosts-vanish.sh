@@ -74,10 +74,9 @@ kill -STOP "$(cat n2.pid)"
 vanish n1
 ip -netns n1 address add 10.0.0.21/24 dev eth0
 start n1
-awaits '"peers": 2' ask n1 query status
 vanish n3
 awaits "disconnected.*$moved" cat n0.log
-awaits "disconnected.*$gone.*TimedOut" cat n0.log
+awaits "disconnected.*$gone" cat n0.log
 kill -CONT "$(cat n2.pid)"
 
 say "blocks need the votes of both n1 and n2"

@@ -275,7 +275,7 @@ fn no_database_is_given_up_because_the_asking_node_differs() {
     let cases: [(&str, Change); 4] = [
         ("stop n4 on its computer", |snapshot| snapshot.nodes[4].branch = 1),
         ("no quorum is known to have the chain of n0, so first agree", |snapshot| {
-            snapshot.nodes[0].branch = 1
+            snapshot.nodes[0].branch = 1;
         }),
         // Only two nodes are at the height at which they can be compared.
         ("no quorum is known to have the chain of n0, so first agree", |snapshot| {
