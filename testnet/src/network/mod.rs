@@ -346,6 +346,10 @@ impl Running {
         let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
         screen.done("nodes", format!("{} started", names.join(" ")));
 
+        // With `restrict_dev`, the nodes have not waited, and take no such commands.
+        let waits_at_genesis =
+            waits_at_genesis && self.nodes[0].client.is_dev_open().await.map_err(node::request_failure)?;
+
         if options.held || waits_at_genesis && self.connects_first() {
             screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
         }
