@@ -31,9 +31,6 @@ const EXTRINSIC_VERSION: u8 = 4;
 /// the type that is signed but not sent.
 macro_rules! extensions {
     ($($module:literal $name:ident $fields:tt $(for $runtime:ident)? signs $signed:ty;)*) => {
-        /// The fields of an extrinsic between its signature and its call.
-        type PublicExtra = ($($name),*);
-
         fn public() -> Vec<SignedExtensionMetadata> {
             vec![$(extension::<$name, $signed>(stringify!($name))),*]
         }
@@ -74,6 +71,28 @@ extensions! {
 public_types! {
     "frame_metadata_hash_extension" enum Mode { Disabled, Enabled }
 }
+
+/// The fields of an extrinsic between its signature and its call. They are grouped as in subtensor, because subxt's
+/// generated code does not compile with a tuple of more than twelve types.
+type PublicExtra = (
+    (
+        CheckNonZeroSender,
+        CheckSpecVersion,
+        CheckTxVersion,
+        CheckGenesis,
+        CheckMortality,
+        CheckNonce,
+        CheckWeight,
+    ),
+    (
+        ChargeTransactionPayment,
+        SudoTransactionExtension,
+        CheckShieldedTxValidity,
+        SubtensorTransactionExtension,
+        DrandPriority,
+    ),
+    CheckMetadataHash,
+);
 
 /// Like [`PublicExtra`], for the extensions of [`short`].
 type ShortExtra = ((), (), (), Era, Compact<u32>, Compact<u64>);
