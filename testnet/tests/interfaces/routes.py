@@ -10,7 +10,7 @@ from facts import Fact
 
 # The first parts of the paths of files, of libp2p's addresses, and of a model's server.
 OTHERS = {"bin", "chat", "data", "dev", "etc", "ip4", "proc", "quic-v1", "taonet.v1.", "tcp", "tmp", "udp"}
-OTHERS |= {"dist-packages", "lib", "lib64", "node_modules", "run", "site-packages", "sys"}
+OTHERS |= {"dist-packages", "ip", "lib", "lib64", "node_modules", "run", "site-packages", "sys", "taonet"}
 # What a miner adds to the address of a model. The paths below it are routes.
 MODEL_BASE = "/v1"
 TESTS = re.compile(r"(?ms)^#\[cfg\(test\)\]\nmod \w+ \{.*?^\}")
