@@ -71,7 +71,8 @@ impl NetworkRecord {
     /// The running node to ask about the past, in place of `usual`.
     pub(crate) async fn node_for_history<'a>(&'a self, usual: &'a NodeRecord) -> &'a NodeRecord {
         let running = Vec::from_iter(self.nodes.iter().filter(|node| node.can_answer()));
-        longest_history(usual, &running).await
+        // Without the box, the futures that await this one would be nested too deeply for the compiler.
+        Box::pin(longest_history(usual, &running)).await
     }
 
     /// Says which early blocks or epochs a copy of this node's database lacks, if any, and whether they can be had.
