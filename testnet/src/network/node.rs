@@ -229,7 +229,8 @@ pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Pr
 /// # Errors
 /// Fails if the process ended, or does not answer.
 pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
-    let answer = record.after_database_work(async {
+    // Boxed, or the futures of callers would nest more deeply than the compiler allows.
+    let answer = Box::pin(async {
         loop {
             // A successful connection is not enough, so also ask for the status. A node accepts connections before it
             // opens its database and its peer-to-peer port, and opening those can still fail.
@@ -249,7 +250,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
         }
     });
 
-    let client = answer.await?.ok_or_else(|| record.ended_early())?;
+    let client = record.after_database_work(answer).await?.ok_or_else(|| record.ended_early())?;
     Ok(Node { record: record.clone(), client })
 }
 

@@ -88,7 +88,7 @@ impl TimeControl {
         let revert = |node: Node, dry_run: bool| {
             let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
             async move {
-                let answer = node.record.after_database_work(node.client.revert(request)).await?;
+                let answer = node.record.after_database_work(Box::pin(node.client.revert(request))).await?;
                 let Err(error) = answer else { return Ok(()) };
 
                 // A node without blocks follows the first node that reverts, so it may already be on the new branch.
