@@ -127,9 +127,9 @@ pub(crate) const BODY_CACHE_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 
 /// The kernel closes a connection whose data the other host has not accepted for this long. That host's kernel accepts
-/// data even while the node is busy or paused, until its buffer is full. The time allows about six retransmissions.
+/// data even while the node is busy or paused, until its buffer is full. The time allows about five retransmissions.
 #[cfg(target_os = "linux")]
-pub(crate) const UNACKNOWLEDGED_TIME: Duration = Duration::from_secs(15);
+pub(crate) const UNACKNOWLEDGED_TIME: Duration = Duration::from_secs(12);
 
 /// How often the kernel probes an idle connection, so that a vanished host is noticed without any messages too.
 pub(crate) const KEEPALIVE: Duration = Duration::from_secs(3);

@@ -12,13 +12,9 @@ use crate::{
     config::{DIAL_TARGETS, LOGGED_REFUSALS, REPORT_AFTER},
     dial_error::Cause,
     dialer::Dialed,
-    swarm_loop::SwarmLoop,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use libp2p::{
-    Multiaddr, PeerId,
-    swarm::{ConnectionId, DialError, ListenError},
-};
+use libp2p::{Multiaddr, PeerId, swarm::ListenError};
 use std::{
     collections::{HashSet, VecDeque},
     error::Error,
@@ -76,6 +72,7 @@ impl Failing {
 #[derive(Default)]
 pub(crate) struct Failures {
     failing: Vec<Failing>,
+    authorities: HashSet<PeerId>,
     /// The refusals that the log has, oldest first. The peer is `None` if the reason does not depend on it.
     refusals: VecDeque<(Option<PeerId>, String)>,
     reports: watch::Sender<Vec<DialFailure>>,
@@ -114,12 +111,13 @@ impl Failures {
 
     /// Forgets the learned addresses of nodes that have lost their seats.
     pub(crate) fn set_authorities(&mut self, authorities: &HashSet<PeerId>) {
+        self.authorities.clone_from(authorities);
         self.failing.retain(|failing| matters(&failing.target, authorities));
         self.publish();
     }
 
     /// Forgets the failures of a connected peer, which is at these targets.
-    fn clear(&mut self, peer: PeerId, targets: &[Dialed]) {
+    pub(crate) fn clear(&mut self, peer: PeerId, targets: &[Dialed]) {
         self.refusals.retain(|(refused, _)| *refused != Some(peer));
         self.failing.retain(|failing| {
             failing.target.peer != Some(peer) && !targets.iter().any(|target| failing.is_about(target))
@@ -145,31 +143,6 @@ impl Failures {
         }
         self.refusals.push_back(refusal);
     }
-}
-
-/// Rule 3.
-fn matters(target: &Dialed, authorities: &HashSet<PeerId>) -> bool {
-    !target.is_learned || target.peer.is_some_and(|peer| authorities.contains(&peer))
-}
-
-impl SwarmLoop {
-    pub(crate) fn on_dial_error(&mut self, connection: ConnectionId, error: &DialError) {
-        let Some(mut target) = self.dialer.dialed_by(connection) else { return };
-        let cause = Cause::of_dial(error);
-
-        if cause == Some(Cause::OwnKey) {
-            self.dialer.forget(connection);
-            target.peer = Some(*self.swarm.local_peer_id());
-        } else if let Some(address) = self.dialer.failed(connection, Instant::now()) {
-            tracing::debug!(%address, %error, "peer not reached");
-        }
-
-        // The peer may have dialed this node in the meantime.
-        let is_connected = target.peer.is_some_and(|peer| self.peers.is_admitted(&peer));
-        if let Some(cause) = cause.filter(|_| !is_connected) {
-            self.add_failure(target, &cause);
-        }
-    }
 
     /// Logs why this node has turned a peer away. Anybody can fail a handshake, so that alone is no warning.
     pub(crate) fn on_listen_error(&mut self, from: &Multiaddr, error: &ListenError) {
@@ -183,40 +156,29 @@ impl SwarmLoop {
             _ => None,
         };
         if let Some(reason) = reason {
-            self.failures.log_refusal(None, from, reason);
+            self.log_refusal(None, from, reason);
         }
     }
 
-    /// Records that this node refuses a peer after the handshake.
-    pub(crate) fn note_refusal(&mut self, peer: PeerId, cause: &Cause) {
-        self.note_failed_greeting(peer, cause);
+    /// Records that this node refuses a peer after the handshake. The peer is at `targets`, if this node dials it.
+    pub(crate) fn refused(&mut self, peer: PeerId, address: &Multiaddr, targets: Vec<Dialed>, cause: &Cause) {
+        for target in targets {
+            self.failed(target, cause);
+        }
 
         let is_reported =
             |failing: &Failing| failing.target.peer == Some(peer) && failing.cause.as_ref() == Some(cause);
-        if !self.failures.failing.iter().any(is_reported) {
-            let address = self.remote_addresses.get(&peer).map_or_else(Multiaddr::empty, Address::multiaddr);
-            self.failures.log_refusal(Some(peer), &address, cause.to_string());
+        if !self.failing.iter().any(is_reported) {
+            self.log_refusal(Some(peer), address, cause.to_string());
         }
     }
 
-    /// Records that a connection has ended between the handshake and the peer's admission.
-    pub(crate) fn note_failed_greeting(&mut self, peer: PeerId, cause: &Cause) {
-        for target in self.dialer.targets_of(peer) {
-            self.add_failure(target, cause);
-        }
-    }
-
-    pub(crate) fn clear_failures(&mut self, peer: PeerId) {
-        self.failures.clear(peer, &self.dialer.targets_of(peer));
-    }
-
-    fn add_failure(&mut self, target: Dialed, cause: &Cause) {
-        if !matters(&target, &self.swarm.behaviour().admission.authorities) {
+    /// Records that a target could not be connected, and logs that if it is new.
+    pub(crate) fn failed(&mut self, target: Dialed, cause: &Cause) {
+        if !matters(&target, &self.authorities) {
             return;
         }
-        let Some(DialFailure { address, hint, .. }) = self.failures.add(target, cause, Instant::now()) else {
-            return;
-        };
+        let Some(DialFailure { address, hint, .. }) = self.add(target, cause, Instant::now()) else { return };
 
         match cause {
             // Nodes often share one list of addresses, and faults are injected on purpose.
@@ -224,6 +186,11 @@ impl SwarmLoop {
             _ => tracing::warn!("cannot connect to {address}: {cause}; {hint}"),
         }
     }
+}
+
+/// Rule 3.
+fn matters(target: &Dialed, authorities: &HashSet<PeerId>) -> bool {
+    !target.is_learned || target.peer.is_some_and(|peer| authorities.contains(&peer))
 }
 
 #[cfg(test)]

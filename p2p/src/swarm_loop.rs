@@ -16,11 +16,11 @@
 //! to `handle_deadlines`. A received message makes a round trip: `messages.rs` queues it for the node, the node
 //! validates it and returns a *verdict* in `Command::Batch`, and `on_verdict` tells gossip whether to forward it.
 //!
-//! Six other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
+//! Five other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
 //! `batch.rs` packs transactions into gossip messages, and owns `batches`. `reach.rs` tells peers whom this node
 //! reaches directly, so that they need not forward its votes. `branch.rs` marks messages with the branch, which changes
-//! at a revert. `discovery.rs` finds peers, and `failures.rs` reports those that cannot be reached. `peers`, `dialer`
-//! and `connections` only keep records, on which this loop acts.
+//! at a revert. `discovery.rs` finds peers. `peers`, `dialer`, `connections` and `failures`
+//! only keep records, on which this loop acts.
 
 use crate::{
     Address, Discovery, Error, Limits, NodeFaults,
@@ -50,7 +50,7 @@ use crate::{
 };
 use futures::StreamExt;
 use libp2p::{
-    PeerId, Swarm, TransportError,
+    Multiaddr, PeerId, Swarm, TransportError,
     allow_block_list::{self, BlockedPeers},
     gossipsub::{MessageAcceptance, MessageId, PublishError, TopicHash},
     identify,
@@ -58,7 +58,7 @@ use libp2p::{
     metrics::Recorder,
     ping,
     request_response::{self, OutboundRequestId},
-    swarm::{ConnectionError, NetworkBehaviour, SwarmEvent},
+    swarm::{ConnectionError, ConnectionId, DialError, NetworkBehaviour, SwarmEvent},
 };
 use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
 use taonet_chain::Transaction;
@@ -467,7 +467,7 @@ impl SwarmLoop {
                 self.on_dial_error(connection_id, &error);
             }
             SwarmEvent::IncomingConnectionError { send_back_addr, error, .. } => {
-                self.on_listen_error(&send_back_addr, &error);
+                self.failures.on_listen_error(&send_back_addr, &error);
             }
             SwarmEvent::ListenerError { error, .. } => tracing::warn!(%error, "connection not accepted"),
             _ => {}
@@ -493,10 +493,35 @@ impl SwarmLoop {
         }
     }
 
+    fn on_dial_error(&mut self, connection: ConnectionId, error: &DialError) {
+        let Some(mut target) = self.dialer.dialed_by(connection) else { return };
+        let cause = Cause::of_dial(error);
+
+        if cause == Some(Cause::OwnKey) {
+            self.dialer.forget(connection);
+            target.peer = Some(*self.swarm.local_peer_id());
+        } else if let Some(address) = self.dialer.failed(connection, Instant::now()) {
+            tracing::debug!(%address, %error, "peer not reached");
+        }
+
+        // The peer may have dialed this node in the meantime.
+        let is_connected = target.peer.is_some_and(|peer| self.peers.is_admitted(&peer));
+        if let Some(cause) = cause.filter(|_| !is_connected) {
+            self.failures.failed(target, &cause);
+        }
+    }
+
+    fn note_refusal(&mut self, peer: PeerId, cause: &Cause) {
+        let address = self.remote_addresses.get(&peer).map_or_else(Multiaddr::empty, Address::multiaddr);
+        self.failures.refused(peer, &address, self.dialer.targets_of(peer), cause);
+    }
+
     fn on_connected(&mut self, peer: PeerId) {
         match node_id(&peer) {
             // An address that has failed so far may lead to a peer that is connected already.
-            Some(_) if self.peers.is_admitted(&peer) => self.clear_failures(peer),
+            Some(_) if self.peers.is_admitted(&peer) => {
+                self.failures.clear(peer, &self.dialer.targets_of(peer))
+            }
             Some(node) => self.peers.opened(peer, node, Instant::now()),
             None => {
                 self.note_refusal(peer, &Cause::OtherKeyType);
@@ -508,7 +533,9 @@ impl SwarmLoop {
 
     fn on_disconnected(&mut self, peer: PeerId, cause: Option<ConnectionError>) {
         if self.peers.is_awaited(&peer) {
-            self.note_failed_greeting(peer, &Cause::TurnedAway);
+            for target in self.dialer.targets_of(peer) {
+                self.failures.failed(target, &Cause::TurnedAway);
+            }
         }
 
         self.dialer.disconnected(peer, Instant::now());
@@ -526,7 +553,7 @@ impl SwarmLoop {
     pub(crate) fn admit(&mut self, peer: PeerId) {
         if let Some(node) = self.peers.admit(&peer) {
             tracing::info!(%node, "connected");
-            self.clear_failures(peer);
+            self.failures.clear(peer, &self.dialer.targets_of(peer));
             self.dialer.set_pause(peer, FIRST_RETRY);
             self.reach.changed();
             self.publish_peers(Event::Connected(node));
