@@ -108,7 +108,8 @@ fn bootnode(text: &str) -> Result<Address, String> {
 
     // A node's log shows where it listens, but nobody can dial 0.0.0.0.
     let socket = address.socket();
-    if socket.port() == 0 || (socket.ip().is_unspecified() && address.to_string().starts_with("/ip")) {
+    let has_ip = address.to_string().starts_with(&Address::tcp(socket).to_string());
+    if socket.port() == 0 || (has_ip && socket.ip().is_unspecified()) {
         return Err(HINT.to_owned());
     }
     Ok(address)
