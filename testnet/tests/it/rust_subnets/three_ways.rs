@@ -11,12 +11,11 @@ use taonet_testkit::{Backend, Testnet};
 const MINERS: [(&str, &str); 4] = [("ann", "whole"), ("ben", "whole"), ("cleo", "whole"), ("dan", "half")];
 /// How many numbers a miner must store.
 const PIECE_LENGTH: usize = 64;
-/// From this block on, an incomplete piece earns nothing.
-const STRICT_FROM: u64 = 30;
-/// The blocks of the two epochs that follow.
-const EPOCHS: [u64; 2] = [40, 50];
+const TEMPO: u64 = 10;
+/// The file that tells the validator's program from which block on it is strict.
+const STRICT_FILE: &str = "strict-from";
 
-/// For each of these epochs, the incentive of each miner.
+/// The incentive of each miner in the two epochs after the validator has become strict.
 type Incentives = Vec<Vec<u64>>;
 
 struct Store {
@@ -36,8 +35,9 @@ fn miner(capacity: usize) -> Miner {
     )
 }
 
-/// Gives each miner its own piece, and counts the numbers that come back unchanged.
-async fn validate(round: Round, last_round: &mut u64) -> Result<Option<Weights>> {
+/// Gives each miner its own piece, and counts the numbers that come back unchanged. From the block `strict_from`
+/// on, an incomplete piece earns nothing.
+async fn validate(round: Round, last_round: &mut u64, strict_from: u64) -> Result<Option<Weights>> {
     let piece = |miner: &Neuron| {
         let first = (round.seed() >> 40) + 1_000 * u64::from(miner.uid);
         Vec::from_iter((first..).take(PIECE_LENGTH).map(|number| (number as f64).sqrt()))
@@ -47,7 +47,7 @@ async fn validate(round: Round, last_round: &mut u64) -> Result<Option<Weights>>
     let mut weights = Weights::new();
     for (miner, answer) in round.ask_all(|_| Vec::<f64>::new()).await {
         let (hotkey, stored): (Hotkey, Vec<f64>) = answer?;
-        let is_enough = round.block() < STRICT_FROM || stored.len() == PIECE_LENGTH;
+        let is_enough = round.block() < strict_from || stored.len() == PIECE_LENGTH;
         if is_enough && hotkey == miner.hotkey && piece(miner).starts_with(&stored) {
             weights.insert(hotkey, stored.len() as f64);
         }
@@ -57,8 +57,12 @@ async fn validate(round: Round, last_round: &mut u64) -> Result<Option<Weights>>
     Ok(Some(weights))
 }
 
-fn subnet() -> Subnet {
-    Subnet::new("storage", Validator::new(validate))
+fn subnet(strict_from: fn() -> u64) -> Subnet {
+    let validator = Validator::new(async move |round: Round, last_round: &mut u64| {
+        validate(round, last_round, strict_from()).await
+    });
+
+    Subnet::new("storage", validator)
         .miner("whole", miner(PIECE_LENGTH))
         .miner("half", miner(PIECE_LENGTH / 2))
 }
@@ -68,10 +72,10 @@ fn in_a_test(backend: Backend) -> Result<Incentives> {
     for (name, method) in MINERS {
         network = network.miner(name, method);
     }
-    let mut net = Testnet::start(backend, subnet(), network)?;
+    let mut net = Testnet::start(backend, subnet(|| 2 * TEMPO), network)?;
 
     let mut incentives = Incentives::new();
-    for epoch in EPOCHS {
+    for epoch in [3 * TEMPO, 4 * TEMPO] {
         net.run_blocks(epoch - net.view().height())?;
         let neurons = net.metagraph()?;
         incentives.push(MINERS.map(|(name, _)| u64::from(neurons[name].info.incentive)).to_vec());
@@ -85,20 +89,25 @@ fn as_programs() -> Result<Incentives> {
     fs::write(&file, network_file(&env::current_exe()?))?;
     home.up(&["--blocks", "manual", "--setup", &file.display().to_string()]);
 
+    // The programs take a varying number of blocks to start.
+    let last_block = || number(&run(&home, "query status"), "height");
+    let strict_from = last_block().next_multiple_of(TEMPO) + TEMPO;
+    fs::write(home.0.path().join(STRICT_FILE), strict_from.to_string())?;
+
     let mine_to = |height: u64| {
-        let blocks = height - number(&run(&home, "query status"), "height");
+        let blocks = height - last_block();
         run(&home, &format!("dev mine {blocks} --with-neurons"));
     };
 
     // Blocks wait for a program's weights, but not for its rounds, which come every other block. So wait for two
     // rounds on each side of the change: when the second has ended, the validator has the weights of the first.
-    for height in [STRICT_FROM - 8, STRICT_FROM - 6, STRICT_FROM + 2, STRICT_FROM + 4] {
+    for height in [strict_from - 8, strict_from - 6, strict_from + 2, strict_from + 4] {
         mine_to(height);
         until("a round has ended", || last_round(&home.0.path().join("state")) >= Some(height - 1));
     }
 
     let mut incentives = Incentives::new();
-    for epoch in EPOCHS {
+    for epoch in [strict_from + TEMPO, strict_from + 2 * TEMPO] {
         mine_to(epoch);
         let metagraph = run(&home, "query metagraph 1");
         incentives
@@ -118,7 +127,7 @@ fn network_file(program: &Path) -> String {
 
     format!(
         "runtime = 495\nnetwork.authorities = 1\n\
-         [[subnet]]\nname = 'storage'\ntempo = 10\ntimeout_ms = 60000\nparams.commit_reveal_enabled = true\n\
+         [[subnet]]\nname = 'storage'\ntempo = {TEMPO}\ntimeout_ms = 60000\nparams.commit_reveal_enabled = true\n\
          validators = [{{ name = 'judge', stake = 5000, {} }}]\nminers = [{}]",
         command("validator"),
         miners.join(", ")
@@ -133,7 +142,9 @@ fn last_round(folder: &Path) -> Option<u64> {
 #[test]
 fn a_sim_real_nodes_and_programs_pay_the_same() -> Result<()> {
     if let Ok(words) = env::var("NEURON_WORDS") {
-        assert_eq!(subnet().run(words.split(' ').map(str::to_owned)), ExitCode::SUCCESS);
+        let subnet =
+            subnet(|| fs::read_to_string(STRICT_FILE).unwrap_or_default().parse().unwrap_or(u64::MAX));
+        assert_eq!(subnet.run(words.split(' ').map(str::to_owned)), ExitCode::SUCCESS);
         return Ok(());
     }
 
