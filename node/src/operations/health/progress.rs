@@ -89,7 +89,10 @@ impl HealthSnapshot {
             first_step = format!("make sure that the peers in its node.toml include {names}; {first_step}");
         }
 
-        let mut remedy = format!("it votes again when every other authority has answered it; {first_step}");
+        let mut remedy = format!(
+            "it votes again when every other authority has answered it, and with a secret key up to ten blocks later; \
+             if it does not, {first_step}"
+        );
         if self.waits_for_recovery() {
             remedy += &format!("; if no block comes after that, {}", self.recover(false));
         }
