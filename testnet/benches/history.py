@@ -308,7 +308,7 @@ def main() -> None:
     parser.add_argument("program", type=Path, help="the path of taonet")
     parser.add_argument("cases", nargs="*", help=f"some of: {' '.join(cases)}")
     parser.add_argument("--day", type=Path, help="a folder that keeps the network of `age` for later runs")
-    arguments = parser.parse_intermixed_args()
+    arguments: argparse.Namespace = parser.parse_intermixed_args()
     if not os.access(arguments.program, os.X_OK):
         parser.error(f"{arguments.program} is not a program")
     if unknown := set(arguments.cases) - set(cases):
