@@ -185,7 +185,8 @@ impl Endpoint {
         error.remedy = "Sign it again.".into();
 
         if !self.context.genesis.has_substrate_hashes() {
-            error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must sign with { era: 0 }.";
+            error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must sign \
+                             with { era: 0 }.";
         }
         if transaction.extrinsic().is_some_and(Extrinsic::checks_metadata) {
             error.remedy +=
