@@ -1,6 +1,7 @@
 """An answer about the past equals that of an archive, or says what is missing."""
 
 import json
+import socket
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -24,12 +25,28 @@ SHORT = "history = 1000", "history = 20"
 ARCHIVE = "archive = false", "archive = true"
 
 
+def edit_settings(node: Any, old: str, new: str) -> None:
+    file = Path(node["dir"], "node.toml")
+    assert old in file.read_text()
+    file.write_text(file.read_text().replace(old, new))
+
+
+def add_sdk_endpoint(net: Network, index: int) -> str:
+    """Only the first node has one by default."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        address = f"127.0.0.1:{free.getsockname()[1]}"
+
+    node = record(net)["nodes"][index]
+    edit_settings(node, "[rpc]", f'[rpc]\nsubstrate = "{address}"')
+    net.restart(node["name"])
+    return f"ws://{address}"
+
+
 def start(taonet: Taonet, *settings: tuple[str, str]) -> Network:
     """A network with a node for each setting, on which something has happened in the first epochs."""
     net = taonet.up({"network": {"authorities": len(settings)}, "subnet": [SUBNET]})
     for node, (old, new) in zip(record(net)["nodes"], settings):
-        file = Path(node["dir"], "node.toml")
-        file.write_text(file.read_text().replace(old, new))
+        edit_settings(node, old, new)
     net.restart(*(node["name"] for node in record(net)["nodes"]))
 
     net.fund("zoe", 50)
@@ -54,7 +71,7 @@ def only(net: Network, index: int) -> Network:
 
 
 def taonet_says(net: Network, line: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(["taonet", "--json", *line.split()], env=net._env, capture_output=True, text=True)
+    return subprocess.run(["taonet", *line.split()], env=net._env, capture_output=True, text=True)
 
 
 def post(url: str, method: str, *params: object) -> Any:
@@ -116,7 +133,7 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
     assert net.events() == archive.events()
 
     # Both JSON-RPC interfaces give the same answer or an error, and for an epoch always the answer.
-    urls = [node["substrate"] for node in record(net)["nodes"]]
+    urls = [net.sdk_url, add_sdk_endpoint(net, 1)]
     epochs = {event.height for event in archive.events("EpochRan")}
     refused = 0
     for height in [*range(1, 45), *range(200, 215)]:
@@ -171,7 +188,7 @@ def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taone
 def test_a_state_file_says_where_its_history_begins(taonet: Taonet, tmp_path: Path) -> None:
     # The limits in bytes shrink with this setting, so the first epochs are soon deleted.
     net = start(taonet, ("history = 1000", "history = 1"))
-    net.blocks(600, wait=False)
+    net.blocks(1_200, wait=False)
 
     saved = taonet_says(net, f"save {tmp_path / 'cut.taonet'}")
     assert saved.returncode == 0 and "complete only from block" in " ".join(saved.stderr.split())
