@@ -176,9 +176,14 @@ impl<S: Store> Replica<S> {
             return false;
         }
 
-        // The others may be no quorum without this key. Fewer witnesses are then enough, if none contradicts them.
+        // Before its loss, this node may have decided the height together with the remaining authorities.
         let behind = Vec::from_iter(self.witnesses_below(height));
-        let all_agree = behind.len() == self.recall.witnesses.len() && !self.is_quorum([&self.me]);
+        if self.is_quorum(self.authorities().filter(|id| !behind.contains(id))) {
+            return false;
+        }
+
+        // The others may be no quorum without this key. Fewer witnesses are then enough, if none contradicts them.
+        let all_agree = behind.len() == self.recall.witnesses.len();
 
         self.is_quorum(behind.into_iter().chain(all_agree.then_some(&self.me)))
     }

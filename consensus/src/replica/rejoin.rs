@@ -222,7 +222,7 @@ impl<S: Store> Replica<S> {
         self.is_quorum(present.filter(|id| !self.is_recovering(id)))
     }
 
-    fn authorities(&self) -> impl Iterator<Item = &NodeId> {
+    pub(super) fn authorities(&self) -> impl Iterator<Item = &NodeId> {
         self.chain.head.authorities.iter().map(|authority| &authority.id)
     }
 

@@ -11,7 +11,10 @@ const WITHOUT_IT: [usize; 3] = [1, 2, 3];
 
 /// A node without blocks on `branch`. With `trust_empty`, it has been told that its key is new.
 fn empty(branch: u32, trust_empty: bool) -> TestReplica {
-    let mut node = TestReplica::new(4, 0);
+    reopen_empty(TestReplica::new(4, 0), branch, trust_empty)
+}
+
+fn reopen_empty(mut node: TestReplica, branch: u32, trust_empty: bool) -> TestReplica {
     let (head, changes) = node.genesis.build().expect("a preset");
     let network = Network { branch, ..node.network };
     let config = Config { network, trust_empty, ..node.replica.config.clone() };
@@ -112,6 +115,21 @@ fn witnesses_that_lag_behind_raise_no_alarm() {
     node.hear_witnesses(&[3], 6);
     node.fetch_blocks(5, WITH_MY_KEY);
 
+    assert_eq!(node.replica.duplicate_key(), None);
+}
+
+#[test]
+fn a_lagging_witness_that_the_chain_did_not_need_raises_no_alarm() {
+    // This key is a quorum together with any other one.
+    let mut node = TestReplica::new(4, 0);
+    node.genesis.authorities[0].power *= 5;
+    node.network.genesis = node.genesis.hash();
+
+    let mut node = reopen_empty(node, 0, false);
+    assert!(node.replica.is_quorum([&node.id(0), &node.id(3)]));
+
+    node.hear_witnesses(&[3], 2);
+    node.fetch_blocks(5, WITH_MY_KEY);
     assert_eq!(node.replica.duplicate_key(), None);
 }
 
