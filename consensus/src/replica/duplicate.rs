@@ -204,9 +204,10 @@ impl<S: Store> Replica<S> {
         self.is_key_silent_until(self.chain.head.height) || has_stalled && self.duplicate_key().is_none()
     }
 
-    /// Whether the node would have voted since this height began, had its key been silent for long enough.
+    /// Whether the node would have voted since this height began, had its key been silent for long enough. After a
+    /// foreign vote at this height it must abstain first, because it could contradict that vote.
     pub(super) fn awaits_only_silence(&self) -> bool {
-        self.key_watch.awaits_only_silence
+        self.key_watch.awaits_only_silence && !self.current.own_votes.has_foreign_vote
     }
 }
 

@@ -148,6 +148,22 @@ fn a_chain_that_stalls_gets_the_vote_without_further_blocks() {
 }
 
 #[test]
+fn a_stall_does_not_let_the_node_into_a_round_in_which_its_key_has_voted() {
+    let mut node = empty(0, false);
+    node.fetch_blocks(3, WITH_MY_KEY);
+    node.hear_witnesses(&[1, 2, 3], 4);
+    node.fetch_blocks(2, WITHOUT_IT);
+
+    node.receive(1, Message::Vote(node.vote(0, VoteKind::Prevote, 0, Some(Hash([7; 32])))));
+    node.stall();
+    assert!(!node.may_sign());
+
+    node.hear_witnesses(&[1, 2, 3], 6);
+    assert!(node.may_sign());
+    assert_eq!(node.replica.current.agreement.abstention(&node.id(0)), Some(1));
+}
+
+#[test]
 fn signatures_from_before_a_revert_are_not_foreign() {
     let mut node = empty(1, true);
     node.fetch_blocks(3, WITH_MY_KEY);
