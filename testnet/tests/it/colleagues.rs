@@ -270,9 +270,12 @@ fn a_peer_that_is_too_slow_to_greet_is_not_called_foreign() {
             run(&home, "net restart n1");
             run(&home, "net pause n1");
         }
-        logs().contains("peer refused")
+        logs().contains("it did not answer in time")
     });
-    assert!(logs().contains("peer refused: it did not answer in time"), "{}", logs());
+
+    for foreign in ["another network", "its genesis is", "it speaks the protocol"] {
+        assert!(!logs().contains(foreign), "{}", logs());
+    }
 }
 
 #[test]
