@@ -14,7 +14,6 @@
 
 #[doc(hidden)]
 pub mod public;
-mod typenum;
 
 use crate::{
     call::{Field, RootClaimType},
@@ -194,11 +193,11 @@ macro_rules! structs {
 structs! {
     /// A signed fixed-point number, given as its raw bits.
     #[derive(Copy)]
-    "substrate_fixed" FixedI128<Frac = typenum::U32> { bits: i128 }
+    "substrate_fixed" FixedI128<Frac = public::typenum::U32> { bits: i128 }
 
     /// An unsigned fixed-point number, given as its raw bits.
     #[derive(Copy)]
-    "substrate_fixed" FixedU128<Frac = typenum::U64> { bits: u128 }
+    "substrate_fixed" FixedU128<Frac = public::typenum::U64> { bits: u128 }
 
     /// The identity of a subnet; see [`SubnetIdentity`](crate::call::SubnetIdentity).
     #[derive(Default)]

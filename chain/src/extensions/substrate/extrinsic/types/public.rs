@@ -9,13 +9,13 @@
 //! calls that this network only lists (`calls/not_modelled.rs`). The order of fields and variants is their encoding, so
 //! it must be mainnet's. Any change needs a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`.
 
-use super::{
-    BoundedVec, FieldInfo, MultiSignature,
-    typenum::{U32, U64},
-};
+pub(super) mod typenum;
+
+use super::{BoundedVec, FieldInfo, MultiSignature};
 use crate::crypto::{AccountId, Hash};
 use parity_scale_codec::Compact;
 use scale_info::{Field, Type, TypeDef, TypeParameter};
+use typenum::{U32, U64};
 
 /// Describes fields for the metadata: `{ name: Type }`, `(Type)`, or nothing.
 #[doc(hidden)]

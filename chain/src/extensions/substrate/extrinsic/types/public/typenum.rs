@@ -1,18 +1,18 @@
 //! Numbers written as types. With them, the metadata says how many bits of a fixed-point number follow its point.
 
-use super::{public::with_parameters, struct_type};
+use super::{super::struct_type, with_parameters};
 use crate::{field_infos, public_types};
 use scale_info::{Type, TypeInfo};
 use std::marker::PhantomData;
 
-pub(super) type U32 = Double<Double<Double<Double<Double<One>>>>>;
-pub(super) type U64 = Double<U32>;
+pub(crate) type U32 = Double<Double<Double<Double<Double<One>>>>>;
+pub(crate) type U64 = Double<U32>;
 
 type One = UInt<UTerm, B1>;
 type Double<U> = UInt<U, B0>;
 
 /// A binary number: the digits of `U`, followed by the digit `B`.
-pub(super) struct UInt<U, B>(PhantomData<(U, B)>);
+pub(crate) struct UInt<U, B>(PhantomData<(U, B)>);
 
 impl<U: TypeInfo + 'static, B: TypeInfo + 'static> TypeInfo for UInt<U, B> {
     type Identity = Self;
