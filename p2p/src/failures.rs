@@ -7,7 +7,6 @@
 //! 4. A refused peer that this node does not dial appears only in the log, once per reason.
 
 use crate::{
-    Address,
     address::node_id,
     config::{DIAL_TARGETS, LOGGED_REFUSALS, REPORT_AFTER},
     dial_error::Cause,
@@ -196,6 +195,7 @@ fn matters(target: &Dialed, authorities: &HashSet<PeerId>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Address;
 
     fn target(port: u16, peer: PeerId, is_learned: bool) -> Dialed {
         Dialed { address: Address::of_host("127.0.0.1", port), peer: Some(peer), is_learned }
