@@ -188,7 +188,7 @@ def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taone
 def test_a_state_file_says_where_its_history_begins(taonet: Taonet, tmp_path: Path) -> None:
     # The limits in bytes shrink with this setting, so the first epochs are soon deleted.
     net = start(taonet, ("history = 1000", "history = 1"))
-    net.blocks(1_200, wait=False)
+    net.blocks(3_000, wait=False)
 
     saved = taonet_says(net, f"save {tmp_path / 'cut.taonet'}")
     assert saved.returncode == 0 and "complete only from block" in " ".join(saved.stderr.split())
