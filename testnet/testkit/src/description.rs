@@ -66,22 +66,15 @@ impl OwnNeurons {
         })
     }
 
-    /// Calls `start`, unless the programs and the test's miners would wait for each other.
-    pub(crate) fn start_nodes<T>(
-        &self,
-        start: impl FnOnce() -> Result<T, HarnessError>,
-    ) -> Result<T, HarnessError> {
-        let Some(name) = &self.early_validator else { return start() };
-        let advice = format!(
-            "{name} runs a command, and the test's miners start only after it has set weights. Remove the command, \
-             or run all neurons as programs, with `taonet up --setup` or `taonet localnet`"
-        );
+    /// Adds a likely cause to the error of a start on real nodes. Such a validator cannot be refused beforehand,
+    /// because it may be one that asks nobody.
+    pub(crate) fn explain_failed_start(&self, error: HarnessError) -> HarnessError {
+        let Some(name) = &self.early_validator else { return error };
 
-        // Beside a validator of the test, the program may be one that asks nobody, such as a cheat.
-        if self.validators.is_empty() {
-            return Err(HarnessError::Backend(advice));
-        }
-        start().map_err(|error| HarnessError::Backend(format!("{error}\nnote: {advice}")))
+        HarnessError::Backend(format!(
+            "{error}\nnote: {name} runs a command, and the test's miners start only after it has set weights. If it \
+             needs them, run all neurons as programs, with `taonet up --setup` or `taonet localnet`"
+        ))
     }
 }
 

@@ -76,8 +76,9 @@ impl Testnet {
         let axons = Axons::new(backend == Backend::Sim);
         let runtime = Runtime::new("miners", log::to_output("miners"))?;
 
-        let start_nodes =
-            |program: PathBuf, setup| own.start_nodes(|| Nodes::start(program, setup, folder.path()));
+        let start_nodes = |program: PathBuf, setup| {
+            Nodes::start(program, setup, folder.path()).map_err(|error| own.explain_failed_start(error))
+        };
         let ledger: Box<dyn Ledger> = match backend {
             Backend::Sim => Box::new(SimLedger::new(network.build()?)),
             Backend::Nodes => Box::new(start_nodes("taonet".into(), network.setup()?)?),

@@ -1,7 +1,7 @@
 //! How a test runs its neurons: a full subnet, timeouts, restarts, logs, and what is left after a failure.
 
 use super::{assert_shares, network, nodes, on_both_backends};
-use crate::home::until;
+use crate::home::{TAONET, until};
 use rustix::process::{Signal, getpid, kill_process};
 use std::{
     env, fs,
@@ -337,14 +337,27 @@ fn with_command(network: Builder, command: &str) -> Result<Builder> {
 #[test]
 fn what_cannot_run_is_refused_before_a_node_starts() -> Result<()> {
     for backend in [Backend::Sim, Backend::NodesOf("no-such-taonet".into())] {
-        for (network, says) in [
-            (network("clams").miner("ann", "one"), "unknown name `claims`; there are the subnets clams"),
-            (with_command(network("claims").miner("ann", "one"), "./validator")?, "judge runs a command"),
-        ] {
-            let error = Testnet::start(backend.clone(), claims(), network).expect_err(says);
-            assert!(error.to_string().contains(says), "{error}");
-        }
+        let error =
+            Testnet::start(backend, claims(), network("clams").miner("ann", "one")).expect_err("a typo");
+        assert!(error.to_string().contains("unknown name `claims`; there are the subnets clams"), "{error}");
     }
+
+    let network = with_command(network("claims").miner("ann", "one"), "./validator")?;
+    let error = Testnet::start(Backend::Sim, claims(), network).expect_err("a command");
+    assert!(error.to_string().contains("judge runs a command"), "{error}");
+    Ok(())
+}
+
+#[test]
+fn the_only_validator_may_be_a_program_that_asks_nobody() -> Result<()> {
+    // The program sets its weights only once, and a slow start must not make it inactive.
+    let network = network("claims").param("activity_cutoff_factor", 50_000);
+    let command = format!("'{TAONET}' weights set -u 1 -k judge --uids 2 --weights 1");
+    let network = with_command(network.miner("ann", "one").miner("ben", "one"), &command)?;
+
+    let mut net = Testnet::start(nodes(), claims(), network)?;
+    net.run_epochs(1)?;
+    assert_shares(&net, &[("ann", 0.0), ("ben", 1.0)]);
     Ok(())
 }
 
