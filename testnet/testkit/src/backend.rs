@@ -38,8 +38,14 @@ pub(crate) enum Fault<'a> {
 pub(crate) trait Ledger: Send {
     fn view(&self) -> View<'_>;
 
-    /// Starts a neuron with a connection to this chain, and waits until it has handled the last block.
+    /// Starts a neuron with a connection to this chain, and waits until it has handled the last block. If the
+    /// network is still starting, [`Ledger::finish_start`] waits instead.
     fn start(&mut self, neuron: &mut Neuron) -> Result<(), HarnessError>;
+
+    /// Waits until the network is ready, unless it is already.
+    fn finish_start(&mut self, _miners: &mut [Neuron]) -> Result<(), HarnessError> {
+        Ok(())
+    }
 
     /// Makes a block, and waits until the neurons have handled it.
     fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError>;

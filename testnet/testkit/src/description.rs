@@ -15,8 +15,8 @@ pub(crate) struct OwnNeurons {
     pub(crate) miners: Vec<(String, MinerPolicy)>,
     pub(crate) validators: Vec<(String, Policy)>,
     pub(crate) timeout: Duration,
-    /// A validator that is a program, and finds no miner while the nodes start.
-    early_validator: Option<String>,
+    /// Whether a validator is a program, which may need these miners for its first weights.
+    pub(crate) miners_start_early: bool,
 }
 
 impl OwnNeurons {
@@ -53,28 +53,10 @@ impl OwnNeurons {
             validators.push((validator.name.clone(), policy));
         }
 
-        let has_only_own_miners =
-            !miners.is_empty() && !subnet.miners.iter().any(|miner| is_program(&miner.command));
-        let program = subnet.validators.iter().find(|validator| is_program(&validator.command));
-        let early_validator = program.filter(|_| has_only_own_miners).map(|validator| validator.name.clone());
-
-        Ok(OwnNeurons {
-            miners,
-            validators,
-            timeout: Duration::from_millis(subnet.timeout_ms),
-            early_validator,
-        })
-    }
-
-    /// Adds a likely cause to the error of a start on real nodes. Such a validator cannot be refused beforehand,
-    /// because it may be one that asks nobody.
-    pub(crate) fn explain_failed_start(&self, error: HarnessError) -> HarnessError {
-        let Some(name) = &self.early_validator else { return error };
-
-        HarnessError::Backend(format!(
-            "{error}\nnote: {name} runs a command, and the test's miners start only after it has set weights. If it \
-             needs them, run all neurons as programs, with `taonet up --setup` or `taonet localnet`"
-        ))
+        let miners_start_early =
+            !miners.is_empty() && subnet.validators.iter().any(|validator| is_program(&validator.command));
+        let timeout = Duration::from_millis(subnet.timeout_ms);
+        Ok(OwnNeurons { miners, validators, timeout, miners_start_early })
     }
 }
 

@@ -138,18 +138,23 @@ impl Neuron {
         }
     }
 
+    /// Passes on the error or the panic of a neuron that has ended.
+    pub(crate) fn check(&mut self) -> Result<(), HarnessError> {
+        let Some(ended) = self.running.take_if(|running| running.thread.is_finished()) else { return Ok(()) };
+
+        let result = ended.thread.join().unwrap_or_else(|reason| panic::resume_unwind(reason));
+        result.map_err(|error| HarnessError::Backend(format!("{}: {error}", self.name)))
+    }
+
     /// Waits until the neuron has seen this block, and can do nothing more before the next. If it has panicked, so does
     /// the test.
     pub(crate) fn wait_until_idle(&mut self, height: u64) -> Result<(), HarnessError> {
         let began = Instant::now();
-        let name = &self.name;
 
         while self.running.as_ref().is_some_and(|running| !running.is_idle(height)) {
-            if let Some(ended) = self.running.take_if(|running| running.thread.is_finished()) {
-                let result = ended.thread.join().unwrap_or_else(|reason| panic::resume_unwind(reason));
-                return result.map_err(|error| HarnessError::Backend(format!("{name}: {error}")));
-            }
+            self.check()?;
             if began.elapsed() > WORK_TIME {
+                let name = &self.name;
                 return Err(HarnessError::Backend(format!(
                     "{name} has worked on block {height} for {WORK_TIME:?}; its code must not wait for a later block"
                 )));

@@ -16,6 +16,7 @@ use futures::{
 use std::{
     path::{Path, PathBuf},
     sync::Arc,
+    thread,
     time::Duration,
 };
 use taonet_chain::{AccountId, Call, Hash, Sr25519Keypair, state::MemoryState};
@@ -33,7 +34,7 @@ use taonet_simulator::{
     },
 };
 use tokio::time::timeout;
-use up::{NodeAddress, Up};
+use up::{NodeAddress, POLL_INTERVAL, Up};
 
 /// The least time between two blocks, unless the description sets one.
 const SLOT_MS: u64 = 20;
@@ -54,6 +55,8 @@ pub(crate) struct Nodes {
     up: Up,
     nodes: Vec<Node>,
     names: RemoteChain,
+    /// Until this is set, blocks may come by the clock, and `height` and `state` have not been read.
+    is_ready: bool,
     is_partitioned: bool,
     /// A node that has the last block.
     source: Client,
@@ -63,10 +66,12 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
+    /// If `early`, this returns as soon as the nodes answer, and [`Ledger::finish_start`] must follow.
     pub(crate) fn start(
         program: PathBuf,
         mut setup: NetworkSpec,
         folder: &Path,
+        early: bool,
     ) -> Result<Nodes, HarnessError> {
         setup.network.slot_ms.get_or_insert(SLOT_MS);
         let file = network_file::text(&setup)?;
@@ -75,26 +80,26 @@ impl Nodes {
 
         let mut up = Up::start(program, folder, &file).map_err(HarnessError::backend)?;
         let mut nodes = Vec::new();
-        for NodeAddress { name, rpc } in up.nodes().map_err(HarnessError::backend)? {
-            let client = requests.run(Access::default().connect(&rpc)).map_err(failure)?;
+        for NodeAddress { name, rpc } in up.nodes(early).map_err(HarnessError::backend)? {
+            // If the start fails now, a refused connection must not hide the reason.
+            let client = requests.run(async { Access::default().lazy(&rpc) }).map_err(failure)?;
             nodes.push(Node { name, client, is_running: true });
         }
 
         let source = nodes.first().ok_or(HarnessError::Authorities(0))?.client.clone();
-        let height = requests.run(source.status()).map_err(failure)?.height;
         let mut started = Nodes {
             up,
             nodes,
             names,
+            is_ready: false,
             is_partitioned: false,
             source,
-            height,
+            height: 0,
             state: MemoryState::default(),
             requests,
         };
-        started.read_state()?;
-        for early in 0..=height {
-            started.send_due_calls(early)?;
+        if !early {
+            started.finish_start(&mut [])?;
         }
         Ok(started)
     }
@@ -182,7 +187,29 @@ impl Ledger for Nodes {
 
         let waiting_calls = Arc::clone(&chain.waiting_calls);
         neuron.start(chain, waiting_calls)?;
+        if !self.is_ready {
+            return Ok(());
+        }
         neuron.wait_until_idle(if self.is_partitioned { 0 } else { self.height })
+    }
+
+    fn finish_start(&mut self, miners: &mut [Neuron]) -> Result<(), HarnessError> {
+        if self.is_ready {
+            return Ok(());
+        }
+
+        while self.up.ready_nodes().map_err(HarnessError::backend)?.is_none() {
+            miners.iter_mut().try_for_each(Neuron::check)?;
+            thread::sleep(POLL_INTERVAL);
+        }
+        self.is_ready = true;
+
+        self.height = self.requests.run(self.source.status()).map_err(failure)?.height;
+        self.read_state()?;
+        for height in 0..=self.height {
+            self.send_due_calls(height)?;
+        }
+        miners.iter_mut().try_for_each(|miner| miner.wait_until_idle(self.height))
     }
 
     fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError> {

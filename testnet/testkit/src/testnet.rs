@@ -68,17 +68,16 @@ impl Testnet {
     /// Starts `network`. The neurons of the subnet that has the name of `subnet` run its code, unless they have a
     /// command. A miner's policy begins with its method, as in `exact+offline:0..100`.
     ///
-    /// Only real nodes run commands, and blocks do not wait for them. The test's own neurons start last, so a validator
-    /// with a command must be able to set its first weights without them.
+    /// Only real nodes run commands, and blocks do not wait for them. This returns once each validator with a command
+    /// has set weights. The test's miners start meanwhile, and its validators afterwards.
     pub fn start(backend: Backend, subnet: Subnet, mut network: Builder) -> Result<Testnet, HarnessError> {
         let folder = TempDir::new().map_err(HarnessError::backend)?;
         let own = OwnNeurons::take(network.setup_mut(), subnet.name())?;
         let axons = Axons::new(backend == Backend::Sim);
         let runtime = Runtime::new("miners", log::to_output("miners"))?;
 
-        let start_nodes = |program: PathBuf, setup| {
-            Nodes::start(program, setup, folder.path()).map_err(|error| own.explain_failed_start(error))
-        };
+        let start_nodes =
+            |program: PathBuf, setup| Nodes::start(program, setup, folder.path(), own.miners_start_early);
         let ledger: Box<dyn Ledger> = match backend {
             Backend::Sim => Box::new(SimLedger::new(network.build()?)),
             Backend::Nodes => Box::new(start_nodes("taonet".into(), network.setup()?)?),
@@ -90,6 +89,8 @@ impl Testnet {
         for (name, policy) in own.miners {
             net.start_miner(&name, policy)?;
         }
+        net.ledger.finish_start(&mut net.neurons)?;
+
         for (name, policy) in own.validators {
             let state = net.folder.path().join(format!("{name}.json"));
             net.start_neuron(&name, Role::Validator { policy, timeout: own.timeout, state })?;

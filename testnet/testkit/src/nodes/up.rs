@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The user's variables that reach the network, because its errors recommend them.
 const PASSED_ON: [&str; 3] = ["TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT"];
@@ -76,23 +76,45 @@ impl Up {
         Ok(Up { program, folder: folder.into(), process, _janitor: janitor })
     }
 
-    /// Waits until the nodes run. The command has time limits of its own.
-    pub(super) fn nodes(&mut self) -> io::Result<Vec<NodeAddress>> {
+    /// Waits until the network is ready or, if `early`, until its nodes answer. The command has time limits of its own.
+    pub(super) fn nodes(&mut self, early: bool) -> io::Result<Vec<NodeAddress>> {
         loop {
-            let has_ended = self.process.try_wait()?.is_some();
-            let printed = fs::read_to_string(self.folder.join("stdout"))?;
-            if has_ended {
-                let errors = fs::read_to_string(self.folder.join("stderr"))?;
-                let reason = in_words(&printed).unwrap_or(printed) + &errors;
-                return Err(io::Error::other(format!("the nodes did not start: {}", reason.trim_end())));
+            if let Some(nodes) = self.ready_nodes()? {
+                return Ok(nodes);
             }
-
-            let first_line = printed.lines().next().and_then(|line| line.parse::<serde_json::Value>().ok());
-            if let Some(nodes) = first_line.as_ref().and_then(|started| started["network"].get("nodes")) {
-                return Ok(Vec::deserialize(nodes)?);
+            if early && let Some(nodes) = self.answering_nodes() {
+                return Ok(nodes);
             }
             thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    /// The nodes, once all programs are ready and the blocks have paused. Fails if the command has ended.
+    pub(super) fn ready_nodes(&mut self) -> io::Result<Option<Vec<NodeAddress>>> {
+        let has_ended = self.process.try_wait()?.is_some();
+        let printed = fs::read_to_string(self.folder.join("stdout"))?;
+        if has_ended {
+            let errors = fs::read_to_string(self.folder.join("stderr"))?;
+            let reason = in_words(&printed).unwrap_or(printed) + &errors;
+            return Err(io::Error::other(format!("the nodes did not start: {}", reason.trim_end())));
+        }
+
+        let first_line = printed.lines().next().and_then(|line| line.parse::<serde_json::Value>().ok());
+        let nodes = first_line.as_ref().and_then(|started| started["network"].get("nodes"));
+        Ok(nodes.map(Vec::<NodeAddress>::deserialize).transpose()?)
+    }
+
+    /// The nodes, once each has a block.
+    fn answering_nodes(&self) -> Option<Vec<NodeAddress>> {
+        // The exit code does not matter, because a network that is starting need not be healthy.
+        let output = command(&self.program, &self.folder).args(["status", "--json"]).output().ok()?;
+        let status: serde_json::Value = serde_json::from_slice(&output.stdout).ok()?;
+
+        let nodes = status["nodes"].as_array()?;
+        if nodes.is_empty() || nodes.iter().any(|node| node["height"].as_u64().unwrap_or(0) == 0) {
+            return None;
+        }
+        Vec::deserialize(&status["nodes"]).ok()
     }
 
     /// Runs another command, and returns what it prints.

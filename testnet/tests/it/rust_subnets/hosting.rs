@@ -362,6 +362,19 @@ fn the_only_validator_may_be_a_program_that_asks_nobody() -> Result<()> {
 }
 
 #[test]
+fn a_validator_program_may_wait_for_a_miner_of_the_test() -> Result<()> {
+    let network = network("claims").param("activity_cutoff_factor", 50_000);
+    let command =
+        format!("'{TAONET}' wait axon ben && '{TAONET}' weights set -u 1 -k judge --uids 2 --weights 1");
+    let network = with_command(network.miner("ann", "one").miner("ben", "one"), &command)?;
+
+    let mut net = Testnet::start(nodes(), claims(), network)?;
+    net.run_epochs(1)?;
+    assert_shares(&net, &[("ann", 0.0), ("ben", 1.0)]);
+    Ok(())
+}
+
+#[test]
 fn a_program_that_fails_is_reported_in_words_and_keeps_its_log() -> Result<()> {
     let test = "a_program_that_fails_is_reported_in_words_and_keeps_its_log";
     if env::var_os(CHILD).is_none() {
@@ -376,6 +389,5 @@ fn a_program_that_fails_is_reported_in_words_and_keeps_its_log() -> Result<()> {
     let error = Testnet::start(nodes(), claims(), network).expect_err("a crash").to_string();
 
     assert!(error.contains("NO MODEL") && !error.contains("{\""), "{error}");
-    assert!(error.contains("the test's miners start only after"), "{error}");
     Ok(())
 }
