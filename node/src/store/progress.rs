@@ -36,6 +36,11 @@ impl ProgressNote {
         note.filter(|note| note.pid == pid).unwrap_or_default()
     }
 
+    /// The time since the last report about the database in `dir`; `None` if there is none.
+    pub fn age(dir: &Path) -> Option<Duration> {
+        fs::metadata(file(dir)).ok()?.modified().ok()?.elapsed().ok()
+    }
+
     /// Removes the note of the database in `dir`, if there is one.
     pub fn remove(dir: &Path) {
         let _ = fs::remove_file(file(dir));

@@ -5,6 +5,7 @@
 
 use crate::screen::wrapping::print_stderr;
 use std::{
+    fs,
     path::Path,
     sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
@@ -21,8 +22,8 @@ pub(crate) fn show_steps(is_on: bool) {
     SHOWS_STEPS.store(is_on, Ordering::Relaxed);
 }
 
-/// Waits for the `answer` of the node with this name, database and process. Returns `None` if the node has neither
-/// answered nor advanced for as long as `patience`.
+/// Waits for the `answer` of the node with this name, database and process. Returns `None` if the node has not
+/// answered, and no node of its network has advanced, for as long as `patience`.
 pub(super) async fn wait<T>(
     name: &str,
     database: &Path,
@@ -52,9 +53,22 @@ pub(super) async fn wait<T>(
             return Some(answer);
         }
         if watch.advanced.elapsed() > patience {
-            return None;
+            if !has_any_node_reported(database, patience) {
+                return None;
+            }
+            watch.advanced = Instant::now();
         }
     }
+}
+
+/// Whether any node of this database's network has reported progress `within` this time. Databases of the first release
+/// are migrated one after another, and a node has nothing to report until its turn comes.
+fn has_any_node_reported(database: &Path, within: Duration) -> bool {
+    // The layout is `<network>/<node>/<database>`.
+    let Some((network, name)) = database.ancestors().nth(2).zip(database.file_name()) else { return false };
+    let Ok(nodes) = fs::read_dir(network) else { return false };
+
+    nodes.flatten().filter_map(|node| ProgressNote::age(&node.path().join(name))).any(|age| age < within)
 }
 
 struct Watch<'a> {
@@ -111,10 +125,24 @@ mod tests {
         assert_eq!(watch.advanced, minute(3));
     }
 
+    #[test]
+    fn a_recent_report_of_another_node_counts_as_progress() {
+        let network = tempfile::tempdir().expect("a folder");
+        let waiting = network.path().join("n0/db");
+        let hour = Duration::from_secs(3_600);
+        fs::create_dir(network.path().join("n1")).expect("created");
+        assert!(!has_any_node_reported(&waiting, hour));
+
+        let note = fs::File::create(network.path().join("n1/db.progress")).expect("created");
+        note.set_modified(std::time::SystemTime::now() - hour).expect("set");
+        assert!(has_any_node_reported(&waiting, hour * 2));
+        assert!(!has_any_node_reported(&waiting, hour / 2));
+    }
+
     #[tokio::test]
     async fn a_node_that_reports_nothing_is_given_up() {
         let folder = tempfile::tempdir().expect("a folder");
         let never = std::future::pending::<()>();
-        assert_eq!(wait("n0", &folder.path().join("db"), None, Duration::ZERO, never).await, None);
+        assert_eq!(wait("n0", &folder.path().join("n0/db"), None, Duration::ZERO, never).await, None);
     }
 }
