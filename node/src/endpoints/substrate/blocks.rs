@@ -173,11 +173,16 @@ pub(super) fn with_state<T>(
             return None;
         }
 
+        // Today's rules may be unable to execute a block of the first release. It then has its stored events.
+        let is_migrated = view.migrated_at().is_ok_and(|last| last >= Some(height));
         let fail = |error: ApiError| failure.set(Some(error));
         let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
         let before = state_at(view, height.checked_sub(1)?).map_err(fail).ok()?;
 
-        let movements = replay(context.network(), &before, &committed.block).map_err(fail).ok()?;
+        let movements = match replay(context.network(), &before, &committed.block) {
+            Err(_) if is_migrated => return None,
+            replayed => replayed.map_err(fail).ok()?,
+        };
         runtime.events(at, &before, &movements)
     };
 
