@@ -3,7 +3,7 @@
 //! Nodes differ in that: one that has caught up from a snapshot has no earlier block, and only some may be archives.
 
 use super::record::{NetworkRecord, NodeRecord};
-use crate::network::node::NodeState;
+use crate::network::{health::node_requests::in_order, node::NodeState};
 use std::{fs, time::Duration};
 use taonet_chain::Genesis;
 use taonet_node::{client::history::Bounds, store::bounds_of};
@@ -45,9 +45,12 @@ pub(super) async fn longest_history<'a>(usual: &'a NodeRecord, nodes: &[&'a Node
     }
     let Some(own) = usual.history_bounds().await.filter(|own| !own.is_whole()) else { return usual };
 
+    let ask = |node: NodeRecord| async move { node.history_bounds().await };
+    let answers = in_order(Vec::from_iter(others.iter().copied().cloned().map(ask))).await;
+
     let mut longer = Vec::new();
-    for node in others {
-        let Some(bounds) = node.history_bounds().await else { continue };
+    for (node, bounds) in others.into_iter().zip(answers) {
+        let Some(bounds) = bounds else { continue };
         if bounds.branch == own.branch && rank(&bounds) < rank(&own) {
             longer.push((node, bounds));
         }
