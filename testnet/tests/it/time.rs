@@ -345,7 +345,7 @@ fn a_network_without_neurons_pauses_at_the_same_block_however_long_its_start_tak
 
 #[test]
 #[ignore = "must run alone"]
-fn alone_a_large_network_connects_before_it_votes_and_then_goes_on() {
+fn alone_a_large_network_starts_fully_connected_and_goes_on() {
     // The start mines its second block only with the shorter slot.
     for slot in ["1s", "2s"] {
         let home = Home::new();
