@@ -436,9 +436,8 @@ call_errors! {
     821 NewColdKeyIsHotkey InvalidArgument "The new coldkey is a hotkey."
         "Choose an unused coldkey, or let the new coldkey sign `taonet tx accept-coldkey-swap`.";
     822 ColdkeySwapAnnounced NotAuthorized
-        "The coldkey is about to be swapped: it can do nothing else, and nobody can give it stake."
-        "Make the swap, take the announcement back, or dispute it if it is not yours. Unlike taonet, subtensor would \
-         accept incoming stake, and a shielded call before the swap is due.";
+        "The coldkey is about to be swapped, so it can do nothing else. Under older rules, it cannot receive stake."
+        "Make the swap, take the announcement back, or dispute it if it is not yours.";
     823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
         "Ask governance to reset or swap the coldkey.";
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."

@@ -207,7 +207,7 @@ params! {
         "The fee of a trade in the subnet's pool.";
     33 max_registrations_per_block u16 = 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
         as "MaxRegistrationsPerBlock"
-        "The limit of registrations per block, on root and on subnets whose registration_rule is interval.";
+        "The limit of registrations per block: on root, by proof of work, and where registration_rule is interval.";
     34 target_registrations u16 = 2, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
         as "TargetRegistrationsPerInterval" emits "RegistrationPerIntervalSet"
         "The target of registrations per interval; the limit is triple that. Used by root and by the interval rule.";
