@@ -17,7 +17,7 @@ use std::{
     fmt::Display,
     sync::{Arc, Mutex, OnceLock},
 };
-use taonet_chain::{AccountId, Body, Call, Code, Genesis, Transaction};
+use taonet_chain::{AccountId, Body, Call, Code, Genesis, Hash, Transaction};
 use taonet_consensus::{
     Committed,
     mempool::{Cause, MAX_DROPPED},
@@ -161,6 +161,16 @@ impl Refusals {
         for (transaction, error) in failed.take(SHOWN_OF_BLOCK) {
             log(&format!("failed in block {}", block.header.height), &transaction.body, &error.into());
         }
+    }
+
+    /// The call error for which this transaction was dropped, if its call is free.
+    pub(crate) fn of_dropped_free_call(&self, id: &Hash) -> Option<ApiError> {
+        let kept = locked(&self.kept);
+        let mut invalid = kept.entries.iter().filter(|entry| entry.is_dropped && entry.error.number != 0);
+
+        let found =
+            invalid.rfind(|entry| entry.transaction.body.call.is_free() && entry.transaction.id() == *id);
+        found.map(|entry| entry.error.clone())
     }
 
     /// The block from which the list is complete, and the entries whose transactions are wanted, oldest first.

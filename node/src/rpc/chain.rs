@@ -25,7 +25,7 @@ use crate::{
 };
 use std::sync::Arc;
 use taonet_chain::{
-    Code,
+    Code, Hash,
     ledger::{authorities, params},
 };
 use tokio::sync::oneshot;
@@ -202,7 +202,8 @@ grpc_service! {
 }
 
 impl Service {
-    /// Waits until a transaction is executed. Fails if the chain reaches the height `until` without executing it.
+    /// Waits until a transaction is executed. Fails if the chain reaches the height `until` without executing it, or if
+    /// it is a free call that has become invalid.
     async fn wait_for_transaction(
         &self,
         id: &str,
@@ -213,10 +214,16 @@ impl Service {
         let mut progress = blocks::BranchWatcher::of(&self.context);
 
         loop {
+            // This comes first, because a transaction also leaves the mempool when a block takes it.
+            let dropped = self.why_dropped(id).await?;
+
             let read = move |view: &View<'_>| Ok((blocks::transaction(view, &id)?, view.head()?.height));
             match progress.checked(self.reader.read_for_stream(read).await)? {
                 (Some(transaction), _) => return Ok(transaction),
                 (None, height) if height < until => {
+                    if let Some(error) = dropped {
+                        return Err(error);
+                    }
                     progress.reached(height.saturating_add(1)).await?;
                 }
                 (None, _) => {
@@ -226,6 +233,15 @@ impl Service {
                 }
             }
         }
+    }
+
+    /// Why this node has dropped a free call, unless it was submitted again. Its sender can then replace it at once.
+    /// That would be unsafe for a payment, which another node may still hold.
+    async fn why_dropped(&self, id: Hash) -> Result<Option<ApiError>, ApiError> {
+        let Some(error) = self.context.refusals.of_dropped_free_call(&id) else { return Ok(None) };
+
+        let is_back = self.context.read_replica(move |replica| replica.mempool().contains(&id)).await?;
+        Ok((!is_back).then_some(error))
     }
 }
 

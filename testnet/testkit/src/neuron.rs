@@ -56,7 +56,7 @@ struct Running {
 /// An error together with its advice.
 pub(crate) fn failure(error: impl Into<ApiError>) -> HarnessError {
     let error = error.into();
-    HarnessError::Backend(format!("{error}. {}", error.remedy))
+    HarnessError::Backend(format!("{}. {}", error.sentence.trim_end_matches('.'), error.remedy))
 }
 
 impl Neuron {
@@ -119,6 +119,11 @@ impl Neuron {
     /// The last block that the neuron has seen.
     pub(crate) fn height(&self) -> Option<u64> {
         self.running.as_ref()?.activity.borrow().height
+    }
+
+    /// Whether a validator's weights keep failing. One failure is normal after a change of the rules.
+    pub(crate) fn cannot_set_weights(&self) -> bool {
+        self.running.as_ref().is_some_and(|running| running.activity.borrow().failed_weights >= 2)
     }
 
     /// Waits for a validator's work on this block, as long as its miners keep answering.

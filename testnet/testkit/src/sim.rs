@@ -114,10 +114,14 @@ impl SimLedger {
 
         for (name, link) in &mut self.links {
             for (id, reply) in std::mem::take(&mut link.sent) {
-                let Some(result) = id.clone().and_then(|id| self.sim.outcome(name, &id)).transpose() else {
+                if id.as_ref().is_ok_and(|id| self.sim.is_waiting(id)) {
                     link.sent.push((id, reply));
                     continue;
-                };
+                }
+
+                let dropped =
+                    || HarnessError::Backend("the call became invalid before a block took it".into());
+                let result = id.and_then(|id| self.sim.outcome(name, &id)?.ok_or_else(dropped));
                 link.waiting_calls.fetch_sub(1, Ordering::SeqCst);
                 // The neuron may have been killed.
                 let _ = reply.send(result.map(drop));

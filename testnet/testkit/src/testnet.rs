@@ -183,12 +183,19 @@ impl Testnet {
         self.ledger.start(validator)
     }
 
-    /// Fails if any round so far has returned an error or invalid weights, or could not save its state. The chain goes
-    /// on with older weights then, so other assertions may still hold.
+    /// Fails if any round so far has returned an error or invalid weights, or could not save its state. It also fails
+    /// if the chain keeps refusing a validator's weights. The chain goes on with older weights in all these cases, so
+    /// other assertions may still hold.
     pub fn check_rounds(&self) -> Result<(), HarnessError> {
         for neuron in &self.neurons {
             if let Some(failure) = neuron.hosted.first_failure.get() {
                 return Err(HarnessError::Backend(format!("{}: {failure}", neuron.name)));
+            }
+            if neuron.cannot_set_weights() {
+                let name = &neuron.name;
+                return Err(HarnessError::Backend(format!(
+                    "{name} cannot set its weights; its log says why"
+                )));
             }
         }
         Ok(())

@@ -21,6 +21,9 @@ pub struct Activity {
     /// How many of a miner's address and commitment are still being prepared, or wait for a block.
     #[serde(skip)]
     pub publications: usize,
+    /// How many times in a row a validator's weights were not set.
+    #[serde(skip)]
+    pub failed_weights: u64,
 }
 
 impl Activity {

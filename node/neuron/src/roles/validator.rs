@@ -360,8 +360,10 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
                 self.doing.is_setting_weights = false;
                 self.step(ValidatorEvent::WeightsSettled { accepted });
                 if accepted {
+                    self.doing.failed_weights = 0;
                     self.log_scores();
                 } else {
+                    self.doing.failed_weights += 1;
                     self.rules = None;
                 }
             }
@@ -479,6 +481,9 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             };
 
             let weights = own.run(round.clone()).await;
+            if let Ok(Some(weights)) = &weights {
+                round.warn_of_lost_weights(weights);
+            }
             JobResult::OwnRound { weights, errors: round.take_errors() }
         }
         .boxed_local()
@@ -511,14 +516,16 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     /// Logs the score of each miner with its reason, to explain the weights.
     fn log_scores(&self) {
         let rounds = self.role.rounds();
-        tracing::info!("weights set at block {} after {rounds} rounds", self.subnet.height);
+        tracing::info!("weights set at block {} after round {rounds}", self.subnet.height);
+
+        let label = if self.own.is_some() { "weight" } else { "mean score" };
         for (uid, rating) in self.role.ratings().iter() {
             let method = self.notes.method(uid);
             let score = rating.score();
             let why = self.notes.error(uid).unwrap_or(&rating.last.why);
             let miner = self.subnet.neurons.iter().find(|neuron| neuron.uid == uid);
             let name = miner.map(|miner| name(&miner.hotkey)).unwrap_or_default();
-            tracing::info!("  uid {uid:>4}  {name:<10}  {method:<10}  mean score {score}  last: {why}");
+            tracing::info!("  uid {uid:>4}  {name:<10}  {method:<10}  {label} {score}  last: {why}");
         }
     }
 }

@@ -172,6 +172,7 @@ impl Cluster {
             let receipts = self.history.get(height).map_or(&[][..], |record| &record.receipts);
             self.participants.settle(height, receipts, acts);
         }
+        self.participants.give_up(|actor, id| acts(actor) && !replica.mempool().contains(id));
         self.seen[node] = height;
 
         let view = BlockView { genesis: self.directory.id, height, block: replica.head().id, state };

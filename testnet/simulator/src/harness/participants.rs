@@ -285,6 +285,14 @@ impl Participants {
         }
     }
 
+    /// Tells participants about their transactions that were dropped, so that they do not wait until these expire.
+    pub(super) fn give_up(&mut self, is_dropped: impl Fn(Actor, &Hash) -> bool) {
+        let dropped = Vec::from_iter(self.awaited.extract_if(.., |id, (actor, _)| is_dropped(*actor, id)));
+        for (_, (actor, _)) in dropped {
+            self.settled(actor, false);
+        }
+    }
+
     /// Stops or restarts the neurons with this name. A stopped neuron acts like one without a program.
     pub(super) fn set_stopped(&mut self, setup: &NetworkSpec, name: &str, is_stopped: bool) {
         for (neurons, (_, subnet)) in self.subnets.iter_mut().zip(setup.numbered()) {

@@ -239,6 +239,12 @@ impl Sim {
         self.now.history.outcome(who, id, self.height())
     }
 
+    /// Whether a call that was sent is still in the mempool.
+    #[doc(hidden)]
+    pub fn is_waiting(&self, id: &Hash) -> bool {
+        self.now.mempool.contains(id)
+    }
+
     /// Sets a parameter of a subnet by governance, in the next block.
     ///
     /// # Errors
@@ -411,6 +417,7 @@ impl SimState {
         let undo = self.chain.commit_for_undo(&block, &mut outcome);
         self.mempool.settle(&block.transactions, height + 1);
         self.participants.settle(height, &outcome.receipts, |_| true);
+        self.participants.give_up(|_, id| !self.mempool.contains(id));
         self.history.add(Record { block, receipts: outcome.receipts, events: outcome.events }, undo);
 
         self.act();

@@ -13,6 +13,8 @@ use taonet_testkit::{
 on_both_backends!(
     stake_decides_between_validators_with_different_code,
     parameters_can_change,
+    weights_that_became_invalid_are_replaced,
+    refused_weights_fail_the_check,
     a_stolen_address_earns_nothing
 );
 
@@ -83,6 +85,73 @@ fn parameters_can_change(backend: Backend) -> Result<()> {
 
     net.run_epochs(2)?;
     assert_shares(&net, &[("ann", 0.5), ("cleo", 0.5)]);
+    Ok(())
+}
+
+fn weights_that_became_invalid_are_replaced(backend: Backend) -> Result<()> {
+    let mut net = Testnet::start(backend, colours(), network())?;
+
+    // The rule changes in the block for which plain weights are waiting.
+    net.run_blocks(17 - net.view().height())?;
+    net.set_param("colours", "commit_reveal_enabled", true)?;
+
+    net.add_miner("cleo", "red")?;
+    net.run_epochs(4)?;
+    assert!(net.log("old")?.contains("weights were not set"), "{}", net.log("old")?);
+    assert_shares(&net, &[("ann", 0.5), ("cleo", 0.5)]);
+    Ok(net.check_rounds()?)
+}
+
+#[test]
+fn a_built_in_validator_replaces_weights_that_became_invalid() -> Result<()> {
+    for height in 10..20 {
+        let mut sim = Sim::builder()
+            .subnet(SubnetSpec::named("tour").tempo(10))
+            .validator("old", 6_000, "honest")
+            .validator("new", 5_000, "honest")
+            .miner("ann", "two-opt")
+            .build()?;
+        sim.run_blocks(height);
+        sim.set_param("tour", "commit_reveal_enabled", true)?;
+        sim.run_blocks(20);
+
+        let mut commits = 0;
+        for _ in 0..10 {
+            sim.run_blocks(1);
+            let events = sim.last_events().iter();
+            commits +=
+                events.filter(|event| matches!(event, Event::TimelockedWeightsCommitted { .. })).count();
+        }
+        assert_eq!(commits, 2, "after a change at block {height}");
+    }
+    Ok(())
+}
+
+fn refused_weights_fail_the_check(backend: Backend) -> Result<()> {
+    let mut net = Testnet::start(backend, colours(), network().param("min_allowed_weights", 3))?;
+    net.run_epochs(2)?;
+    let error = net.check_rounds().expect_err("too few weights").to_string();
+    assert!(error.starts_with("old cannot set its weights"), "{error}");
+
+    net.set_param("colours", "min_allowed_weights", 1)?;
+    net.run_epochs(2)?;
+    Ok(net.check_rounds()?)
+}
+
+#[test]
+fn weights_that_cannot_count_get_a_warning() -> Result<()> {
+    let mistaken = Validator::new(async |round: Round, _: &mut ()| {
+        Ok(Some([(round.validator().hotkey, 1.0), (round.miners()[0].coldkey, 1.0)].into()))
+    });
+
+    let mut net = Testnet::start(Backend::Sim, colours(), network())?;
+    net.set_validator("new", mistaken)?;
+    net.run_epochs(1)?;
+
+    for warning in ["weight for itself does not count", "the coldkey of ann has a weight"] {
+        assert!(net.log("new")?.contains(warning), "{}", net.log("new")?);
+        assert!(!net.log("old")?.contains(warning));
+    }
     Ok(())
 }
 

@@ -1,10 +1,10 @@
 //! What a validator sees in a round, and how it asks miners.
 
-use super::{Coldkey, Hotkey};
+use super::{Coldkey, Hotkey, Weights};
 use crate::{
     api_error::escaped,
     roles::{
-        chain::{Standing, Subnet},
+        chain::{Standing, Subnet, name},
         json_text::JsonText,
         protocol::{NoResponse, Question},
         query::{MAX_ERROR, Permits, Query},
@@ -198,6 +198,7 @@ impl Round {
     }
 
     /// The neuron of the subnet's owner, if it has one. Give it weight to burn that share of the miners' emissions.
+    /// In a test, the builder's `owned_by` makes a neuron the owner.
     pub fn owner(&self) -> Option<&Neuron> {
         self.0.owner.as_ref()
     }
@@ -253,6 +254,25 @@ impl Round {
                 Err(AskError::TooLarge(query.max_bytes))
             }
             Err(NoResponse::Other(reason)) => Err(failed(reason)),
+        }
+    }
+
+    /// Names the weights that cannot count. Those of unknown hotkeys are no mistake, because miners leave.
+    pub(crate) fn warn_of_lost_weights(&self, weights: &Weights) {
+        let Inner { validator, owner, miners, .. } = &*self.0;
+        let has_weight = |key: &Hotkey| weights.get(key).is_some_and(|weight| *weight > 0.0);
+
+        if has_weight(&validator.hotkey) && owner.as_ref() != Some(validator) {
+            tracing::warn!(
+                "the validator's weight for itself does not count, because it is not the subnet's owner"
+            );
+        }
+
+        let mut neurons = miners.iter().chain(owner);
+        if let Some(neuron) =
+            neurons.find(|neuron| has_weight(&neuron.coldkey) && !has_weight(&neuron.hotkey))
+        {
+            tracing::warn!("the coldkey of {} has a weight; give it to the hotkey", name(&neuron.hotkey));
         }
     }
 
