@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import math
 import os
+import sys
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
@@ -31,6 +32,14 @@ T = TypeVar("T")
 
 # The timeout of `until` in seconds, if the test names none.
 UNTIL_SECONDS = 120
+
+
+def warn_user(message: str) -> None:
+    """Warns at the line that has called into this package, however deep the calls within it go."""
+    frame, level = sys._getframe(), 1
+    while frame.f_back and frame.f_globals.get("__name__", "").startswith("taonet."):
+        frame, level = frame.f_back, level + 1
+    warnings.warn(message, stacklevel=level)
 
 
 def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
@@ -389,7 +398,7 @@ class AnyNetwork(ABC):
             return False
 
         if warning := self._pipe.ask("get.state.own_weight_warning", netuid=netuid, uid=own_uid):
-            warnings.warn(warning, stacklevel=3)
+            warn_user(warning)
         return bool(warning)
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:

@@ -18,6 +18,7 @@ def test_a_sim_warns_once_of_a_dropped_burn(taonet):
     with pytest.warns(UserWarning, match='judge gives weight to its own UID 0.*name = "owner"') as caught:
         sim.epochs(3)
     assert (len(caught), sim["ann"].incentive) == (1, 1)
+    assert caught[0].filename == __file__
 
 
 @pytest.mark.filterwarnings("error")
@@ -44,8 +45,10 @@ def net(request, taonet_module):
 
 
 def test_weights_from_a_test_warn_too(net):
-    with pytest.warns(UserWarning, match="judge gives weight to its own UID 1, and the chain drops that weight$"):
+    expected = "judge gives weight to its own UID 1, and the chain drops that weight$"
+    with pytest.warns(UserWarning, match=expected) as caught:
         net.set_weights("judge", {"judge": 1, "good": 1}, 77)
+    assert caught[0].filename == __file__
 
 
 @pytest.mark.parametrize("commit_reveal", [False, True])
