@@ -66,9 +66,9 @@ impl View<'_> {
         Ok(self.kept()?.old_blocks_from)
     }
 
-    /// The newest block that may have been deleted; `None` if the node has all blocks after the height `genesis`.
-    pub(crate) fn last_deleted(&self, genesis: u64) -> Result<Option<u64>, Error> {
-        Ok(self.kept()?.blocks_from.checked_sub(1).filter(|last| *last > genesis))
+    /// Whether the block at this height is so old that it is only kept if it is not empty.
+    pub(crate) fn may_be_deleted(&self, height: u64) -> Result<bool, Error> {
+        Ok(height < self.kept()?.blocks_from)
     }
 
     fn key_from(&self, column: Column, from: &[u8]) -> Result<Option<Vec<u8>>, Error> {

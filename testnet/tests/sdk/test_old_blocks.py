@@ -45,8 +45,13 @@ def test_every_kept_epoch_can_be_read_although_its_parent_is_deleted(start):
         network.taonet("dev warp --epochs 1 -u 1")
         block = network.taonet("query metagraph 1")["subnet"]["last_epoch_block"]
         while_new[block] = read(block)
+    network.taonet("dev mine 3")
+    with_transaction = network.taonet("tx transfer --to //Dave --amount 1 --key //Alice")["height"]
     network.taonet("dev mine 300")
 
     assert {block: read(block) for block in while_new} == while_new
     with pytest.raises(Exception, match="(?i)discarded"):
         read(block - 1)
+    if not IS_11:
+        with bt.Subtensor(network.url) as client, pytest.raises(Exception, match="(?i)discarded"):
+            client.tempo(1, block=with_transaction)

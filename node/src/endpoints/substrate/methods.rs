@@ -150,7 +150,10 @@ impl Endpoint {
                 let hash = params.block(0)?;
                 let get = if method == "chain_getBlock" { blocks::block } else { blocks::header };
                 let read = move |view: &View<'_>| match blocks::height(view, &endpoint.context, hash)? {
-                    Some(height) => Ok(get(view, &endpoint.context, height)?.into()),
+                    Some(height) => {
+                        endpoint.parents.note(view, height)?;
+                        Ok(get(view, &endpoint.context, height)?.into())
+                    }
                     None => Ok(Value::Null),
                 };
 

@@ -26,6 +26,7 @@ mod listings;
 mod methods;
 mod pace;
 mod params;
+mod parents;
 mod reader;
 mod removed_storage;
 mod server;
@@ -88,6 +89,7 @@ pub(crate) struct Endpoint {
     listening: Vec<Address>,
     limiter: Arc<ConnectionLimiter>,
     listings: Arc<listings::Listings>,
+    parents: Arc<parents::DeletedParents>,
     /// The link of the neuron, if this endpoint serves one neuron's own port.
     neuron: Option<Arc<NeuronLink>>,
     /// Whether the neuron uses the path `/archive`, where no fault discards old states.
@@ -110,6 +112,7 @@ impl Endpoint {
             listening,
             limiter,
             listings: Arc::default(),
+            parents: Arc::default(),
             neuron: None,
             is_archive: false,
         }

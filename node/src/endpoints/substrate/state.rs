@@ -5,9 +5,9 @@
 //! computes the answer from that state. A nested `Answer` has the failure to read the state outside, and the
 //! closure's own result inside, except for that of `changes_at`.
 //!
-//! The version and the metadata are the same after every block. So their methods read the last state, and
-//! also answer for a block that is no longer kept. `with_version` raises the version if a simulated upgrade applies at
-//! the requested height, and otherwise returns the bytes unchanged.
+//! The version and the metadata are the same after every block. So their methods only check that the requested
+//! block's state is kept, and then read the last one, which is cheaper. `with_version` raises the version if a
+//! simulated upgrade applies at the requested height, and otherwise returns the bytes unchanged.
 
 use super::{
     Endpoint, Runtime,
@@ -263,22 +263,20 @@ impl Endpoint {
         })
     }
 
-    /// The height for which the version and the metadata of a block are given.
+    /// Like `require_state`, but also finds the deleted parent of a block.
     ///
-    /// Before the SDKs read a block, they ask for the runtime of its parent. The parent of an old epoch is usually
-    /// deleted, and its hash forgotten. So once blocks have been deleted, an unknown hash counts as one of them.
+    /// The runtime needs no old state. But SDK 9 and 10 take a refused storage read for the item's default value, so
+    /// only this refusal tells them that a state is gone.
     async fn runtime_height(self: &Arc<Self>, block: Option<Hash>) -> Answer<u64> {
+        let deleted = block.and_then(|hash| self.parents.height_of(hash));
+        let Some((hash, height)) = block.zip(deleted) else { return self.require_state(block).await };
+
         let endpoint = Arc::clone(self);
-        let find = move |view: &View<'_>| {
-            let context = &endpoint.context;
-            if blocks::height(view, context, block)?.is_none()
-                && let Some(height) = view.last_deleted(context.genesis.height)?
-            {
-                return Ok(height);
-            }
-            endpoint.height(view, block)
+        let check = move |view: &View<'_>| {
+            endpoint.check_fault(view, height)?;
+            view.state_at(height)?.map(|_| height).ok_or_else(|| errors::discarded(hex_text(&hash.0)))
         };
-        self.read(move |view| Ok(find(view))).await?
+        self.read(move |view| Ok(check(view))).await?
     }
 
     /// The height of a block whose state is kept.
@@ -297,14 +295,20 @@ impl Endpoint {
         let height = blocks::height(view, &self.context, block)?
             .ok_or_else(|| errors::unknown_block(block.unwrap_or_default()))?;
 
+        if block.is_some() {
+            self.check_fault(view, height)?;
+        }
+        Ok(height)
+    }
+
+    fn check_fault(&self, view: &View<'_>, height: u64) -> Answer<()> {
         if let Some(link) = &self.neuron
-            && block.is_some()
             && !self.is_archive
             && let Err(advice) = link.check_state(view.head()?.height.saturating_sub(height))
         {
             return Err(self.discarded(view, height)?.with_data(advice));
         }
-        Ok(height)
+        Ok(())
     }
 
     /// The error that says that the state at `height` is no longer kept.
