@@ -185,7 +185,7 @@ impl OfState {
             OfState::Weights { netuid, mechanism } | OfState::Bonds { netuid, mechanism } => {
                 subnet(netuid)?;
                 let mechanism = Mechanism { netuid: *netuid, number: *mechanism };
-                let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
+                let index = epochs::existing(state, mechanism).ok_or_else(no_mechanism)?;
 
                 let read =
                     if matches!(self, OfState::Weights { .. }) { epochs::weights } else { epochs::bonds };
@@ -366,6 +366,11 @@ fn readable(event: &str, fields: Map<String, Value>, names: &Names) -> Map<Strin
     fields.into_iter().map(field).collect()
 }
 
+fn no_mechanism() -> ApiError {
+    let remedy = "Mechanisms count from 0. Use a lower number, or raise the subnet's mechanism_count.";
+    ApiError { remedy: remedy.into(), ..CallError::MechanismDoesNotExist.into() }
+}
+
 /// A subnet's neurons after one block, from a node or from a simulated network.
 pub(super) struct Metagraph {
     height: u64,
@@ -380,9 +385,9 @@ pub(super) struct Metagraph {
 
 impl Metagraph {
     /// The metagraph with the incentives and the last updates of this mechanism.
-    fn of_mechanism(mut self, mechanism: u8) -> Result<Metagraph, CallError> {
+    fn of_mechanism(mut self, mechanism: u8) -> Result<Metagraph, ApiError> {
         let Some(place) = usize::from(mechanism).checked_sub(1) else { return Ok(self) };
-        let columns = self.mechanisms.get(place).ok_or(CallError::MechanismDoesNotExist)?;
+        let columns = self.mechanisms.get(place).ok_or_else(no_mechanism)?;
 
         for (uid, neuron) in self.neurons.iter_mut().enumerate() {
             neuron.incentive = at(&columns.incentive, uid).into();
