@@ -520,7 +520,7 @@ impl SwarmLoop {
         match node_id(&peer) {
             // An address that has failed so far may lead to a peer that is connected already.
             Some(_) if self.peers.is_admitted(&peer) => {
-                self.failures.clear(peer, &self.dialer.targets_of(peer))
+                self.failures.clear(peer, &self.dialer.targets_of(peer));
             }
             Some(node) => self.peers.opened(peer, node, Instant::now()),
             None => {
