@@ -15,7 +15,8 @@
 //!    limit spam, only neurons may submit a free call after a nonce gap.
 //! 7. A waiting transaction may become invalid, or may never reach any proposer. A node that never proposes would not
 //!    notice either case. After each block, a nearly full pool therefore rechecks some accounts ([`Mempool::recheck`]).
-//!    Invalid transactions are dropped, and valid ones are broadcast again.
+//!    Invalid transactions are dropped, and valid ones are broadcast again. Any other pool only drops free calls that
+//!    have missed some blocks and are invalid, so that a neuron can replace them.
 //! 8. Tips are ignored on free calls, such as a neuron's call to set weights. A full pool therefore *protects* one
 //!    small free call per neuron from eviction, however high the other tips are. Once a protected call has missed two
 //!    blocks, it goes ahead of all transactions with tips. Among such calls, the oldest goes first.
@@ -87,6 +88,9 @@ pub const MAX_PER_ACCOUNT: usize = 64;
 /// The maximum number of accounts that a nearly full mempool checks again after a block. That is the whole
 /// pool if each account has 64 transactions or more.
 const MAX_RECHECKED: usize = 320;
+
+/// How many blocks a free call waits before any pool checks it again (rule 7).
+const RECHECK_AFTER: u64 = 3;
 
 /// The maximum number of waiting transactions that will fail for free (rule 12). Four blocks take them all.
 const MAX_FAILING: usize = 256;
@@ -403,17 +407,20 @@ impl Mempool {
 
     /// If the pool is nearly full, rechecks the first transaction of the accounts that were checked least recently.
     /// Invalid transactions are removed. The removal leaves a nonce gap, which gives the account the lowest rank.
-    /// Returns the valid transactions, so that the replica can broadcast them again.
+    /// Returns the valid transactions, so that the replica can broadcast them again. Any other pool rechecks only
+    /// overdue free calls, and returns nothing.
     pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
         // "Nearly full" means seven eighths of either limit.
-        if self.len() < self.max_count - self.max_count / 8
-            && self.bytes < self.max_bytes - self.max_bytes / 8
-        {
-            return valid;
-        }
+        let is_nearly_full = self.len() >= self.max_count - self.max_count / 8
+            || self.bytes >= self.max_bytes - self.max_bytes / 8;
+        let is_due = |first: &Entry| {
+            let is_overdue = height.saturating_sub(first.arrived) >= RECHECK_AFTER;
+            is_nearly_full || (is_overdue && first.transaction.body.call.is_free())
+        };
 
-        let ready = self.accounts.iter().filter(|(_, queue)| queue.entries.contains_key(&queue.next));
+        let ready =
+            self.accounts.iter().filter(|(_, queue)| queue.entries.get(&queue.next).is_some_and(is_due));
         let mut ready: Vec<_> = ready.map(|(account, queue)| (queue.checked, *account, queue.next)).collect();
         ready.sort_unstable();
 
@@ -421,7 +428,8 @@ impl Mempool {
             self.change(account, |queue| queue.checked = height);
             let Some(Entry { transaction: first, .. }) = self.get(&account, nonce) else { continue };
             match admit_verified(state, height, first) {
-                Ok(()) => valid.push(first.clone()),
+                Ok(()) if is_nearly_full => valid.push(first.clone()),
+                Ok(()) => {}
                 Err(error) => self.discard(vec![(account, nonce, Cause::Invalid(error))]),
             }
         }

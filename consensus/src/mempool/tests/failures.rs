@@ -7,7 +7,7 @@ use taonet_chain::{
         SPEC_VERSION, TRANSACTION_VERSION,
         codec::{Compact, Encode},
     },
-    params::runtimes::Runtime,
+    params::{ParamId, runtimes::Runtime},
 };
 
 fn chain() -> MemoryChain {
@@ -122,4 +122,32 @@ fn every_dropped_transaction_has_its_cause() {
     pool.insert(&state, 2, transfer(&genesis, 3, 5, 1)).expect("there is room");
     pool.settle(&[], 51);
     assert_eq!(causes(&mut pool), [Cause::Invalid(InvalidTransaction::Expired(50))]);
+}
+
+#[test]
+fn a_node_that_never_proposes_drops_a_free_call_that_has_become_invalid() {
+    let (genesis, mut state) = ledger();
+    let key = Keypair::from_uri("//val-a").expect("a URI");
+    let call = weights(&chain(), "//val-a", 0, 3).body.call;
+    let body = Body { signer: key.account(), call, ..transfer(&genesis, 0, 0, 0).body };
+
+    let mut pool = Mempool::default();
+    pool.insert(&state, 1, Transaction::sign(&key, body)).expect("it is valid");
+    assert!(pool.recheck(&state, 10).is_empty() && pool.len() == 1);
+
+    // Another node's block raises the version that weights need.
+    let mut elsewhere = chain();
+    let mut other_pool = Mempool::default();
+    let call = Call::DevSetParam { netuid: Some(1), param: ParamId::weights_version_key, value: 7 };
+    let body = Body { call, ..transfer(&genesis, 0, 0, 0).body };
+    let change = Transaction::sign(&Keypair::from_uri("//Alice").expect("a URI"), body);
+    other_pool.insert(&state, 1, change).expect("it is valid");
+    assert_eq!(mine(&mut elsewhere, &mut other_pool), (1, 0));
+    state = elsewhere.state;
+
+    pool.recheck(&state, 10);
+    assert_eq!(
+        causes(&mut pool),
+        [Cause::Invalid(InvalidTransaction::Call(CallError::IncorrectWeightVersionKey))]
+    );
 }
