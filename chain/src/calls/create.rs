@@ -13,8 +13,8 @@
 //!    validators make that hotkey their child, which gives it their stake weight.
 //! 4. Each creation doubles the lock cost. The call fails if another subnet was created after the call was signed
 //!    ([`check_price_signed`]). This check ensures that nobody pays more than they expected.
-//! 5. Nobody can stake to the subnet until its owner calls `start_call`. Governance decides whether the subnet gets a
-//!    share of the TAO emission.
+//! 5. Nobody can stake to the subnet until its owner calls `start_call`. Under runtime 425, the subnet gets a share of
+//!    the TAO emission only if governance allows it.
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
 //!    symbol whose index is its netuid. If that symbol is taken, the subnet gets the first free symbol from index 1 on.
 //!    If all symbols are taken, the subnet gets root's symbol.

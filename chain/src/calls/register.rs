@@ -1,5 +1,5 @@
 //! Registering neurons (registration.md sections 2 to 6). A *neuron* is a hotkey that holds a slot (a UID) on a subnet.
-//! A slot costs TAO or a proof of work. Slots on root go to the hotkeys with the most stake.
+//! A slot costs TAO or a proof of work. Under runtime 425, slots on root go to the hotkeys with the most stake.
 //!
 //! `dispatch.rs` calls `burned_register`, `register_by_work` and `root_register`, and undoes their writes if they fail.
 //! Their checks are in subtensor's order, so that a call fails with the same error. `ledger/registration.rs` manages
@@ -8,7 +8,7 @@
 //!
 //! Rules:
 //! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
-//!    pool's fee stays in the subnet's account (matches subtensor).
+//!    pool's fee goes to the block's author; under runtime 425, it stays in the subnet's account.
 //! 2. Setting `registration_rule` to `interval` selects the rule that mainnet used earlier. Under that rule,
 //!    a registration does not raise the price immediately. Instead the number of registrations per block and per
 //!    interval is limited.
