@@ -132,8 +132,11 @@ impl Error {
 
         let remedy = match self {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
-            Error::OtherNetwork { .. } => {
-                "start the node with the genesis that made this directory, or give it an empty directory"
+            Error::OtherNetwork { dir, .. } => {
+                return format!(
+                    "use the genesis that made it; or, if this genesis is right, move {} away",
+                    dir.display()
+                );
             }
             Error::OtherFormat { .. } => {
                 "use the program version that wrote the database, or move the directory away and sync again"

@@ -117,7 +117,9 @@ impl Cause {
             Cause::NoRoute => "check the address, and this computer's network",
             Cause::NoAnswer => "check the address, that the host is on, and that no firewall blocks the port",
             Cause::PortClosed => "start that node, or compare the address with p2p.listen in its node.toml",
-            Cause::Silent => "check the port, and whether that node is paused or overloaded",
+            Cause::Silent => {
+                "check the port, whether that node is paused or overloaded, and that your key runs only once"
+            }
             Cause::OtherProtocol | Cause::OtherKeyType => {
                 "use the port of p2p.listen in that node's node.toml, not that of its API"
             }

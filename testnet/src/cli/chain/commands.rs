@@ -234,6 +234,10 @@ impl ChainCommand {
             }
 
             let session = Session::new(client, names, makes_blocks, Rc::clone(&submitted));
+            if !global.rpc.is_empty() && !global.json {
+                session.warn_if_never_connected().await;
+            }
+
             stall_reports::naming_silent_node(output, &session.client, self.run_at_node(&session, matches))
                 .await
         };

@@ -4,7 +4,7 @@ use crate::cli::{
     input::names::Names,
     output::{Output, system},
 };
-use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc};
+use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc, time::Duration};
 use taonet_chain::{Call, Hash, state::StateRead};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto::Production};
 
@@ -103,6 +103,18 @@ impl Session {
         });
 
         done.await.map_err(|_| ApiError::stopping())?
+    }
+
+    /// Warns if the node has never reached its network. Its answers then come from the genesis.
+    pub(crate) async fn warn_if_never_connected(&self) {
+        // The command itself reports a node that does not answer.
+        let asked = tokio::time::timeout(Duration::from_secs(1), self.client.status()).await;
+        let Ok(Ok(status)) = asked else { return };
+
+        let needs_peers = status.authorities.iter().any(|authority| authority.account != status.node_id);
+        if status.height == 0 && status.peers == 0 && needs_peers {
+            self.output.warn("warning: this node has no peers and is at block 0; `taonet status` says why");
+        }
     }
 
     /// Warns if the block at `height` will not be made until somebody requests it.

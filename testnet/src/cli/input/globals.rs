@@ -110,8 +110,10 @@ fn select_by_address(
             return Ok(Global { rpc, network: None, ..global });
         }
 
-        let message =
-            format!("`taonet {name}` works only on local networks, and none has the node {address}");
+        let command = action.map_or(name.to_owned(), |action| format!("{name} {action}"));
+        let message = format!(
+            "`taonet {command}` works only on networks of `taonet up`, and none has the node {address}"
+        );
         let remedy = "Name one from `taonet ls` with --network. `taonet status` and `taonet query status` work with \
                       any node.";
         return Err(CliError::usage(message, remedy));

@@ -47,6 +47,20 @@ fn a_newcomer_on_the_same_computer_takes_no_port_of_another_node() {
 }
 
 #[test]
+fn a_node_that_has_never_connected_says_so_with_its_answers() {
+    let export = Export::new(None, &own_hosts(209, 2));
+    let warns =
+        || said(&export.output(export.node(0, "rpc"), "wallet balance //Zed")).contains("has no peers");
+
+    let _first = export.start(0);
+    until("the lone node warns", warns);
+
+    let _second = export.start(1);
+    until("they connect", || status(&export.home, export.node(0, "rpc"))["peers"] == 1);
+    assert!(!warns());
+}
+
+#[test]
 fn a_newcomers_mistake_writes_nothing() {
     let home = Home::new();
     let dir = home.0.path().join("mine");
