@@ -109,6 +109,11 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
                 is_cut = true;
                 break;
             }
+            // A node that has caught up from a snapshot may lack even the last epoch.
+            Err(error) if error.code == Code::NotFound => {
+                let remedy = "This node's record begins later. Ask another node, or wait for the next epoch.";
+                return Err(ApiError { remedy: remedy.into(), ..error });
+            }
             Err(error) => return Err(error),
         }
     }
