@@ -152,7 +152,7 @@ fn the_first_revision_cannot_pass_register_to_a_proxy() {
 }
 
 #[test]
-fn a_contract_makes_a_development_call_only_as_a_proxy_of_governance() {
+fn a_contract_makes_no_development_call_even_as_a_proxy_of_governance() {
     let mut genesis = dev_genesis();
     for flag in ["all_precompiles", "restrict_dev"] {
         genesis.params.insert(flag.to_owned(), true.into());
@@ -166,14 +166,19 @@ fn a_contract_makes_a_development_call_only_as_a_proxy_of_governance() {
         hex::decode("658faa385070e074c85bf6b568cf055536e3e82152c8758267395fe524fbbd160100").expect("hex");
     let take_over = ([0u8, 4], vec![(key, ME.account().encode())]).encode();
     let in_sudo = [&[12, 0], &take_over[..]].concat();
+    assert!(
+        crate::extrinsic::request::Request::decode(&in_sudo, None).is_some(),
+        "it is valid without a proxy"
+    );
 
-    for (real, governs) in [("//Bob", false), ("//Alice", true)] {
+    for real in ["//Bob", "//Alice"] {
         world.native(real, &Call::AddProxy { delegate: ME.account(), proxy_type: Any, delay: 0 });
         for call in [&take_over, &in_sudo] {
-            proxy_call(&mut world, account(real), call);
+            let reason = proxy_call(&mut world, account(real), call);
+            assert!(reason.starts_with("UndecodableCall"), "{real}: {reason}");
         }
 
         let owner = crate::ledger::subnets::subnet(&world.chain.state, 1).expect("subnet 1").owner;
-        assert_eq!(owner == Some(ME.account()), governs, "{real}");
+        assert_ne!(owner, Some(ME.account()), "{real}");
     }
 }
