@@ -96,6 +96,7 @@ fn the_commands_that_change_a_network_fit() {
             "dev revert ready",
             "dev impersonate //Bob -- transfer --to me --amount 1",
             "subnets create -H //eve-hotkey -k //Eve",
+            "subnets start -u 4 -k //Eve",
             "dev mine 1",
             "query status",
             "page",
@@ -112,10 +113,12 @@ fn the_commands_that_change_a_network_fit() {
             "save lab.taonet",
             "export nodes net",
             "export nodes my-node --genesis net/genesis.toml --bootnode 127.0.0.1:30333",
-            "down lab",
         ] {
             show(&home, line, width);
         }
+
+        assert!(show_failure(&home, "authorities unjail -H val-a -y", width).contains("NotJailed"));
+        show(&home, "down lab", width);
     }
 }
 
