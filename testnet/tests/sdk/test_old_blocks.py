@@ -46,7 +46,7 @@ def test_every_kept_epoch_can_be_read_although_its_parent_is_deleted(start):
         block = network.taonet("query metagraph 1")["subnet"]["last_epoch_block"]
         while_new[block] = read(block)
     network.taonet("dev mine 3")
-    with_transaction = network.taonet("tx transfer --to //Dave --amount 1 --key //Alice")["height"]
+    with_transaction = network.taonet("dev fund //Dave 1")["height"]
     network.taonet("dev mine 300")
 
     assert {block: read(block) for block in while_new} == while_new
