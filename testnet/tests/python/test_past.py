@@ -138,6 +138,8 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
     refused = 0
     for height in [*range(1, 45), *range(200, 215)]:
         block, parent = post(urls[1], "chain_getBlockHash", [height, height - 1])["result"]
+        # Clients learn a parent's hash from the header.
+        post(urls[0], "chain_getHeader", block)
         for request in [
             ("chain_getBlockHash", height),
             ("state_getRuntimeVersion", parent),
@@ -153,7 +155,7 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
             assert answer == expected or ("error" in answer and height not in epochs), (height, request)
             refused += answer != expected
     assert refused > 0
-    assert "error" in post(urls[1], "state_getRuntimeVersion", "0x" + "11" * 32)
+    assert all("error" in post(url, "state_getRuntimeVersion", "0x" + "11" * 32) for url in urls)
 
 
 def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taonet: Taonet, tmp_path: Path) -> None:
