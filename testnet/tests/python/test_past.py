@@ -60,6 +60,12 @@ def start(taonet: Taonet, *settings: tuple[str, str]) -> Network:
     return net
 
 
+def mine(net: Network, blocks: int) -> None:
+    """Mines in steps, so that no running node falls further behind than its peers keep blocks."""
+    for done in range(0, blocks, 100):
+        net.blocks(min(100, blocks - done), wait=False)
+
+
 def record(net: Network) -> Any:
     return json.loads((net._dir / "network.json").read_text())
 
@@ -113,7 +119,7 @@ def whole_answers(net: Network) -> dict[str, Any]:
 
 def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_missing(taonet: Taonet) -> None:
     net = start(taonet, SHORT, ARCHIVE)
-    net.blocks(330, wait=False)
+    mine(net, 330)
     pruned, archive = only(net, 0), only(net, 1)
 
     assert whole_answers(pruned) == whole_answers(archive)
@@ -161,7 +167,7 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
 def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taonet: Taonet, tmp_path: Path) -> None:
     net = start(taonet, SHORT, SHORT, SHORT, SHORT)
     net.kill("n0")
-    net.blocks(300, wait=False)
+    mine(net, 300)
     net.restart("n0")
     late = only(net, 0)
     net.until(lambda: late.height > 300)
