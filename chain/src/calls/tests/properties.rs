@@ -276,6 +276,13 @@ fn exhaustive_random_histories_hold_every_invariant_and_use_every_call() {
                     (hotkeys(&chain), calls::keys::added_hotkey(&chain.state, &origin, &call));
                 if chain.call(signer, &call).is_ok() && revision == Revision::LATEST {
                     missing.remove(name(&call));
+
+                    // A random call hardly ever names an existing announcement, so the first one is taken back.
+                    if let Call::Announce { real, call_hash } = call
+                        && missing.remove("RemoveAnnouncement")
+                    {
+                        chain.call(signer, &Call::RemoveAnnouncement { real, call_hash }).expect("it exists");
+                    }
                 }
                 // A coldkey swap moves a whole list.
                 let is_limited =
