@@ -111,12 +111,16 @@ impl Stored {
         let mut ports = BTreeMap::new();
         for file in files.iter().map(|file| self.network.join(file)) {
             let mut content = fs::read_to_string(&file).expect("a file");
-            for before in ["127.0.0.1:", "/tcp/"] {
+            for before in ["127.0.0.1:", "/tcp/", r#""axon_port": "#] {
                 let mut parts = content.split(before);
                 let first = parts.next().unwrap_or_default().to_owned();
                 content = parts.fold(first, |done, part| {
                     let (old, rest) =
                         part.split_at(part.find(|one: char| !one.is_ascii_digit()).unwrap_or(0));
+                    if rest.starts_with("null") {
+                        return format!("{done}{before}{rest}");
+                    }
+
                     let free = || TcpListener::bind("127.0.0.1:0").expect("a port");
                     let new = ports.entry(old.to_owned()).or_insert_with(free).local_addr().expect("bound");
                     format!("{done}{before}{}{rest}", new.port())
