@@ -287,6 +287,11 @@ impl Participants {
 
     /// Tells participants about their transactions that were dropped, so that they do not wait until these expire.
     pub(super) fn give_up(&mut self, is_dropped: impl Fn(Actor, &Hash) -> bool) {
+        // Runs under the revisions before 4 reproduce those of their releases.
+        if self.seed.is_none() {
+            return;
+        }
+
         let dropped = Vec::from_iter(self.awaited.extract_if(.., |id, (actor, _)| is_dropped(*actor, id)));
         for (_, (actor, _)) in dropped {
             self.settled(actor, false);
