@@ -26,6 +26,7 @@
 //! and does not stop the node.
 
 mod clock;
+mod has_blocks;
 pub(crate) mod last_signed;
 mod mining;
 mod rejoin;

@@ -281,6 +281,7 @@ impl<S: Store> Replica<S> {
         let head = taonet_chain::next_head(&block, &outcome);
         let block = CommittedBlock { block, certificate };
         self.review_signatures(&block, is_received);
+        self.review_probation(&block);
 
         // The block, the changes to the state and the next height's log are stored in one atomic write.
         let log = self.next_log();

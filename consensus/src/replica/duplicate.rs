@@ -15,7 +15,7 @@
 //! 5. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
 //!
 //! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
-//! before its block is committed.
+//! before its block is committed. `probation.rs` holds back a second node that has a copy of the log too.
 
 use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
 use crate::{
@@ -73,6 +73,13 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Whether a vote for this height or a later one proves that the log is incomplete.
+    pub(super) fn is_missing_from_log(&self, vote: &Vote) -> bool {
+        let OwnVotes { signed, has_joined, .. } = &self.current.own_votes;
+
+        !has_joined && !signed.contains(vote) && self.has_own_signature(vote)
+    }
+
     /// Signatures are deterministic, so signing again leaves out those of earlier branches and of mined blocks.
     fn has_own_signature(&self, vote: &Vote) -> bool {
         let place = (vote.height, vote.round, vote.kind);
@@ -106,11 +113,11 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// A lost node stays out of step with its peers. Otherwise each of their answers might go to the other node.
+    /// A lost or copied node stays out of step with its peers. Otherwise all their answers might go to the other node.
     pub(super) fn pause_until_heartbeat(&self, usual: Time) -> Time {
         let is_watching = self.surroundings.has_secret_key && self.signing == SigningState::Lost;
 
-        if is_watching { usual - usual / 7 } else { usual }
+        if is_watching || self.is_on_probation() { usual - usual / 7 } else { usual }
     }
 
     pub(super) fn note_joined(&mut self) {
@@ -124,6 +131,9 @@ impl<S: Store> Replica<S> {
 
         if self.surroundings.has_secret_key && is_lost_authority && !self.chain.is_new() {
             self.key_watch.last_used = Some(self.chain.head.height);
+        }
+        if let Some(probation) = &mut self.probation {
+            probation.last_used = self.chain.head.height;
         }
     }
 
@@ -160,7 +170,7 @@ impl<S: Store> Replica<S> {
         self.key_watch.awaits_only_silence = self.is_past_the_loss();
     }
 
-    fn distrust_log(&mut self) {
+    pub(super) fn distrust_log(&mut self) {
         self.signing = SigningState::Lost;
         self.config.trust_empty = false;
         self.key_watch = KeyWatch { last_used: Some(self.height()), ..KeyWatch::default() };
@@ -197,11 +207,16 @@ impl<S: Store> Replica<S> {
 
     /// Whether rules 2 and 3 let the node begin to vote within the height in progress.
     pub(super) fn is_key_free(&self) -> bool {
-        let patience = self.config.timing.slot_ms.saturating_add(SETTLING_MS);
-        let has_stalled = self.now >= self.current.entered.saturating_add(patience)
+        let has_stalled = self.is_block_overdue()
             && self.peers.heights().all(|(peer, height)| height <= self.height() || !self.trusts(&peer));
 
         self.is_key_silent_until(self.chain.head.height) || has_stalled && self.duplicate_key().is_none()
+    }
+
+    pub(super) fn is_block_overdue(&self) -> bool {
+        let patience = self.config.timing.slot_ms.saturating_add(SETTLING_MS);
+
+        self.now >= self.current.entered.saturating_add(patience)
     }
 
     /// Whether the node would have voted since this height began, had its key been silent for long enough. After a

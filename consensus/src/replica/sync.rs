@@ -40,6 +40,10 @@ pub(super) struct ReceivedBlocks {
 impl<S: Store> Replica<S> {
     /// Sends our status to the peers whose turn it is, and requests blocks if we are behind.
     pub(super) fn heartbeat(&mut self) {
+        if self.is_quorum([&self.me]) {
+            self.end_probation_if_stalled();
+        }
+
         let heartbeat = self.backoff.heartbeat(&self.config.timing);
         // A node that mines needs the heights of its followers, however fast they move.
         let is_moving = self.now < self.current.entered.saturating_add(heartbeat) && !self.is_held();
@@ -94,6 +98,9 @@ impl<S: Store> Replica<S> {
         }
 
         self.peers.set_status(&from, status);
+        if status.height == self.height() {
+            self.end_probation_if_stalled();
+        }
         self.rejoin();
         self.start_if_ready();
         if status.height >= self.height() && self.peers.catches_up(&from) {

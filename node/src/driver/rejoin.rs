@@ -15,6 +15,7 @@
 
 use super::{
     Driver, Origin,
+    has_blocks::{self, HadBlocks},
     last_signed::LastSigned,
     mining::{DEVELOPMENT_KEYS, development_keys},
 };
@@ -25,7 +26,6 @@ use crate::{
     store::Syncs,
 };
 use std::{
-    fs,
     mem::{self, Discriminant},
     path::{Path, PathBuf},
 };
@@ -41,10 +41,13 @@ pub(crate) struct Rejoin {
     /// The replica's input, except for `last_signed`, which the next field keeps up to date.
     surroundings: Surroundings,
     last_signed: LastSigned,
+    /// Whether [`HAS_BLOCKS`] has yet to be written for this folder.
+    must_record_blocks: bool,
     /// Asks for a move to a branch. The servers must take part in it, as in a revert.
     follow: mpsc::Sender<u32>,
     /// Why the node did not vote after the last step.
     logged: Option<Discriminant<Rejoining>>,
+    was_on_probation: bool,
 }
 
 impl Rejoin {
@@ -56,17 +59,29 @@ impl Rejoin {
         follow: mpsc::Sender<u32>,
         syncs: Syncs,
     ) -> Result<Rejoin, Error> {
+        let had_blocks = has_blocks::read(dir);
+        let has_secret_key = development_keys().all(|key| key.account() != account);
+
         let surroundings = Surroundings {
             peers: network.configured.borrow().clone(),
-            had_blocks: dir.join(HAS_BLOCKS).exists(),
+            had_blocks: had_blocks != HadBlocks::Never,
             // On a shared network, these are the keys that the owner's nodes can have.
             owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(DevKey::account).collect()),
             last_signed: None,
-            has_secret_key: development_keys().all(|key| key.account() != account),
+            has_secret_key,
+            is_copy: has_secret_key && had_blocks == HadBlocks::InAnotherFolder,
         };
         let last_signed = LastSigned::load(dir, syncs)?;
 
-        Ok(Rejoin { dir: dir.into(), surroundings, last_signed, follow, logged: None })
+        Ok(Rejoin {
+            dir: dir.into(),
+            surroundings,
+            last_signed,
+            must_record_blocks: had_blocks != HadBlocks::Here,
+            follow,
+            logged: None,
+            was_on_probation: false,
+        })
     }
 
     /// What a new replica must know.
@@ -161,22 +176,25 @@ impl Driver {
         self.replica.last_signed().map_or(Ok(()), |position| self.rejoin.last_signed.store(position))
     }
 
-    /// Writes [`HAS_BLOCKS`] once the node has a block.
+    /// Writes [`HAS_BLOCKS`] once the node has a block. A copy waits, so that a restart does not end its probation.
     pub(super) fn record_blocks(&mut self) {
-        if self.rejoin.surroundings.had_blocks || self.has_no_blocks() {
+        if !self.rejoin.must_record_blocks || self.has_no_blocks() || self.replica.is_on_probation() {
             return;
         }
+        self.rejoin.must_record_blocks = false;
+        self.rejoin.surroundings.is_copy = false;
         self.rejoin.surroundings.had_blocks = true;
 
         let file = self.rejoin.dir.join(HAS_BLOCKS);
-        let text = "This node has had blocks. If its database has none, it does not begin a new chain.\n";
-        if let Err(error) = fs::write(&file, text) {
+        if let Err(error) = has_blocks::write(&self.rejoin.dir) {
             tracing::warn!("cannot write {}, so a lost database may go unnoticed: {error}", file.display());
         }
     }
 
     /// Logs each change in the reason why the node does not vote.
     pub(super) fn log_rejoining(&mut self) {
+        self.log_probation();
+
         let now = self.replica.rejoining();
         let before = mem::replace(&mut self.rejoin.logged, now.as_ref().map(mem::discriminant));
         if before == self.rejoin.logged {
@@ -207,6 +225,22 @@ impl Driver {
                 tracing::info!("this authority votes again, after block {}", self.replica.head().height);
             }
             _ => {}
+        }
+    }
+
+    fn log_probation(&mut self) {
+        let is_on_probation = self.replica.is_on_probation();
+        let was_on_probation = mem::replace(&mut self.rejoin.was_on_probation, is_on_probation);
+
+        if is_on_probation && !was_on_probation {
+            tracing::warn!(
+                "this node's folder was copied or moved, so the node first checks that no other one votes with its \
+                 key; that takes about ten blocks"
+            );
+        } else if was_on_probation && !is_on_probation && self.replica.guard().is_open() {
+            tracing::info!(
+                "no other node was seen voting with this node's key, so this one takes part again"
+            );
         }
     }
 

@@ -170,3 +170,102 @@ fn signatures_from_before_a_revert_are_not_foreign() {
 
     assert!(node.may_sign());
 }
+
+/// A voting node that starts again in the middle of height 4, from its own folder or from a copy.
+fn restarted(is_copy: bool) -> TestReplica {
+    let mut node = empty(0, true);
+    node.fetch_blocks(3, WITHOUT_IT);
+    node.replica.append_to_wal_and_handle(WalEntry::Start);
+
+    let config = Config { trust_empty: false, ..node.replica.config.clone() };
+    let surroundings = Surroundings { has_secret_key: true, is_copy, ..Surroundings::default() };
+    let store = node.replica.store().clone();
+    node.replica = Replica::open_in(surroundings, config, store, NOW, &mut node.out).expect("a valid store");
+
+    for peer in WITHOUT_IT {
+        node.step(Incoming::Connected(node.id(peer)));
+    }
+    node
+}
+
+impl TestReplica {
+    /// Gives the node every reason to vote at the height in progress, and returns whether it has.
+    fn votes_when_prompted(&mut self) -> bool {
+        let height = self.replica.height();
+        self.now = self.now.max(self.replica.slot());
+
+        self.step(Incoming::Wake(Timer::Start { height }));
+        self.step(Incoming::Wake(Timer::Heartbeat));
+        for peer in WITHOUT_IT {
+            self.receive(peer, self.proposed(peer, 0, self.block(peer, self.now)));
+            self.receive(peer, Message::Vote(self.vote(peer, VoteKind::Prevote, 0, None)));
+        }
+        self.step(Incoming::Wake(Timer::Timeout { height, round: 0, step: Step::Propose }));
+
+        self.replica.agreement().votes(0, VoteKind::Prevote).any(|vote| vote.voter == self.id(0))
+    }
+}
+
+#[test]
+fn a_copy_with_the_whole_log_never_votes_beside_the_original() {
+    assert!(restarted(false).votes_when_prompted());
+
+    let mut node = restarted(true);
+    for signers in [WITHOUT_IT, WITHOUT_IT, WITHOUT_IT, WITH_MY_KEY, WITHOUT_IT] {
+        assert!(!node.votes_when_prompted());
+        node.fetch_blocks(1, signers);
+    }
+
+    node.hear_witnesses(&[1, 2, 3], 9);
+    node.fetch_blocks(2, WITH_MY_KEY);
+    assert_eq!(node.replica.duplicate_key(), Some(10));
+}
+
+#[test]
+fn a_stall_does_not_release_a_copy_that_has_seen_the_original_vote() {
+    for height in [4, 70] {
+        let mut node = restarted(true);
+        let vote = Vote::sign(&node.keys[0], &node.network, (height, 2, VoteKind::Prevote), None);
+        node.receive(1, Message::Vote(vote));
+
+        node.stall();
+        assert!(!node.votes_when_prompted());
+        assert!(node.replica.store().read_wal().contains(&WalEntry::Observing));
+    }
+}
+
+#[test]
+fn silence_long_ago_does_not_release_a_copy() {
+    let mut node = restarted(true);
+    node.report(1, 900);
+    node.report(2, 900);
+
+    node.fetch_blocks(2 * SILENT_BLOCKS, WITHOUT_IT);
+    assert!(!node.votes_when_prompted());
+}
+
+#[test]
+fn a_moved_node_votes_once_its_key_has_been_silent() {
+    let mut node = restarted(true);
+    node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
+    assert!(!node.votes_when_prompted());
+
+    node.fetch_blocks(1, WITHOUT_IT);
+    assert!(node.votes_when_prompted());
+}
+
+#[test]
+fn a_moved_node_believes_in_a_stall_only_if_its_peers_confirm_it() {
+    for (peers_ahead, votes) in [(&[][..], true), (&[2], true), (&[2, 3], false)] {
+        let mut node = restarted(true);
+        node.report(1, 4);
+        node.now += 2 * SETTLING_MS;
+        assert!(!node.votes_when_prompted(), "the peers may be talking to the original");
+
+        for peer in peers_ahead {
+            node.report(*peer, 9);
+        }
+        node.report(1, 4);
+        assert_eq!(node.votes_when_prompted(), votes, "{peers_ahead:?} are ahead");
+    }
+}

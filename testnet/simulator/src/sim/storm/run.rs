@@ -112,6 +112,9 @@ impl Run {
         if storm.seed % 3 == 2 {
             world.treat_keys_as_secret();
         }
+        if storm.seed % 6 == 5 {
+            world.move_folders_before_starts();
+        }
 
         let end = world.now() + storm.duration_ms;
         let timing = storm.timing;
@@ -513,6 +516,15 @@ fn isolate(world: &mut World, node: usize, quorum: &[usize], random: &mut Random
 fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     let world = &mut run.world;
     let began = world.now();
+    let patience = MAX_TIMEOUTS * run.timing.max_timeout_ms;
+
+    // A node whose folder was moved holds back its votes for a while. The rounds count from when it takes part.
+    let all_take_part =
+        |world: &World| !nodes.iter().filter_map(|node| world.replica(*node)).any(Replica::is_on_probation);
+    if !all_take_part(world) && !world.run_until(patience, all_take_part)? {
+        return Err(stuck(world, nodes));
+    }
+
     let height = nodes.iter().map(|node| world.height(*node)).max().unwrap_or(0) + 1;
     let from = highest_round(world, nodes, height);
     let authorities =
@@ -521,9 +533,8 @@ fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     // The nodes must reach the goal in time.
     let goal = height + HEIGHTS - 1;
     let is_done = |world: &World| nodes.iter().all(|node| world.height(*node) >= goal);
-    if !world.run_until(MAX_TIMEOUTS * run.timing.max_timeout_ms, is_done)? {
-        let height = nodes.iter().map(|node| world.height(*node)).min().unwrap_or(0) + 1;
-        return Err(Violation::Stuck { height, round: highest_round(world, nodes, height) });
+    if !world.run_until(patience, is_done)? {
+        return Err(stuck(world, nodes));
     }
 
     // They must also have decided the first height within the allowed rounds.
@@ -535,6 +546,12 @@ fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     run.report.rounds = run.report.rounds.max(to.saturating_sub(from));
     run.report.recovery_ms = run.report.recovery_ms.max(world.now() - began);
     if to > latest { Err(Violation::Slow { height, from, to, latest }) } else { Ok(()) }
+}
+
+fn stuck(world: &World, nodes: &[usize]) -> Violation {
+    let height = nodes.iter().map(|node| world.height(*node)).min().unwrap_or(0) + 1;
+
+    Violation::Stuck { height, round: highest_round(world, nodes, height) }
 }
 
 /// The last round in which `nodes` may decide `height`, if the faults ended in round `from`. After [`GRACE_ROUNDS`]

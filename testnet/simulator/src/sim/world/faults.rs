@@ -104,6 +104,7 @@ impl World {
             owners: is_shared.then(|| owners.collect()),
             last_signed: own.last_signed,
             has_secret_key: own.has_secret_key,
+            is_copy: own.has_secret_key && own.starts_as_copy,
         }
     }
 
@@ -111,6 +112,13 @@ impl World {
     pub(crate) fn treat_keys_as_secret(&mut self) {
         for node in &mut self.nodes {
             node.has_secret_key = !self.checks.accountability.faulty.contains(&node.id);
+        }
+    }
+
+    /// From now on, each node starts from a copy of its folder, as after a move to another computer.
+    pub(crate) fn move_folders_before_starts(&mut self) {
+        for node in &mut self.nodes {
+            node.starts_as_copy = true;
         }
     }
 

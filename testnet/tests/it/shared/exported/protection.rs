@@ -5,7 +5,7 @@ use crate::{
     home::{number, said, until},
     shared::{Background, ip, status},
 };
-use std::{fs, path::Path};
+use std::{fs, path::Path, process::Command};
 use taonet_chain::Genesis;
 
 impl Export {
@@ -27,7 +27,7 @@ impl Export {
 
 #[test]
 fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
-    let export = Export::new(None, &format!("--blocks 100ms {}", own_hosts(221, 1)));
+    let export = Export::new(None, &format!("--blocks 100ms {}", own_hosts(241, 1)));
     export.edit_genesis(|mut genesis| {
         genesis.params.remove("restrict_dev");
         genesis.with_revision("4".parse().expect("a revision"))
@@ -62,7 +62,7 @@ fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
 
 #[test]
 fn a_second_node_with_the_same_key_stops_without_voting() {
-    let export = Export::new(None, &format!("--blocks 100ms --hosts {},{}", ip(222), ip(223)));
+    let export = Export::new(None, &format!("--blocks 100ms --hosts {},{}", ip(242), ip(243)));
     let _nodes = [export.start(0), export.start(1)];
     export.wait_for_more_blocks(3);
 
@@ -71,7 +71,7 @@ fn a_second_node_with_the_same_key_stops_without_voting() {
     let settings = fs::read_to_string(export.dir.join("n1/node.toml")).expect("the settings");
     fs::create_dir(&spare).expect("a folder");
     fs::copy(export.dir.join("n1/key"), spare.join("key")).expect("copied");
-    fs::write(spare.join("node.toml"), settings.replace(&ip(223), &ip(224))).expect("written");
+    fs::write(spare.join("node.toml"), settings.replace(&ip(243), &ip(244))).expect("written");
 
     let mut second = Background::start(&export.home, &["node", "--dir", spare.to_str().expect("UTF-8")]);
     second.after("another node is running with this node's key");
@@ -82,10 +82,46 @@ fn a_second_node_with_the_same_key_stops_without_voting() {
 }
 
 #[test]
+fn copied_folders_resume_the_chain_but_a_copy_stops_beside_its_original() {
+    let export = Export::new(None, &format!("--blocks 100ms --hosts {},{}", ip(231), ip(232)));
+    let nodes = [export.start(0), export.start(1)];
+    export.wait_for_more_blocks(3);
+    drop(nodes);
+
+    for (from, to) in [("n0", "moved0"), ("n1", "moved1"), ("n1", "spare")] {
+        let copied = Command::new("cp").args(["-Rp", from, to]).current_dir(&export.dir).status();
+        assert!(copied.expect("cp runs").success());
+    }
+    let start = |name: &str| {
+        let dir = export.dir.join(name);
+        let node = Background::start(&export.home, &["node", "--dir", dir.to_str().expect("UTF-8")]);
+        node.after("this node's folder was copied or moved");
+        node
+    };
+
+    // A restart does not cut the check short.
+    drop(start("moved0"));
+    let moved = [start("moved0"), start("moved1")];
+    for node in &moved {
+        node.after("this one takes part again");
+    }
+    export.wait_for_more_blocks(3);
+
+    let file = export.dir.join("spare/node.toml");
+    let settings = fs::read_to_string(&file).expect("the settings");
+    fs::write(file, settings.replace(&ip(232), &ip(233))).expect("written");
+
+    let mut second = start("spare");
+    second.after("another node is running with this node's key");
+    assert_eq!(second.child.wait().expect("it ends").code(), Some(78));
+    export.wait_for_more_blocks(3);
+}
+
+#[test]
 fn a_jailed_node_says_why_and_the_fix_gives_it_its_seat_back() {
     let file =
         "network = { slot_ms = 100, params = { era_length = 10, max_missed_slots = 1, jail_blocks = 1 } }";
-    let export = Export::new(Some(file), &own_hosts(225, 2));
+    let export = Export::new(Some(file), &own_hosts(245, 2));
     export.edit_genesis(|mut genesis| {
         genesis.authorities[0].power = 3;
         genesis

@@ -1,0 +1,91 @@
+//! Keeps a node whose folder was copied from voting while the original may still run.
+//!
+//! Such a node has a whole log, so nothing else would stop it. It cannot count as lost either: an operator may have
+//! moved the folders of all authorities, and a quorum without logs never resumes by itself.
+//!
+//! Rules:
+//! 1. A copy begins on *probation*. Its agreement then gets no input except decided blocks, so it signs
+//!    nothing new. To its peers it looks like a node whose messages get lost, and they repair that afterwards.
+//! 2. If it sees a foreign vote, it counts as lost, and `duplicate.rs` takes over.
+//! 3. Otherwise it votes once its key has been silent for long enough, or a peer confirms that the chain has stalled.
+//!    Hearing nothing proves no stall, because the peers may be talking to the original.
+
+use super::{Replica, agreement::CurrentHeight, duplicate::SILENT_BLOCKS};
+use crate::store::{Store, WalEntry};
+use taonet_chain::{CommittedBlock, Vote};
+
+/// The probation of a copy.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Probation {
+    /// The last height at which the original may have used the key.
+    pub(super) last_used: u64,
+}
+
+impl<S: Store> Replica<S> {
+    /// Whether this node is a copy that still checks whether the original runs.
+    #[doc(hidden)]
+    pub fn is_on_probation(&self) -> bool {
+        self.probation.is_some()
+    }
+
+    /// A node without a seat is checked too, because its key may have won one since the copy was made.
+    pub(super) fn begin_probation_if_copied(&mut self) {
+        if self.surroundings.is_copy && self.has_whole_log() && !self.chain.is_new() {
+            self.probation = Some(Probation { last_used: self.chain.head.height });
+        }
+    }
+
+    /// Applies rule 2 at once. The copy has signed nothing new, so it can leave in the middle of a height.
+    pub(super) fn review_vote_on_probation(&mut self, vote: &Vote) {
+        if !self.is_missing_from_log(vote) {
+            return;
+        }
+
+        self.probation = None;
+        self.distrust_log();
+
+        // This is the state to which the log now replays.
+        self.append_to_wal_and_handle(WalEntry::Observing);
+        self.must_sync = true;
+        self.current = CurrentHeight::new(self.chain.agreement(None), self.now);
+        self.await_start();
+    }
+
+    /// Applies rules 2 and 3 to the height that `decided` ends.
+    pub(super) fn review_probation(&mut self, decided: &CommittedBlock) {
+        let header = &decided.block.header;
+        let Some(probation) = &mut self.probation else { return };
+
+        if header.proposer == self.me {
+            probation.last_used = header.height;
+        }
+
+        // Silence long ago says nothing. But a node that only fetches blocks is always a little behind.
+        let is_silent = header.height >= probation.last_used.saturating_add(SILENT_BLOCKS)
+            && !self.has_network_passed(header.height.saturating_add(SILENT_BLOCKS));
+        if is_silent || !self.has_whole_log() {
+            self.probation = None;
+        }
+    }
+
+    /// Ends the probation if the next block is overdue. The caller has just heard that a peer lacks that block too, or
+    /// knows that this node needs no peer.
+    pub(super) fn end_probation_if_stalled(&mut self) {
+        if self.is_on_probation() && self.is_block_overdue() && !self.has_network_passed(self.height()) {
+            self.probation = None;
+        }
+    }
+
+    /// Whether blocks or a snapshot are arriving, or credible peers report more than `height`.
+    fn has_network_passed(&self, height: u64) -> bool {
+        let ahead = self.peers.heights().filter(|(_, reported)| *reported > height);
+        let ahead = Vec::from_iter(ahead.map(|(peer, _)| peer));
+
+        // A single authority could claim to be ahead for ever, to keep this one from voting.
+        let authorities_agree =
+            self.chain.head.authorities.is_blocking(self.current.agreement.power_of(&ahead));
+        let is_relay_ahead = ahead.iter().any(|peer| self.power_of(peer) == 0 && self.trusts(peer));
+
+        self.received.is_some() || self.restore.is_some() || authorities_agree || is_relay_ahead
+    }
+}
