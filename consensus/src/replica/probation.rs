@@ -81,11 +81,12 @@ impl<S: Store> Replica<S> {
         let ahead = self.peers.heights().filter(|(_, reported)| *reported > height);
         let ahead = Vec::from_iter(ahead.map(|(peer, _)| peer));
 
-        // A single authority could claim to be ahead for ever, to keep this one from voting.
+        // One peer among several could claim to be ahead for ever, to keep this node from voting.
         let authorities_agree =
             self.chain.head.authorities.is_blocking(self.current.agreement.power_of(&ahead));
-        let is_relay_ahead = ahead.iter().any(|peer| self.power_of(peer) == 0 && self.trusts(peer));
+        let all_peers_agree =
+            ahead.len() == self.peers.heights().count() && ahead.iter().any(|peer| self.trusts(peer));
 
-        self.received.is_some() || self.restore.is_some() || authorities_agree || is_relay_ahead
+        self.received.is_some() || self.restore.is_some() || authorities_agree || all_peers_agree
     }
 }

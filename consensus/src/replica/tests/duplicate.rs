@@ -171,18 +171,19 @@ fn signatures_from_before_a_revert_are_not_foreign() {
     assert!(node.may_sign());
 }
 
-/// A voting node that starts again in the middle of height 4, from its own folder or from a copy.
+/// A voting node that starts again in the middle of height 4, from its own folder or from a copy. Peer 4 has no seat.
 fn restarted(is_copy: bool) -> TestReplica {
     let mut node = empty(0, true);
     node.fetch_blocks(3, WITHOUT_IT);
     node.replica.append_to_wal_and_handle(WalEntry::Start);
 
     let config = Config { trust_empty: false, ..node.replica.config.clone() };
-    let surroundings = Surroundings { has_secret_key: true, is_copy, ..Surroundings::default() };
+    let peers = Vec::from_iter((1..=4).map(|peer| Some(node.id(peer))));
+    let surroundings = Surroundings { peers, has_secret_key: true, is_copy, ..Surroundings::default() };
     let store = node.replica.store().clone();
     node.replica = Replica::open_in(surroundings, config, store, NOW, &mut node.out).expect("a valid store");
 
-    for peer in WITHOUT_IT {
+    for peer in 1..=4 {
         node.step(Incoming::Connected(node.id(peer)));
     }
     node
@@ -256,7 +257,7 @@ fn a_moved_node_votes_once_its_key_has_been_silent() {
 
 #[test]
 fn a_moved_node_believes_in_a_stall_only_if_its_peers_confirm_it() {
-    for (peers_ahead, votes) in [(&[][..], true), (&[2], true), (&[2, 3], false)] {
+    for (peers_ahead, votes) in [(&[][..], true), (&[2], true), (&[4], true), (&[2, 3], false)] {
         let mut node = restarted(true);
         node.report(1, 4);
         node.now += 2 * SETTLING_MS;
