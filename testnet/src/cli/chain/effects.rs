@@ -134,7 +134,7 @@ fn print_remarks(session: &Session, remarks: &[String]) {
 /// The remark that applies to every call of this kind, whatever the state is.
 fn fixed_remark(call: &Call) -> Option<&'static str> {
     Some(match call {
-        Call::LockStake { .. } => "a lock cannot be cancelled: the alpha is released only as the lock decays",
+        Call::LockStake { .. } => "a lock cannot be cancelled: the stake is released only as the lock decays",
         Call::TrimSubnet { .. } => "the remaining neurons were renumbered, so their UIDs may have changed",
         Call::TrimNullUids { .. } => {
             "the last neurons took the free UIDs, and all waiting commits were cancelled"
