@@ -36,6 +36,8 @@ pub(super) struct KeyWatch {
     last_used: Option<u64>,
     /// Whether only rule 2 keeps the node from voting.
     awaits_only_silence: bool,
+    /// Whether the key has voted above the height of a witness. That is no proof, because the witness may lag.
+    is_suspected: bool,
     /// The height at which another node has certainly used the key.
     duplicate_at: Option<u64>,
     /// The certificate of the last block, if this node has collected the votes itself.
@@ -58,6 +60,12 @@ impl<S: Store> Replica<S> {
     #[doc(hidden)]
     pub fn duplicate_key(&self) -> Option<u64> {
         self.key_watch.duplicate_at
+    }
+
+    /// Whether another node seems to vote with this node's key, although there is no proof.
+    #[doc(hidden)]
+    pub fn suspects_duplicate_key(&self) -> bool {
+        self.key_watch.is_suspected && self.signing == SigningState::Lost && self.duplicate_key().is_none()
     }
 
     pub(super) fn note_own_vote(&mut self, vote: &Vote) {
@@ -106,10 +114,12 @@ impl<S: Store> Replica<S> {
             && commits_to_block(vote)
             && let earlier = vote.height.saturating_sub(1)
             && self.witnesses_below(earlier).any(|witness| *witness == from)
-            && self.began_after_answers(earlier)
             && self.has_own_signature(vote)
         {
-            self.key_watch.duplicate_at = Some(vote.height);
+            self.key_watch.is_suspected = true;
+            if self.began_after_answers(earlier) {
+                self.key_watch.duplicate_at = Some(vote.height);
+            }
         }
     }
 
@@ -163,6 +173,9 @@ impl<S: Store> Replica<S> {
         // The votes of a distant authority may always come too late for a certificate, but its blocks arrive.
         if has_foreign_vote || decided.block.header.proposer == self.me {
             self.key_watch.last_used = Some(self.height());
+        }
+        if has_foreign_precommit && self.witnesses_below(self.height()).next().is_some() {
+            self.key_watch.is_suspected = true;
         }
         if has_foreign_precommit && self.began_after_answers(self.height()) {
             self.key_watch.duplicate_at = Some(self.height());

@@ -23,6 +23,7 @@ use crate::{
     api_error::{ApiError, ErrorName},
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     error::Error,
+    operations::health::key_check::KeyCheck,
     store::Syncs,
 };
 use std::{
@@ -47,7 +48,7 @@ pub(crate) struct Rejoin {
     follow: mpsc::Sender<u32>,
     /// Why the node did not vote after the last step.
     logged: Option<Discriminant<Rejoining>>,
-    was_on_probation: bool,
+    logged_key_check: Option<KeyCheck>,
 }
 
 impl Rejoin {
@@ -80,7 +81,7 @@ impl Rejoin {
             must_record_blocks: had_blocks != HadBlocks::Here,
             follow,
             logged: None,
-            was_on_probation: false,
+            logged_key_check: None,
         })
     }
 
@@ -193,7 +194,7 @@ impl Driver {
 
     /// Logs each change in the reason why the node does not vote.
     pub(super) fn log_rejoining(&mut self) {
-        self.log_probation();
+        self.log_key_check();
 
         let now = self.replica.rejoining();
         let before = mem::replace(&mut self.rejoin.logged, now.as_ref().map(mem::discriminant));
@@ -228,19 +229,17 @@ impl Driver {
         }
     }
 
-    fn log_probation(&mut self) {
-        let is_on_probation = self.replica.is_on_probation();
-        let was_on_probation = mem::replace(&mut self.rejoin.was_on_probation, is_on_probation);
+    fn log_key_check(&mut self) {
+        let now = KeyCheck::of(&self.replica);
+        let before = mem::replace(&mut self.rejoin.logged_key_check, now);
 
-        if is_on_probation && !was_on_probation {
-            tracing::warn!(
-                "this node's folder was copied or moved, so the node first checks that no other one votes with its \
-                 key; that takes about ten blocks"
-            );
-        } else if was_on_probation && !is_on_probation && self.replica.guard().is_open() {
-            tracing::info!(
-                "no other node was seen voting with this node's key, so this one takes part again"
-            );
+        match now {
+            _ if now == before => {}
+            Some(check) => tracing::warn!("{}", check.describe("this node")),
+            None if self.replica.guard().is_open() => {
+                tracing::info!("no other node is voting with this node's key, so this one takes part again");
+            }
+            None => {}
         }
     }
 

@@ -18,6 +18,7 @@ mod tail;
 mod verdict;
 
 pub(crate) mod jail;
+pub(crate) mod key_check;
 pub(crate) mod monitor;
 pub(crate) mod observer;
 
@@ -38,8 +39,8 @@ use std::{fs, io::ErrorKind, path::Path};
 /// the second also those of its peers.
 pub(crate) const FACTS_PATHS: [&str; 2] = ["/health/own-facts", "/health/all-facts"];
 
-/// The path of [`Facts::dial_failures`]. They are served separately, so that earlier releases can decode the facts.
-const DIAL_FAILURES_PATH: &str = "/health/dial-failures";
+/// The path of [`facts::ExtraFacts`].
+const EXTRA_FACTS_PATH: &str = "/health/extra-facts";
 
 /// A marker file in a node's folder. It exists if the node's last run ended because its database is unusable.
 const NEEDS_SYNC: &str = "needs-sync";

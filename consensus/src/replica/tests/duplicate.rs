@@ -109,6 +109,21 @@ fn a_new_precommit_that_a_witness_shows_is_proof_without_any_block() {
 }
 
 #[test]
+fn a_single_witness_gives_a_suspicion_that_ends_when_the_node_votes() {
+    let mut node = empty(0, false);
+    node.hear_witnesses(&[1], 4);
+    node.fetch_blocks(4, WITH_MY_KEY);
+    assert!(!node.replica.suspects_duplicate_key());
+
+    node.fetch_blocks(1, WITH_MY_KEY);
+    assert!(node.replica.suspects_duplicate_key());
+
+    node.hear_witnesses(&[2, 3], 6);
+    node.fetch_blocks(SILENT_BLOCKS, WITHOUT_IT);
+    assert!(node.may_sign() && !node.replica.suspects_duplicate_key());
+}
+
+#[test]
 fn witnesses_that_lag_behind_raise_no_alarm() {
     let mut node = empty(0, false);
     node.hear_witnesses(&[1, 2], 2);

@@ -4,6 +4,7 @@
 //! are sent in Borsh to peers and to the command line, so after any change of the fields, other versions cannot
 //! decode them. A peer is then known only by its connection, and a client can fall back on `Facts::of_status`.
 
+use super::key_check::KeyCheck;
 use crate::{proto, rpc::convert};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::time::UNIX_EPOCH;
@@ -78,6 +79,16 @@ pub struct Facts {
     /// Its jail term. It is not encoded, so that earlier releases can read the rest. A client reads it from the chain.
     #[borsh(skip)]
     pub jail: Option<JailTerm>,
+    /// Its doubt about its key, which it also tells only to its clients.
+    #[borsh(skip)]
+    pub key_check: Option<KeyCheck>,
+}
+
+/// The facts that a node serves separately, so that earlier releases can decode the rest.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct ExtraFacts {
+    pub(super) dial_failures: Vec<DialFailure>,
+    pub(super) key_check: Option<KeyCheck>,
 }
 
 /// A valid transaction, and how long it has waited.

@@ -14,8 +14,12 @@
 //! `verdict.rs` judges them. A *follower* is a peer that is not an authority.
 
 use super::{
-    DIAL_FAILURES_PATH, FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict,
-    snapshot::HealthSnapshot, tail::Tail,
+    EXTRA_FACTS_PATH, FACTS_PATHS,
+    facts::{ExtraFacts, Facts},
+    observer::Observer,
+    problem::Verdict,
+    snapshot::HealthSnapshot,
+    tail::Tail,
 };
 use crate::operations::telemetry::Metrics;
 use axum::{
@@ -338,15 +342,18 @@ impl Monitor {
         let monitor = Arc::clone(self);
         let all_facts = move || async move { to_borsh(&monitor.survey().await) };
 
-        let failures = self.own.dial_failures.clone();
-        let dial_failures = move || std::future::ready(to_borsh(&*failures.borrow()));
+        let monitor = Arc::clone(self);
+        let extra_facts = move || async move {
+            let Facts { dial_failures, key_check, .. } = monitor.own.facts().unwrap_or_default();
+            to_borsh(&ExtraFacts { dial_failures, key_check })
+        };
 
         Router::new()
             .route("/health", get(health))
             .route("/metrics", get(metrics))
             .route(FACTS_PATHS[0], get(own_facts))
             .route(FACTS_PATHS[1], get(all_facts))
-            .route(DIAL_FAILURES_PATH, get(dial_failures))
+            .route(EXTRA_FACTS_PATH, get(extra_facts))
     }
 }
 

@@ -5,7 +5,10 @@
 //! calls `facts` and `take_heard`. Durations are kept as instants and computed in `facts`, so they keep growing while
 //! the driver hangs. The time since the last renewal is what shows such a hang (`Facts::stuck_ms`).
 
-use super::facts::{Facts, Waiting, patience_ms};
+use super::{
+    facts::{Facts, Waiting, patience_ms},
+    key_check::KeyCheck,
+};
 use crate::system::connections::locked;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -215,6 +218,7 @@ impl Observed {
         facts.production = production;
         facts.authorities.clone_from(&head.authorities);
         facts.jail = if facts.has_seat() { None } else { jail_term(replica.store(), &facts.account) };
+        facts.key_check = KeyCheck::of(replica);
         facts.may_vote = replica.guard().is_open();
         facts.round = agreement.round();
         facts.prevotes = agreement.votes(facts.round, VoteKind::Prevote).map(|vote| vote.voter).collect();

@@ -90,8 +90,8 @@ impl HealthSnapshot {
         }
 
         let mut remedy = format!(
-            "it votes again when every other authority has answered it, and with a secret key up to ten blocks later; \
-             if it does not, {first_step}"
+            "it votes again when every other authority has answered it, and with a secret key up to ten blocks later, \
+             unless that key runs twice; if it does not, {first_step}"
         );
         if self.waits_for_recovery() {
             remedy += &format!("; if no block comes after that, {}", self.recover(false));

@@ -1,6 +1,11 @@
 //! Asks a node for the facts that a health check needs.
 
-use super::{DIAL_FAILURES_PATH, FACTS_PATHS, facts::Facts, jail, snapshot::HealthSnapshot};
+use super::{
+    EXTRA_FACTS_PATH, FACTS_PATHS,
+    facts::{ExtraFacts, Facts},
+    jail,
+    snapshot::HealthSnapshot,
+};
 use crate::{ApiError, Client, client::other_version, proto::Control};
 
 /// Lets a [`Client`] ask for a node's facts.
@@ -19,8 +24,11 @@ impl AskFacts for Client {
         {
             // The nodes of a local network are asked often, and rarely lack a peer.
             if of_peers || own.misses_configured_peer {
-                let page = self.get(DIAL_FAILURES_PATH).await;
-                own.dial_failures = page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
+                let page = self.get(EXTRA_FACTS_PATH).await;
+                let extra: ExtraFacts =
+                    page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
+                own.dial_failures = extra.dial_failures;
+                own.key_check = extra.key_check;
             }
             jail::add_terms(self, &mut snapshot.nodes).await;
             return Ok(snapshot);

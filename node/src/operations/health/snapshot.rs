@@ -138,6 +138,7 @@ impl HealthSnapshot {
         for node in other.nodes {
             if let Some(known) = self.nodes.iter_mut().find(|known| known.account == node.account) {
                 // Facts that came by way of a peer lack these.
+                known.key_check = known.key_check.or(node.key_check);
                 if known.dial_failures.is_empty() {
                     known.dial_failures = node.dial_failures;
                 }

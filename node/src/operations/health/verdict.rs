@@ -28,6 +28,8 @@ impl HealthSnapshot {
     /// Judges the network.
     pub fn verdict(&self) -> Verdict {
         let mut verdict = Verdict { notes: self.notes_about_dials(), ..Verdict::default() };
+        verdict.notes.extend(self.notes_about_keys());
+
         let Some(best) = self.best() else {
             return Verdict { problems: self.process_problems(), lacks_voters: true, ..verdict };
         };

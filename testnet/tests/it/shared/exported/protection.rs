@@ -95,13 +95,19 @@ fn copied_folders_resume_the_chain_but_a_copy_stops_beside_its_original() {
     let start = |name: &str| {
         let dir = export.dir.join(name);
         let node = Background::start(&export.home, &["node", "--dir", dir.to_str().expect("UTF-8")]);
-        node.after("this node's folder was copied or moved");
+        node.after("its folder was copied or moved");
         node
     };
 
     // A restart does not cut the check short.
     drop(start("moved0"));
-    let moved = [start("moved0"), start("moved1")];
+    let first = start("moved0");
+    until("the status says so", || {
+        let answer = export.home.taonet(&["--json", "status", "--rpc", export.node(0, "rpc")]);
+        said(&answer).contains("does not vote yet")
+    });
+
+    let moved = [first, start("moved1")];
     for node in &moved {
         node.after("this one takes part again");
     }
