@@ -142,9 +142,6 @@ impl<S: Store> Replica<S> {
         if self.surroundings.has_secret_key && is_lost_authority && !self.chain.is_new() {
             self.key_watch.last_used = Some(self.chain.head.height);
         }
-        if let Some(probation) = &mut self.probation {
-            probation.last_used = self.chain.head.height;
-        }
     }
 
     /// Applies the rules to the height that `decided` ends.

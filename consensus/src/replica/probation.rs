@@ -12,13 +12,14 @@
 
 use super::{Replica, agreement::CurrentHeight, duplicate::SILENT_BLOCKS};
 use crate::store::{Store, WalEntry};
-use taonet_chain::{CommittedBlock, Vote};
+use taonet_chain::{Block, Vote};
 
 /// The probation of a copy.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Probation {
-    /// The last height at which the original may have used the key.
-    pub(super) last_used: u64,
+    /// The first recent height since which it has seen no sign of its key. Heights that a later snapshot skips count
+    /// too: the node hears their votes, and may never get anything but snapshots.
+    silent_since: Option<u64>,
 }
 
 impl<S: Store> Replica<S> {
@@ -31,7 +32,7 @@ impl<S: Store> Replica<S> {
     /// A node without a seat is checked too, because its key may have won one since the copy was made.
     pub(super) fn begin_probation_if_copied(&mut self) {
         if self.surroundings.is_copy && self.has_whole_log() && !self.chain.is_new() {
-            self.probation = Some(Probation { last_used: self.chain.head.height });
+            self.probation = Some(Probation { silent_since: None });
         }
     }
 
@@ -51,32 +52,43 @@ impl<S: Store> Replica<S> {
         self.await_start();
     }
 
-    /// Applies rules 2 and 3 to the height that `decided` ends.
-    pub(super) fn review_probation(&mut self, decided: &CommittedBlock) {
-        let header = &decided.block.header;
-        let Some(probation) = &mut self.probation else { return };
+    /// Applies rules 2 and 3 when a height begins. `settled` is the block at the head; `None` after a snapshot.
+    pub(super) fn review_probation(&mut self, settled: Option<&Block>) {
+        let Some(Probation { mut silent_since }) = self.probation else { return };
 
-        if header.proposer == self.me {
-            probation.last_used = header.height;
+        if settled.is_some_and(|block| block.header.proposer == self.me) {
+            silent_since = None;
+        } else if !self.has_network_passed(self.height().saturating_add(SILENT_BLOCKS)) {
+            // Silence long ago would say nothing. But a node that only fetches blocks is always a little behind.
+            silent_since.get_or_insert(self.chain.head.height);
         }
 
-        // Silence long ago says nothing. But a node that only fetches blocks is always a little behind.
-        let is_silent = header.height >= probation.last_used.saturating_add(SILENT_BLOCKS)
-            && !self.has_network_passed(header.height.saturating_add(SILENT_BLOCKS));
-        if is_silent || !self.has_whole_log() {
-            self.probation = None;
-        }
+        let is_silent =
+            silent_since.is_some_and(|since| self.height() >= since.saturating_add(SILENT_BLOCKS));
+        let is_over = is_silent && !self.is_catching_up() || !self.has_whole_log();
+        self.probation = (!is_over).then_some(Probation { silent_since });
+
+        // The caller then forgets that the folder is a copy, so the outcome must survive a crash.
+        self.must_sync |= is_over;
     }
 
     /// Ends the probation if the next block is overdue. The caller has just heard that a peer lacks that block too, or
     /// knows that this node needs no peer.
     pub(super) fn end_probation_if_stalled(&mut self) {
-        if self.is_on_probation() && self.is_block_overdue() && !self.has_network_passed(self.height()) {
+        if self.is_on_probation()
+            && self.is_block_overdue()
+            && !self.is_catching_up()
+            && !self.has_network_passed(self.height())
+        {
             self.probation = None;
         }
     }
 
-    /// Whether blocks or a snapshot are arriving, or credible peers report more than `height`.
+    fn is_catching_up(&self) -> bool {
+        self.received.is_some() || self.restore.is_some()
+    }
+
+    /// Whether credible peers report more than `height`.
     fn has_network_passed(&self, height: u64) -> bool {
         let ahead = self.peers.heights().filter(|(_, reported)| *reported > height);
         let ahead = Vec::from_iter(ahead.map(|(peer, _)| peer));
@@ -87,6 +99,6 @@ impl<S: Store> Replica<S> {
         let all_peers_agree =
             ahead.len() == self.peers.heights().count() && ahead.iter().any(|peer| self.trusts(peer));
 
-        self.received.is_some() || self.restore.is_some() || authorities_agree || all_peers_agree
+        authorities_agree || all_peers_agree
     }
 }

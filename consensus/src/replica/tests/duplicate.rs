@@ -238,7 +238,7 @@ fn a_copy_with_the_whole_log_never_votes_beside_the_original() {
 }
 
 #[test]
-fn a_stall_does_not_release_a_copy_that_has_seen_the_original_vote() {
+fn a_stall_alone_does_not_release_a_copy_that_has_seen_the_original_vote() {
     for height in [4, 70] {
         let mut node = restarted(true);
         let vote = Vote::sign(&node.keys[0], &node.network, (height, 2, VoteKind::Prevote), None);

@@ -1,6 +1,5 @@
 //! Tells an operator that a node holds back its votes, because another one may run with its key.
 
-use super::snapshot::HealthSnapshot;
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_consensus::{Replica, Store};
 
@@ -32,11 +31,5 @@ impl KeyCheck {
                 "{name} does not vote, because another node seems to be voting with its key; if so, stop one of the two"
             ),
         }
-    }
-}
-
-impl HealthSnapshot {
-    pub(super) fn notes_about_keys(&self) -> impl Iterator<Item = String> {
-        self.nodes.iter().filter_map(|node| Some(node.key_check?.describe(&self.name(&node.account))))
     }
 }

@@ -28,7 +28,9 @@ impl HealthSnapshot {
     /// Judges the network.
     pub fn verdict(&self) -> Verdict {
         let mut verdict = Verdict { notes: self.notes_about_dials(), ..Verdict::default() };
-        verdict.notes.extend(self.notes_about_keys());
+        for node in &self.nodes {
+            verdict.notes.extend(node.key_check.map(|check| check.describe(&self.name(&node.account))));
+        }
 
         let Some(best) = self.best() else {
             return Verdict { problems: self.process_problems(), lacks_voters: true, ..verdict };
