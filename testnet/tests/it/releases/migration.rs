@@ -210,7 +210,12 @@ async fn a_refused_start_leaves_the_database_as_it_was() {
         let stored = Stored::of(release).with_free_ports();
         let dir = stored.network.join("n0");
         let old = contents(&dir.join("db"));
-        let config = || Config::load(&dir).expect("the node's files");
+        let config = || {
+            let mut config = Config::load(&dir).expect("the node's files");
+            // A port that this process has just closed stays open while another test starts a program.
+            config.settings.rpc.address.set_port(0);
+            config
+        };
         let refused = async |config: Config, says: &str| {
             let error = taonet_node::node::spawn(config).await.err().expect("refused");
             assert!(error.to_string().contains(says), "{release}: {error}");
