@@ -139,6 +139,22 @@ fn nothing_is_left_for_later() {
     );
 }
 
+/// `cargo install --git` looks at every package in the repository, and refuses to choose between two with programs.
+#[test]
+fn only_one_package_has_a_program() {
+    let has_program = |manifest: &PathBuf| {
+        let text = fs::read_to_string(manifest).expect("a manifest");
+        let has_sources =
+            ["src/main.rs", "src/bin"].iter().any(|path| manifest.with_file_name(path).exists());
+
+        text.contains("[[bin]]") || has_sources && !text.contains("autobins = false")
+    };
+    let manifests = CRATES.iter().flat_map(|name| files(&root().join(name), "toml"));
+    let programs = manifests.filter(|path| path.ends_with("Cargo.toml")).filter(has_program);
+
+    assert_eq!(Vec::from_iter(programs), [root().join("testnet/Cargo.toml")]);
+}
+
 #[test]
 fn the_readme_has_its_figures() {
     let text = fs::read_to_string(root().join("README.md")).expect("a document is readable");

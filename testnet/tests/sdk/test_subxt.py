@@ -31,7 +31,7 @@ def test_the_manual_tests_a_subnet_with_generated_code(start, tmp_path):
     _, section = (BOOK / "localnet.md").read_text().split("## Test a subnet that uses subxt")
     section = section.replace("127.0.0.1:9944", network.url.removeprefix("ws://"))
     prepare, skip_ahead = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[:2]
-    for script in prepare, f"cargo run --quiet --locked -- {network.url}", skip_ahead:
+    for script in prepare, f"cargo run --quiet --locked --example validator -- {network.url}", skip_ahead:
         subprocess.run(["sh", "-ec", script], cwd=crate, env=environment, check=True)
 
     neurons = network.taonet("query metagraph 2")["neurons"]
