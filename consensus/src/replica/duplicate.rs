@@ -11,7 +11,7 @@
 //! 3. If a foreign precommit was signed after the witnesses had answered, the key runs twice. The node then never votes
 //!    again, and the program that drives it must stop it ([`Replica::duplicate_key`]).
 //! 4. A peer of both nodes takes them for one, and sends its messages to them in turn. The second node may then hardly
-//!    get any blocks, so peers also show a lost node its key's precommit of the block that they have just decided.
+//!    get any blocks, so peers also show it its key's precommit of the block that they have just decided.
 //! 5. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
 //!
 //! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
@@ -103,6 +103,13 @@ impl<S: Store> Replica<S> {
 
         if let Some(vote) = decision.and_then(|decision| decision.votes().find(|vote| vote.voter == peer)) {
             self.respond(peer, Message::Votes(vec![vote]));
+        }
+    }
+
+    /// Does the same for a peer that is too far behind to have cast that vote. It may be a copy, which asks nothing.
+    pub(super) fn show_last_vote_if_far_behind(&mut self, peer: NodeId, height: u64) {
+        if height.saturating_add(1) < self.chain.head.height {
+            self.show_last_vote(peer);
         }
     }
 

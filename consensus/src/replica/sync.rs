@@ -111,7 +111,10 @@ impl<S: Store> Replica<S> {
         match status.height.cmp(&self.height()) {
             Ordering::Greater => self.request_blocks(),
             Ordering::Less | Ordering::Equal if !self.peers.allows(&from, self.now) => {}
-            Ordering::Less => self.send_status(from),
+            Ordering::Less => {
+                self.send_status(from);
+                self.show_last_vote_if_far_behind(from, status.height);
+            }
             Ordering::Equal => self.repair(from, &status),
         }
         Acceptance::Accept

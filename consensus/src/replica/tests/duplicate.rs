@@ -251,6 +251,19 @@ fn a_stall_alone_does_not_release_a_copy_that_has_seen_the_original_vote() {
 }
 
 #[test]
+fn a_peer_is_shown_the_vote_that_it_cannot_have_cast() {
+    let mut node = restarted(false);
+    let last = node.replica.store().block(3).expect("stored");
+    node.replica.review_signatures(&last, false);
+
+    for (height, is_shown) in [(3, false), (1, true)] {
+        node.report(1, height);
+        let shows = |out: &Outgoing| matches!(out, Outgoing::Send { message: Message::Votes(_), .. });
+        assert_eq!(node.out.iter().any(shows), is_shown, "at height {height}");
+    }
+}
+
+#[test]
 fn silence_long_ago_does_not_release_a_copy() {
     let mut node = restarted(true);
     node.report(1, 900);
