@@ -12,14 +12,17 @@
 
 use super::{Replica, agreement::CurrentHeight, duplicate::SILENT_BLOCKS};
 use crate::store::{Store, WalEntry};
-use taonet_chain::{Block, Vote};
+use taonet_chain::{Certificate, Header, Vote};
+
+/// If a snapshot skips more heights than this, the silence before it no longer counts. Short gaps are allowed, because
+/// a slow node may get nothing but snapshots from peers that keep few blocks.
+const MAX_SKIPPED_HEIGHTS: u64 = 50;
 
 /// The probation of a copy.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Probation {
-    /// The first recent height since which it has seen no sign of its key. Heights that a later snapshot skips count
-    /// too: the node hears their votes, and may never get anything but snapshots.
-    silent_since: Option<u64>,
+    /// How many recent blocks it has seen since the last sign of its key. A snapshot counts as one.
+    silent_blocks: u64,
 }
 
 impl<S: Store> Replica<S> {
@@ -32,7 +35,7 @@ impl<S: Store> Replica<S> {
     /// A node without a seat is checked too, because its key may have won one since the copy was made.
     pub(super) fn begin_probation_if_copied(&mut self) {
         if self.surroundings.is_copy && self.has_whole_log() && !self.chain.is_new() {
-            self.probation = Some(Probation { silent_since: None });
+            self.probation = Some(Probation { silent_blocks: 0 });
         }
     }
 
@@ -52,24 +55,41 @@ impl<S: Store> Replica<S> {
         self.await_start();
     }
 
-    /// Applies rules 2 and 3 when a height begins. `settled` is the block at the head; `None` after a snapshot.
-    pub(super) fn review_probation(&mut self, settled: Option<&Block>) {
-        let Some(Probation { mut silent_since }) = self.probation else { return };
+    /// Looks for this node's key in a block that is about to become the head, by a commit or with a snapshot.
+    pub(super) fn review_block_on_probation(&mut self, header: &Header, certificate: &Certificate) {
+        let Some(Probation { silent_blocks }) = self.probation else { return };
 
-        if settled.is_some_and(|block| block.header.proposer == self.me) {
-            silent_since = None;
-        } else if !self.has_network_passed(self.height().saturating_add(SILENT_BLOCKS)) {
-            // Silence long ago would say nothing. But a node that only fetches blocks is always a little behind.
-            silent_since.get_or_insert(self.chain.head.height);
+        if self.has_whole_log() && certificate.votes().any(|vote| self.is_missing_from_log(&vote)) {
+            self.distrust_log();
         }
 
-        let is_silent =
-            silent_since.is_some_and(|since| self.height() >= since.saturating_add(SILENT_BLOCKS));
-        let is_over = is_silent && !self.is_catching_up() || !self.has_whole_log();
-        self.probation = (!is_over).then_some(Probation { silent_since });
+        let silent_blocks = if header.proposer == self.me {
+            0
+        } else if header.height > self.height().saturating_add(MAX_SKIPPED_HEIGHTS) {
+            1
+        } else {
+            silent_blocks.saturating_add(1)
+        };
+        self.probation = Some(Probation { silent_blocks });
+    }
 
-        // The caller then forgets that the folder is a copy, so the outcome must survive a crash.
-        self.must_sync |= is_over;
+    /// Applies rules 2 and 3 when a height begins.
+    pub(super) fn review_probation(&mut self) {
+        let Some(Probation { mut silent_blocks }) = self.probation else { return };
+
+        // Silence long ago would say nothing. But a node that only fetches blocks is always a little behind.
+        if self.has_network_passed(self.height().saturating_add(SILENT_BLOCKS)) {
+            silent_blocks = 0;
+            self.probation = Some(Probation { silent_blocks });
+        }
+
+        let has_waited = silent_blocks >= SILENT_BLOCKS && !self.is_catching_up();
+        if has_waited || !self.has_whole_log() {
+            self.probation = None;
+
+            // The caller then forgets that the folder is a copy, so the outcome must survive a crash.
+            self.must_sync = true;
+        }
     }
 
     /// Ends the probation if the next block is overdue. The caller has just heard that a peer lacks that block too, or
@@ -96,8 +116,10 @@ impl<S: Store> Replica<S> {
         // One peer among several could claim to be ahead for ever, to keep this node from voting.
         let authorities_agree =
             self.chain.head.authorities.is_blocking(self.current.agreement.power_of(&ahead));
-        let all_peers_agree =
-            ahead.len() == self.peers.heights().count() && ahead.iter().any(|peer| self.trusts(peer));
+
+        // A peer that is behind this node cannot tell how far the network is.
+        let informed = self.peers.heights().filter(|(_, reported)| *reported >= self.height());
+        let all_peers_agree = ahead.len() == informed.count() && ahead.iter().any(|peer| self.trusts(peer));
 
         authorities_agree || all_peers_agree
     }

@@ -265,12 +265,69 @@ fn a_peer_is_shown_the_vote_that_it_cannot_have_cast() {
 
 #[test]
 fn silence_long_ago_does_not_release_a_copy() {
-    let mut node = restarted(true);
-    node.report(1, 900);
-    node.report(2, 900);
+    for second_peer in [900, 5] {
+        let mut node = restarted(true);
+        node.report(1, 900);
+        node.report(2, second_peer);
 
-    node.fetch_blocks(2 * SILENT_BLOCKS, WITHOUT_IT);
+        node.fetch_blocks(2 * SILENT_BLOCKS, WITHOUT_IT);
+        assert!(!node.votes_when_prompted(), "with the second peer at height {second_peer}");
+    }
+}
+
+#[test]
+fn a_copy_that_turns_out_to_be_far_behind_begins_to_wait_anew() {
+    let mut node = restarted(true);
+    node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
+    node.report(1, 50);
+    node.report(2, 50);
+
+    node.fetch_blocks(47 - node.replica.head().height, WITHOUT_IT);
     assert!(!node.votes_when_prompted());
+
+    node.fetch_blocks(1, WITHOUT_IT);
+    assert!(node.votes_when_prompted());
+}
+
+impl TestReplica {
+    /// Gets a snapshot from peer 1. It begins with block 200, which these authorities have signed.
+    fn fetch_snapshot(&mut self, signers: [usize; 3]) {
+        let mut server = reopen_empty(TestReplica::new(4, 1), 0, false);
+        server.fetch_blocks(199, WITHOUT_IT);
+        server.fetch_blocks(1, signers);
+        server.step(Incoming::Connected(server.id(0)));
+
+        self.report(1, 201);
+        while self.replica.height() < 201 {
+            let (_, request) = self.sent().pop().expect("a request");
+            server.receive(0, request);
+
+            let (_, response) = server.sent().pop().expect("a response");
+            assert_eq!(self.receive(1, response), Acceptance::Accept);
+        }
+    }
+}
+
+#[test]
+fn a_copy_that_skips_many_heights_begins_to_wait_anew() {
+    let mut node = restarted(true);
+    node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
+    node.fetch_snapshot(WITHOUT_IT);
+    node.fetch_blocks(SILENT_BLOCKS - 2, WITHOUT_IT);
+    assert!(!node.votes_when_prompted());
+
+    node.fetch_blocks(1, WITHOUT_IT);
+    assert!(node.votes_when_prompted());
+}
+
+#[test]
+fn a_copy_notices_the_original_in_the_certificate_of_a_snapshot() {
+    let mut node = restarted(true);
+    node.fetch_snapshot(WITH_MY_KEY);
+
+    node.stall();
+    assert!(!node.votes_when_prompted());
+    assert!(node.replica.store().read_wal().contains(&WalEntry::Observing));
 }
 
 #[test]
