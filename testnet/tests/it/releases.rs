@@ -30,7 +30,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 8, "{names:?}");
+    assert!(names.len() >= 9, "{names:?}");
     names
 }
 
@@ -45,7 +45,7 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
-        "0.5.0" | "0.6.0" | "0.7.0" => 4,
+        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -248,6 +248,7 @@ kept_networks! {
     the_kept_network_of_0_5_0_has_its_values_and_goes_on "0.5.0";
     the_kept_network_of_0_6_0_has_its_values_and_goes_on "0.6.0";
     the_kept_network_of_0_7_0_has_its_values_and_goes_on "0.7.0";
+    the_kept_network_of_0_8_0_has_its_values_and_goes_on "0.8.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -389,16 +390,23 @@ fn resumes_with_its_guest_node(release: &str) {
     stored.run(&format!("query block {height} --wait --rpc {rpc}"));
 }
 
-/// Both nodes are needed for a block, and they meet only through `bootnodes`.
 #[test]
 #[cfg(target_os = "linux")]
 fn an_exported_network_has_its_values_and_goes_on() {
+    for release in ["0.7.0", "0.8.0"] {
+        export_has_its_values_and_goes_on(release);
+    }
+}
+
+/// Both nodes are needed for a block, and they meet only through `bootnodes`.
+#[cfg(target_os = "linux")]
+fn export_has_its_values_and_goes_on(release: &str) {
     use crate::{
         home::until,
         shared::{Background, status},
     };
 
-    let mut stored = Stored::of("0.7.0");
+    let mut stored = Stored::of(release);
     fs::remove_dir_all(&stored.network).expect("removed");
     stored.network = stored.home.0.path().join("exported");
     let stored = stored.with_free_ports_in(&["n0/node.toml", "n1/node.toml"]);
