@@ -199,7 +199,7 @@ fn the_miner_in_python_earns() {
     require_python();
     let home = Home::new();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/miner.py");
-    let run = format!("m1=python3 -B {}", file.display());
+    let run = format!("m1=python3 -B '{}'", file.display());
     let report = home.json(&["up", "--json", "--nodes", "1", "--until-epoch", "3", "--run", &run]);
     assert_eq!(report["problems"], serde_json::json!([]), "the miner should earn something");
 }

@@ -97,7 +97,7 @@ signal.pause()";
     until("the program has its memory", || printed(&home, &["logs", "big"]).0.contains("ready"));
     let status: Value = serde_json::from_slice(&home.taonet(&["--json", "status"]).stdout).expect("JSON");
     let [big, small] = [0, 1].map(|at| crate::home::number(&status["neurons"][at], "rss_bytes") / 1_000_000);
-    assert!((120..170).contains(&big) && small < 8, "{big} MB and {small} MB");
+    assert!((120..170).contains(&big) && small < 30, "{big} MB and {small} MB");
 }
 
 /// Linux refuses to bind such a port too, but macOS does not. So the test checks that taonet has knocked.

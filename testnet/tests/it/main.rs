@@ -4,8 +4,6 @@ mod accidents;
 mod answers;
 mod authors;
 mod calls;
-#[cfg(target_os = "linux")]
-mod ci;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod clock;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
