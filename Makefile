@@ -28,7 +28,7 @@ ARGS ?=
 .PHONY: up test check dev-build dev-test bench lint fmt setup build optimized wheel image book figures help localnet-files
 
 up: build
-	@$(TARGET)/release/taonet up $(or $(ARGS),--preset demo)
+	@"$(TARGET)/release/taonet" up $(or $(ARGS),--preset demo)
 
 test: test-$(or $(SUITE),main)
 bench: bench-$(or $(WHAT),main)
@@ -41,7 +41,7 @@ bench-%:
 	@sh scripts/test/bench.sh $* $(ARGS)
 
 # What each suite and each benchmark needs.
-test-main test-alone test-widths: setup-tests
+test-main test-exhaustive test-alone test-widths: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: build
 test-python test-lessons test-launch test-model bench-main bench-instant bench-python bench-audit bench-history: wheel
@@ -99,7 +99,8 @@ optimized: setup
 ifeq ($(shell uname -s),Darwin)
 wheel: export ROCKSDB_FROM_SOURCE = 1
 endif
-wheel: setup
+wheel:
+	@sh scripts/build/setup.sh wheel
 	@sh scripts/build/wheel.sh
 
 # An image has the program and the tools of this computer, so this must be Linux. It is checked before anything compiles.

@@ -6,6 +6,7 @@
 //!    has compiled for this user. With `ROCKSDB_FROM_SOURCE`, only the last is tried.
 //! 3. A library works if `probe.rs` links with it and runs. Linking is not enough: a RocksDB may lack Snappy, or
 //!    bring jemalloc along. A build for another platform cannot run the probe, and takes the first library.
+//! 4. Cargo links again when the shared library that the probe has loaded changes or disappears, as in an upgrade.
 
 use std::{
     env, fs, io,
@@ -18,6 +19,7 @@ const VARIABLES: [&str; 3] = ["ROCKSDB_LIB_DIR", "ROCKSDB_STATIC", "ROCKSDB_FROM
 const REMEDY: &str = "Install it, and run this again:
   Debian 12, Ubuntu 24.04, or newer:  sudo apt-get install librocksdb-dev
   Fedora:                             sudo dnf install rocksdb-devel
+  Arch:                               sudo pacman -S rocksdb
   macOS:                              brew install rocksdb
   Ubuntu 22.04, and any other system: make setup (in a clone of taonet; compiles RocksDB once for this user)";
 
@@ -91,7 +93,7 @@ impl Library {
         }
     }
 
-    /// Links and runs `probe.rs` (rule 3).
+    /// Links and runs `probe.rs` (rules 3 and 4).
     fn probe(&self) -> io::Result<()> {
         let scratch =
             variable("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?.join("probe");
@@ -136,7 +138,12 @@ impl Library {
         }
         let output = probe.current_dir(scratch).output()?;
         let reason = match output.status.code() {
-            Some(0) => return Ok(()),
+            Some(0) => {
+                for loaded in String::from_utf8_lossy(&output.stdout).lines() {
+                    println!("cargo:rerun-if-changed={loaded}");
+                }
+                return Ok(());
+            }
             Some(_) => String::from_utf8_lossy(&output.stderr).trim_end().to_owned(),
             None => format!("it crashes ({})", output.status),
         };

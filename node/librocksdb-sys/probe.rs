@@ -1,4 +1,5 @@
 //! The program with which `build.rs` tries a RocksDB: it writes a compressed table file into the folder `db`.
+//! If the library is a shared one, it prints its path.
 
 use std::{
     ffi::{CStr, c_char, c_int, c_void},
@@ -26,15 +27,17 @@ unsafe extern "C" {
 
     fn dlopen(file: *const c_char, mode: c_int) -> Handle;
     fn dlsym(library: Handle, name: *const c_char) -> Handle;
-    fn dladdr(address: Handle, info: *mut [usize; 4]) -> c_int;
+    fn dladdr(address: Handle, info: *mut [*const c_char; 4]) -> c_int;
 }
 
-/// The address of the library that has a function, or `None` if no loaded library has it.
-fn library_of(function: &CStr) -> Option<usize> {
-    let mut info = [0; 4];
-    // SAFETY: `Dl_info` is four pointers, and the second is the library's address.
-    let found = unsafe { dladdr(dlsym(dlopen(ptr::null(), RTLD_LAZY), function.as_ptr()), &mut info) };
-    (found != 0).then_some(info[1])
+/// The path of the library that has a function, or `None` if no loaded library has it.
+fn library_of(function: &CStr) -> Option<&'static CStr> {
+    let mut info = [ptr::null(); 4];
+    // SAFETY: `Dl_info` is four pointers, and the first is the library's path. No library is ever unloaded.
+    unsafe {
+        let found = dladdr(dlsym(dlopen(ptr::null(), RTLD_LAZY), function.as_ptr()), &mut info);
+        (found != 0).then(|| CStr::from_ptr(info[0]))
+    }
 }
 
 fn main() {
@@ -63,5 +66,12 @@ fn main() {
         rocksdb_flush(db, rocksdb_flushoptions_create(), &mut error);
         check(error);
         rocksdb_close(db);
+    }
+
+    // Some linkers export the functions of a static library from the program itself.
+    if let Some(path) = library_of(c"rocksdb_open").map(CStr::to_string_lossy)
+        && !path.ends_with("/probe")
+    {
+        println!("{path}");
     }
 }

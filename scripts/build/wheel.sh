@@ -36,7 +36,7 @@ link_statically() {
         -C target-feature=+crt-static -L "native=$target/static" \
         -C "link-arg=$target/static/name_services.o" -C link-arg=-l:libc.a ||
         die "the program cannot be linked statically" \
-            "install static libraries (Debian: g++ librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
+            "install a static RocksDB (Debian: librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
     ! readelf -d "$target/$profile/taonet" | grep NEEDED >&2 ||
         die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
 }

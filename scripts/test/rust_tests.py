@@ -45,6 +45,10 @@ class Test(NamedTuple):
         return next((suite for suite in OTHER_SUITES if f"::{suite}_" in self.name), MAIN)
 
 
+def cores() -> int:
+    return int(subprocess.check_output(["sh", "scripts/build/cores.sh"], cwd=ROOT))
+
+
 def listed(program: str, *flags: str) -> list[str]:
     lines = subprocess.check_output([program, "--list", "--format=terse", *flags], text=True).splitlines()
     return [line.removesuffix(": test") for line in lines]
@@ -126,7 +130,7 @@ def main() -> None:
             sdk.bind(("127.0.0.1", SDK_PORT))
             sdk.listen()
         # Tests of whole networks mostly wait for blocks, so more of them run than there are cores.
-        side_by_side = int(os.environ.get("RUST_TEST_THREADS") or (os.cpu_count() or 1) + 3)
+        side_by_side = int(os.environ.get("RUST_TEST_THREADS") or cores() + 3)
         failed = run_all(tests, 1 if options.suite == "alone" else side_by_side, times)
     TIMES.write_text(json.dumps(times), "utf-8")
     slowest = sorted(((times[test.name], test.name) for test in tests), reverse=True)[:10]

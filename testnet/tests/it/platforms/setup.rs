@@ -24,8 +24,8 @@ impl System {
         system.sh("mkdir bin old && echo 'int nothing;' | cc -shared -x c - -o old/librocksdb.so");
         system.sh("cp old/librocksdb.so old/libstdc++.so");
         let search = env::var("PATH").expect("a search path");
-        system.program("cc", &format!("PATH='{search}' exec cc \"$@\" -L{}", system.path("old").display()));
-        system.program("apt-get", &format!("echo \"$@\" >> {}", system.path("installed").display()));
+        system.program("cc", &format!("PATH='{search}' exec cc \"$@\" '-L{}'", system.path("old").display()));
+        system.program("apt-get", &format!("echo \"$@\" >> '{}'", system.path("installed").display()));
         for (name, text) in [("c++", "exit 127"), ("dpkg", ""), ("cargo", ""), ("sudo", "exec \"$@\"")] {
             system.program(name, text);
         }
@@ -70,7 +70,7 @@ fn an_old_rocksdb_leads_to_a_cpp_compiler_and_not_in_a_circle() {
     let (succeeded, said, installed) = System::new().set_up();
     assert!(!succeeded && said.contains("older than 7.8"), "{said}");
     assert!(installed.ends_with(" g++\n"), "{installed}");
-    let remedy = said.lines().last().expect("a remedy");
+    let remedy = said.split("what to do").nth(1).expect("a remedy");
     assert!(remedy.contains("g++") && !remedy.contains("librocksdb-dev"), "{said}");
 }
 
@@ -99,4 +99,64 @@ fn an_old_rust_is_named() {
     let (succeeded, said, _) = system.set_up();
     let expected = format!("needs Rust {} or newer, and this is Rust 1.75.0", env!("CARGO_PKG_RUST_VERSION"));
     assert!(!succeeded && said.contains(&expected), "{said}");
+}
+
+#[test]
+fn apt_waits_while_another_installation_holds_the_lock() {
+    let system = System::new();
+    system.program("dpkg", "echo 'dpkg frontend lock was locked by another process' >&2; exit 2");
+
+    let (_, _, installed) = system.set_up();
+    assert!(installed.contains("-o DPkg::Lock::Timeout=300 librocksdb-dev"), "{installed}");
+}
+
+#[test]
+fn the_packages_of_fedora_and_arch_are_named() {
+    let (_, said, _) = System::new().set_up();
+
+    for command in ["dnf install rocksdb-devel", "pacman -S rocksdb", "dnf install gcc-c++", "pacman -S gcc"]
+    {
+        assert!(said.contains(command), "{said}");
+    }
+}
+
+#[test]
+fn only_the_cores_that_may_be_used_are_counted() {
+    let status = fs::read_to_string("/proc/self/status").expect("the status of this process");
+    let allowed = status.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:")).expect("a list");
+    let first = allowed.trim().split([',', '-']).next().expect("a core");
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/build/cores.sh");
+
+    for (jobs, expected) in [("", "1\n"), ("default", "1\n"), ("3", "3\n")] {
+        let mut on_one_core = Command::new("taskset");
+        on_one_core.args(["-c", first, "sh", script]).env("CARGO_BUILD_JOBS", jobs);
+
+        let output = on_one_core.output().expect("taskset runs");
+        assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{jobs}: {output:?}");
+    }
+}
+
+#[test]
+fn a_program_is_linked_again_after_an_upgrade_of_rocksdb() {
+    let system = System::new();
+    let bindings = concat!(env!("CARGO_MANIFEST_DIR"), "/../node/librocksdb-sys");
+    let manifest = format!(
+        "[package]\nname = 'user'\nedition = '2024'\nbuild = {:?}\n[workspace]",
+        format!("{bindings}/build.rs")
+    );
+    let source = "unsafe extern \"C\" { safe fn rocksdb_open(); } fn main() { rocksdb_open() }";
+    system.sh("mkdir src lib");
+    fs::write(system.path("Cargo.toml"), manifest).expect("written");
+    fs::write(system.path("src/main.rs"), source).expect("written");
+
+    for library in ["librocksdb.so.98", "librocksdb.so.99"] {
+        // A package's files keep the date on which it was built.
+        system.sh(&format!(
+            r#"cd lib; rm -f librocksdb.*
+            echo "$WORKING" | cc -shared -x c - -Wl,-soname,{library} -o {library}
+            touch -t 200001010000 {library}; ln -s {library} librocksdb.so"#
+        ));
+        system.sh(r#"export ROCKSDB_LIB_DIR="$PWD/lib" LD_LIBRARY_PATH="$PWD/lib" ROCKSDB_STATIC=
+            cargo run --quiet --offline --target-dir target"#);
+    }
 }
