@@ -4,8 +4,8 @@
 case " $* " in
 *" --test "*)
     case "${CARGO_PKG_NAME:-} ${CARGO_CRATE_NAME:-}" in
-    # These contain the code in which their tests spend their time.
-    *" taonet_subnets" | *" taonet_chain" | "taonet-consensus it") set -- "$@" -C opt-level=z ;;
+    # This contains the simulator and the replica, in which its tests spend their time.
+    "taonet-consensus it") set -- "$@" -C opt-level=z ;;
     *) set -- "$@" -C opt-level=0 ;;
     esac ;;
 esac
