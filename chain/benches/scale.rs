@@ -2,6 +2,8 @@
 //! 1,028 subnets with 256 neurons each, and its state is in memory. To change the number of subnets, pass a number on
 //! the command line.
 
+#![allow(clippy::disallowed_methods, reason = "this bench reads its arguments")]
+
 /// Measures run times and counts CPU instructions.
 #[path = "../../subnets/benches/measure/mod.rs"]
 pub mod measure;

@@ -6,6 +6,8 @@
 //! 3. Every page is listed in the summary.
 //! 4. The page on errors lists exactly the errors that the code defines.
 
+#![allow(clippy::disallowed_methods, reason = "these tests read the book")]
+
 use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
 use taonet_chain::{CallError, Code};
 

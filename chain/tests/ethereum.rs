@@ -8,6 +8,8 @@
 //! 3. The test compares all balances, nonces, code and storage, the used gas, and the bloom filter of the logs. A
 //!    difference is a failure unless [`known_reason`] explains it.
 
+#![allow(clippy::disallowed_methods, reason = "this test reads its fixtures")]
+
 use evm::uint::{U256, U256Ext};
 use serde_json::Value;
 use std::{

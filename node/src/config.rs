@@ -234,7 +234,7 @@ mod tests {
 
     #[test]
     fn fuzzed_settings_are_read_or_refused_with_a_remedy() {
-        use crate::fuzzing::{damaged_text, fuzz};
+        use fuzzing::{damaged_text, fuzz};
         let good = [NodeFile::default().to_toml()];
         let (_dir, file) = written("");
         fuzz(500, |random| {

@@ -86,10 +86,6 @@ fn the_generated_code_is_up_to_date() {
     assert!(header.ends_with(&hash), "a description has changed: run `{command}`");
 }
 
-#[cfg(test)]
-#[path = "../../chain/tests/fuzz/engine.rs"]
-mod fuzzing;
-
 pub use api_error::ApiError;
 #[doc(hidden)]
 pub use api_error::ErrorName;

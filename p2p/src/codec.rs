@@ -274,11 +274,9 @@ fn invalid(reason: &str) -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        fuzzing::{damaged, damaged_text, fuzz},
-        tests::{blocks, transaction, vote},
-    };
+    use crate::tests::{blocks, transaction, vote};
     use futures::{executor::block_on, io::Cursor};
+    use fuzzing::{damaged, damaged_text, fuzz};
     use taonet_chain::Network;
 
     fn frame(value: &(impl BorshSerialize + Sync)) -> Vec<u8> {

@@ -127,7 +127,4 @@ pub enum Error {
 }
 
 #[cfg(test)]
-#[path = "../../chain/tests/fuzz/engine.rs"]
-mod fuzzing;
-#[cfg(test)]
 mod tests;

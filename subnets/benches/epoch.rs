@@ -1,6 +1,8 @@
 //! Measures one epoch of a full subnet with random weights and bonds. Every validator sets a weight for every miner.
 //! The baseline is the plain version of each epoch, in the modules `oracle`.
 
+#![allow(clippy::disallowed_types, reason = "ratios of times are floats")]
+
 /// Helpers that measure running time and count instructions.
 pub mod measure;
 

@@ -135,6 +135,7 @@ pub(crate) fn try_call(
 }
 
 /// Hands a call to its function. `position` and `mechanism` only bundle arguments that many calls have.
+#[expect(clippy::too_many_lines, reason = "one match with an arm for each call")]
 fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, call: &Call) -> CallResult {
     let now = block.number;
     let origin = caller.account;

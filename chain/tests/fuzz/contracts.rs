@@ -1,11 +1,7 @@
 //! Contracts on the ledger: known attacks, then random programs mixed with native calls.
 
-use super::{
-    engine::{Random, damaged, fuzz, one_form},
-    replays::apply_explained,
-    under_all_rules,
-    wallet::*,
-};
+use super::{replays::apply_explained, under_all_rules, wallet::*};
+use fuzzing::{Random, damaged, fuzz, one_form};
 use std::cell::Cell;
 use taonet_chain::{
     AccountId, BatchMode, BlockContext, Body, Call,

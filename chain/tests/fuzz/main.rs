@@ -8,13 +8,12 @@
 //!    panics.
 
 mod contracts;
-mod engine;
 mod replays;
 mod timelocks;
 mod wallet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use engine::{Random, damaged, damaged_text, fuzz, one_form};
+use fuzzing::{Random, damaged, damaged_text, fuzz, one_form};
 use parity_scale_codec::{Compact, Encode};
 use taonet_chain::{
     AccountId, AxonInfo, Block, Body, Call, Certificate, CommittedBlock, DevOptions, Evidence, Extrinsic,

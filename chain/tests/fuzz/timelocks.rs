@@ -1,6 +1,6 @@
 //! Damages what the SDK encrypts.
 
-use crate::engine::{damaged, fuzz};
+use fuzzing::{damaged, fuzz};
 use parity_scale_codec::Encode;
 use taonet_chain::drand::{Ciphertext, seal};
 

@@ -64,10 +64,6 @@ pub mod proto {
     pub use {AuthoritySetChanges as Turns, ListAuthoritySetChangesRequest as ListTurnsRequest};
 }
 
-#[cfg(test)]
-#[path = "../../../chain/tests/fuzz/engine.rs"]
-mod fuzzing;
-
 pub use roles::{
     own::{
         AskError, Coldkey, Commitment, Hotkey, Miner, Neuron, Request, Result, Round, Subnet, Validator,

@@ -6,13 +6,8 @@
 //! 2. Every request gets an answer or an error. The error has a name and a remedy, and does not report a failure of the
 //!    node itself. Nothing panics, and in the end the node makes blocks as before.
 
-use crate::{
-    ApiError, Client, Config, Handle, NodeFile,
-    fuzzing::{Random, damaged, damaged_text, fuzz},
-    proto::Production,
-    rpc::DESCRIPTOR,
-    spawn,
-};
+use crate::{ApiError, Client, Config, Handle, NodeFile, proto::Production, rpc::DESCRIPTOR, spawn};
+use fuzzing::{Random, damaged, damaged_text, fuzz};
 use prost::{
     Message,
     bytes::{Buf, BufMut},

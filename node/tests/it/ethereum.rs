@@ -1,7 +1,8 @@
 //! The Ethereum endpoint over real HTTP: its arguments, its refusals and its limits.
 //! `testnet/tests/sdk/javascript/ethers.mjs` shows what a real client sees.
 
-use crate::{Fixture, fuzzing::fuzz, key};
+use crate::{Fixture, key};
+use fuzzing::fuzz;
 use serde_json::{Value, json};
 use std::{
     io::{Read, Write},

@@ -3,9 +3,6 @@
 mod api;
 mod ethereum;
 mod exiting;
-#[allow(dead_code, reason = "these tests need only a part of it")]
-#[path = "../../../chain/tests/fuzz/engine.rs"]
-mod fuzzing;
 mod interleavings;
 mod light;
 mod restricted;

@@ -5,11 +5,9 @@
 //! 1. The fuzzer's inputs are mutated copies of the files that come with taonet.
 //! 2. If a parser accepts an input, using the result (for example, to build a genesis) must not panic either.
 
-#[path = "../../../chain/tests/fuzz/engine.rs"]
-mod engine;
 mod values;
 
-use engine::{Random, damaged_text, fuzz};
+use fuzzing::{Random, damaged_text, fuzz};
 use serde_json::Value;
 use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma::Comparison};

@@ -1,7 +1,7 @@
 //! The readers of typed values: the forms that they take and refuse, that they read back what is printed, and that no
 //! text makes them panic.
 
-use crate::engine::{Random, damaged_text, fuzz};
+use fuzzing::{Random, damaged_text, fuzz};
 use taonet_chain::{
     DevOptions, Genesis,
     genesis::spellings::remarks,

@@ -38,8 +38,8 @@ const LICENCES: [&str; 15] = [
 
 const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf-src"];
 
-/// Heavy dependencies and the crates that may declare them.
-const USERS: [(&str, &[&str]); 17] = [
+/// Heavy dependencies and sources of randomness, with the crates that may declare them.
+const USERS: [(&str, &[&str]); 19] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
     ("tonic", &["taonet-neuron", "taonet-node"]),
@@ -57,6 +57,8 @@ const USERS: [(&str, &[&str]); 17] = [
     ("webpki-roots", &["taonet-neuron"]),
     ("fips203", &["taonet-node"]),
     ("clap", &["taonet-neuron", "taonet-node", "taonet-testnet"]),
+    ("getrandom", &["taonet-neuron", "taonet-node", "taonet-testnet"]),
+    ("rand", &[]),
 ];
 
 const PURE: [&str; 3] = ["taonet-subnets", "taonet-chain", "taonet-consensus"];

@@ -1,16 +1,14 @@
-//! Enforces the style rules that can be checked automatically, so that reviewers can concentrate on other things.
+//! Enforces the style rules that rustfmt and Clippy cannot check.
 //!
 //! Rules:
 //! 1. Every source file starts with module docs.
-//! 2. Lines are short, and so is the code of each function and file (`sizes.rs`).
-//! 3. The crates in [`PURE`] use no I/O, clocks, threads, floats, hash maps or randomness.
-//! 4. No work is marked as unfinished.
-//! 5. Links in the documents are valid.
-//! 6. Each limit has a doc comment. Those in `docs/constants.md` have the same value and comment as in the code.
-//! 7. No code depends on the spelling of an error's name, or on the words of a message (`error_names.rs`).
+//! 2. Lines and files are short.
+//! 3. No work is marked as unfinished.
+//! 4. Links in the documents are valid.
+//! 5. Each limit has a doc comment. Those in `docs/constants.md` have the same value and comment as in the code.
+//! 6. No code depends on the spelling of an error's name, or on the words of a message (`error_names.rs`).
 
 mod error_names;
-mod sizes;
 
 use std::{
     fs,
@@ -19,27 +17,10 @@ use std::{
 
 const LINE_COLUMNS: usize = 120;
 
-const CRATES: [&str; 6] = ["subnets", "chain", "consensus", "p2p", "node", "testnet"];
-const PURE: [&str; 3] = ["subnets/src", "chain/src", "consensus/src"];
+/// Blank lines, comments and tests are free. This only catches extremes: split a file as soon as it has two jobs.
+const MAX_FILE_LINES: usize = 800;
 
-/// Names that must not appear in the crates of [`PURE`], except in their tests.
-const IMPURE: [&str; 15] = [
-    "std::time",
-    "std::thread",
-    "std::fs",
-    "TcpListener",
-    "TcpStream",
-    "UdpSocket",
-    "std::env",
-    "std::process",
-    "HashMap",
-    "HashSet",
-    "tokio",
-    "f32",
-    "f64",
-    "rand::",
-    "getrandom",
-];
+const CRATES: [&str; 6] = ["subnets", "chain", "consensus", "p2p", "node", "testnet"];
 
 pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the workspace").to_path_buf()
@@ -106,23 +87,20 @@ fn lines_fit_on_a_screen() {
 }
 
 #[test]
-fn pure_crates_name_nothing_impure() {
-    let found = lines_where(|path, line| {
-        let pure = PURE.iter().any(|place| path.starts_with(place)) && !is_test(path);
-        let code = line.split("//").next().unwrap_or_default();
-        pure && IMPURE.iter().any(|word| names(code, word))
-    });
-    nothing("the pure crates must not use I/O, clock, threads, floats, hash maps or randomness", &found);
-}
+fn files_are_short() {
+    let mut too_long = Vec::new();
 
-/// Whether `code` contains `word` as a whole word.
-fn names(code: &str, word: &str) -> bool {
-    let part_of_name = |c: char| c.is_alphanumeric() || c == '_';
-    code.match_indices(word).any(|(start, _)| {
-        let before = code[..start].chars().next_back();
-        let after = code[start + word.len()..].chars().next();
-        !before.is_some_and(part_of_name) && (word.ends_with(':') || !after.is_some_and(part_of_name))
-    })
+    for (path, source) in sources().iter().filter(|(path, _)| !is_test(path)) {
+        let before_tests = source.lines().take_while(|line| *line != "mod tests {");
+        let code = before_tests.map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
+
+        let length = code.count();
+        if length > MAX_FILE_LINES {
+            too_long.push(format!("{path}: {length} lines of code"));
+        }
+    }
+
+    nothing("these files are too long; split each by subject", &too_long);
 }
 
 #[test]

@@ -106,6 +106,7 @@ impl Bare {
 
 /// The logarithm of the weighted product of a pool's reserves. `spare` is added to each reserve first, to allow for
 /// rounding.
+#[allow(clippy::disallowed_types, reason = "floats are independent of the pool's own arithmetic")]
 fn log_product(subnet: &SubnetState, spare: f64) -> f64 {
     let weight = subnet.pool.quote_weight.quote() as f64 / 1e18;
     let (tao, alpha) = (subnet.pool.tao.units() as f64, subnet.pool.alpha.units() as f64);

@@ -7,16 +7,13 @@
 //! 4. Memory is bounded: every collection in the replica stays within its limit.
 //! 5. The chain grows only by certified blocks, its invariants hold, and replaying the log gives the same state.
 
-#[path = "../../../../chain/tests/fuzz/engine.rs"]
-mod engine;
-
 use super::*;
 use crate::{
     mempool::{MAX_BYTES, MAX_TRANSACTIONS},
     peers::MAX_PEERS,
     tendermint::{ROUNDS_AHEAD, ROUNDS_BEHIND},
 };
-use engine::{Random, damaged, fuzz, one_form};
+use fuzzing::{Random, damaged, fuzz, one_form};
 use std::collections::BTreeSet;
 use taonet_chain::{Proof, ledger::accounts, violations};
 

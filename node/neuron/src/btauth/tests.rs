@@ -221,7 +221,7 @@ fn a_receiver_whose_clock_was_set_back_answers_soon() {
 /// Damaged headers never authenticate a request.
 #[test]
 fn fuzzed_headers_are_refused() {
-    use crate::fuzzing::{damaged_text, fuzz};
+    use fuzzing::{damaged_text, fuzz};
     let body = br#"{"task":"tour"}"#;
     let request = Request { method: "POST", target: "/forward?x=1", body };
     let headers = request.sign(&alice(), Some(bob()), NOW);

@@ -443,7 +443,7 @@ mod tests {
     /// Damaged questions and answers are parsed or refused, and labels stay short and harmless.
     #[test]
     fn fuzzed_questions_and_answers_are_read_or_refused() {
-        use crate::fuzzing::{damaged_text, fuzz};
+        use fuzzing::{damaged_text, fuzz};
         use taonet_subnets::neurons::{beliefs::Beliefs, task::Task, tour::Tour};
         let good = [
             r#"{"task":"tour","netuid":1,"round":12,"challenge":[[3,7],[40,2],[9,9]]}"#.to_owned(),

@@ -9,12 +9,12 @@ use super::{
 use crate::{
     ApiError, Config, Handle, NodeFile,
     endpoints::ethereum,
-    fuzzing::{Random, damaged, damaged_text, fuzz},
     node::start,
     rpc::{Guard, MAX_ANSWER_BYTES, without_driver},
 };
 use axum::{body::to_bytes, extract::Request};
 use futures::{SinkExt, StreamExt};
+use fuzzing::{Random, damaged, damaged_text, fuzz};
 use serde_json::{Value, json};
 use std::{fs, net::SocketAddr, os::unix::fs::PermissionsExt, sync::Arc};
 use taonet_chain::{DevOptions, Genesis, Keypair, extrinsic::codec::Encode, memory::MemoryChain};

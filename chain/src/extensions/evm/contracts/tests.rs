@@ -4,9 +4,6 @@
 //! exactly as its native call does. The test fails if any function is left unchecked.
 
 mod corrections;
-#[allow(dead_code, reason = "these tests need only a part of it")]
-#[path = "../../../../tests/fuzz/engine.rs"]
-mod fuzzing;
 mod keys_and_locks;
 mod miners;
 mod owners;

@@ -1,7 +1,7 @@
 //! Every form of a file of questions gives the same questions, or an error with its line.
 
 use super::*;
-use crate::fuzzing::{damaged_text, fuzz};
+use fuzzing::{damaged_text, fuzz};
 use taonet_subnets::neurons::{beliefs::Question, registry::AnyTask, task::Validator};
 
 fn read(file: &str, text: &str) -> Result<Vec<[String; 2]>, String> {

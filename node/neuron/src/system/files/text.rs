@@ -130,7 +130,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (String, Option<String>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fuzzing::{damaged_text, fuzz};
+    use fuzzing::{damaged_text, fuzz};
 
     const TEXT: &str = "name = \"Zoë 🙂\"\n\nτ = 1\n";
 

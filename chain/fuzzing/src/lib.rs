@@ -5,13 +5,14 @@
 //!    seed and the command that reproduces the failure.
 //! 2. `TAONET_FUZZ_TIMES=n` multiplies the number of cases (`make fuzz`). `TAONET_FUZZ_SEED=s` makes `s` the first
 //!    seed. If you also set `TAONET_FUZZ_TIMES=0`, only that seed runs.
-//! 3. The tests of all crates include this file, so that they all mutate inputs in the same way.
+//! 3. The tests of all crates use this package, so that they all mutate inputs in the same way.
 
-#[allow(unreachable_pub, reason = "it is public in the simulator")]
-#[path = "../../../testnet/simulator/src/sim/random.rs"]
+#![allow(clippy::disallowed_methods, reason = "only tests use this package, so it need not be pure")]
+
+// A link to the simulator's file. Depending on the simulator would compile it for the unit tests of every crate.
 mod random;
 
-pub(crate) use random::Random;
+pub use random::Random;
 
 /// Edge cases: the limits of every integer width, and impossible lengths.
 const EDGES: [u64; 12] =
@@ -24,7 +25,7 @@ const DAMAGES: u64 = 4;
 const RUN: u64 = 48;
 
 /// Runs `case` once per seed. The number of seeds is `quick` times `TAONET_FUZZ_TIMES`.
-pub(crate) fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
+pub fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
     let first = setting("TAONET_FUZZ_SEED").unwrap_or(0);
     let cases = quick.saturating_mul(setting("TAONET_FUZZ_TIMES").unwrap_or(1)).max(1);
     for seed in first..first.saturating_add(cases) {
@@ -33,7 +34,6 @@ pub(crate) fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
     }
 }
 
-#[allow(clippy::disallowed_methods, reason = "only the test reads the environment, not the crate")]
 fn setting(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is not a number")))
@@ -53,7 +53,7 @@ impl Drop for SeedOnPanic {
 }
 
 /// A mutated copy of one of the `good` inputs. In 5 % of the cases, returns random bytes instead.
-pub(crate) fn damaged(random: &mut Random, good: &[Vec<u8>]) -> Vec<u8> {
+pub fn damaged(random: &mut Random, good: &[Vec<u8>]) -> Vec<u8> {
     if random.chance(5) {
         return noise(random);
     }
@@ -65,7 +65,7 @@ pub(crate) fn damaged(random: &mut Random, good: &[Vec<u8>]) -> Vec<u8> {
 }
 
 /// Random bytes.
-pub(crate) fn noise(random: &mut Random) -> Vec<u8> {
+pub fn noise(random: &mut Random) -> Vec<u8> {
     (0..random.below(4 * RUN)).map(|_| random.bits() as u8).collect()
 }
 
@@ -108,8 +108,7 @@ fn overwrite(place: &mut [u8], with: &[u8]) {
 }
 
 /// A mutated copy of one of `good`: with damaged bytes, extreme numbers, or inserted `words`.
-#[allow(dead_code, reason = "not every crate reads text")]
-pub(crate) fn damaged_text(random: &mut Random, good: &[String], words: &[&str]) -> String {
+pub fn damaged_text(random: &mut Random, good: &[String], words: &[&str]) -> String {
     let bytes: Vec<Vec<u8>> = good.iter().map(|text| text.clone().into_bytes()).collect();
     if random.chance(50) {
         return String::from_utf8_lossy(&damaged(random, &bytes)).into_owned();
@@ -141,8 +140,7 @@ fn with_word(random: &mut Random, text: &str, words: &[&str]) -> String {
 }
 
 /// Decodes `bytes`. If that succeeds, asserts that the bytes are canonical: the value must encode to the same bytes.
-#[allow(dead_code, reason = "not every crate has encodings of its own")]
-pub(crate) fn one_form<T: borsh::BorshSerialize + borsh::BorshDeserialize>(bytes: &[u8]) -> Option<T> {
+pub fn one_form<T: borsh::BorshSerialize + borsh::BorshDeserialize>(bytes: &[u8]) -> Option<T> {
     let value: T = borsh::from_slice(bytes).ok()?;
     let written = borsh::to_vec(&value).expect("writing into a vector cannot fail");
     assert_eq!(hex(&written), hex(bytes), "two encodings decode to the same value");

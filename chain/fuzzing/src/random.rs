@@ -1,0 +1,1 @@
+../../../testnet/simulator/src/sim/random.rs
