@@ -118,7 +118,8 @@ fn four_authorities_survive_a_crash_of_any_at_every_call() -> Result<(), Violati
 }
 
 #[test]
-fn four_authorities_survive_a_second_crash_during_recovery() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_four_authorities_survive_a_second_crash_during_recovery() -> Result<(), Violation> {
     for again in [1, 2, 3, 5] {
         // The proposer of the height is authority 2, and authority 0 only votes.
         crash_everywhere(4, 2, again)?;

@@ -348,7 +348,8 @@ fn exhaustive_a_node_far_behind_catches_up_from_a_byzantine_and_an_honest_peer()
 }
 
 #[test]
-fn a_node_with_only_a_byzantine_peer_accepts_only_certified_blocks() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_with_only_a_byzantine_peer_accepts_only_certified_blocks() -> Result<(), Violation> {
     let mut world = far_ahead(FAR)?;
     world.corrupt(1, Box::new(SyncForger));
     world.cut(0, 2)?;
@@ -363,7 +364,8 @@ fn a_node_with_only_a_byzantine_peer_accepts_only_certified_blocks() -> Result<(
 }
 
 #[test]
-fn a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation> {
     let mut steps = BTreeSet::new();
     for moment in 0..60 {
         let mut world = World::new(calm(4).link(Link::delay(20, 5)), 42)?;

@@ -48,7 +48,8 @@ enum Answer {
 }
 
 #[test]
-fn both_answer_alike() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_both_answer_alike() {
     let mut answers = 0;
     for seed in 0..RUNS {
         let count = [1, 4, 5, 7][(seed % 4) as usize];

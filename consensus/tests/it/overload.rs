@@ -10,7 +10,8 @@ use taonet_chain::Timing;
 const DELAY_MS: u64 = Timing::DEV.max_timeout_ms + 3_000;
 
 #[test]
-fn a_network_that_is_slower_than_every_timeout_goes_on_and_recovers() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_network_that_is_slower_than_every_timeout_goes_on_and_recovers() -> Result<(), Violation> {
     for count in [4, 10] {
         let mut world = World::new(calm(count), 1)?;
         assert!(world.run_to_height(3, 5_000)?);

@@ -139,7 +139,8 @@ fn an_answer_to_a_request_from_before_the_loss_is_no_misbehavior() -> Result<(),
 
 /// The lost nodes tell each other that they are at the first height, before any of them says that it is lost.
 #[test]
-fn a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(), Violation> {
     for seed in 0..8 {
         assert!(comes_back(calm(4).observers(1), seed, &[0, 1, 2, 3])?, "seed {seed}");
         assert!(comes_back(calm(7), seed, &[0, 1, 2, 3, 4, 5])?, "seed {seed}");
@@ -234,7 +235,8 @@ fn a_node_with_an_inherited_lock_is_no_witness() -> Result<(), Violation> {
 /// The node hears everything, but its own messages stop arriving at some moment. So it may lock on a block, decide it,
 /// and vote at the next height, and nobody knows.
 #[test]
-fn a_node_that_went_on_unheard_contradicts_nothing() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_that_went_on_unheard_contradicts_nothing() -> Result<(), Violation> {
     for count in [2, 3] {
         for moment in 0..60 {
             let mut world = World::new(calm(count).link(Link::delay(20, 5)), moment)?;
@@ -251,7 +253,8 @@ fn a_node_that_went_on_unheard_contradicts_nothing() -> Result<(), Violation> {
 }
 
 #[test]
-fn a_node_may_lose_its_disk_again_while_it_rejoins() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_may_lose_its_disk_again_while_it_rejoins() -> Result<(), Violation> {
     for moment in 0..40 {
         let mut world = World::new(calm(3).link(Link::delay(20, 5)), moment)?;
         assert!(world.run_to_height(3, LONG_MS)?);

@@ -137,7 +137,8 @@ fn on_mainnet_rules_a_lost_node_does_not_follow_a_minority() -> Result<(), Viola
 }
 
 #[test]
-fn storms_have_every_kind_of_accident() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_storms_have_every_kind_of_accident() -> Result<(), Violation> {
     let mut missing = vec![" revert ", " follow ", " resume ", " backup ", " mine "];
     for seed in 0..40 {
         let (_, trace) = Storm { trace: usize::MAX, ..Storm::short(seed, 5) }.run_with_trace()?;

@@ -34,7 +34,8 @@ pub(crate) fn kill(mut command: Child) {
 }
 
 #[test]
-fn a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_again() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_again() {
     let home = Home::new();
     run(&home, "up -d --name a --bare --blocks instant --nodes 2 --no-sync");
     for line in ["net add extra --authority", "dev checkpoint c", "net remove n0 extra"] {
@@ -66,7 +67,8 @@ fn a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_again() {
 }
 
 #[test]
-fn a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a_partition() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a_partition() {
     let home = Home::new();
     home.up(&["--bare", "--nodes", "4"]);
     let next = number(&run(&home, "query status"), "height") + 1;
@@ -93,7 +95,8 @@ pub(crate) fn mining(home: &Home) -> Child {
 }
 
 #[test]
-fn the_mode_returns_after_a_killed_command_and_a_revert_reunites_the_nodes() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_mode_returns_after_a_killed_command_and_a_revert_reunites_the_nodes() {
     let home = Home::new();
     let network = home.up(&["--name", "a", "--bare", "--blocks", "instant", "--nodes", "2"]);
     run(&home, "dev checkpoint c");
@@ -117,7 +120,8 @@ fn the_mode_returns_after_a_killed_command_and_a_revert_reunites_the_nodes() {
 }
 
 #[test]
-fn a_chain_is_saved_while_it_grows_and_abandoned_files_are_removed() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_chain_is_saved_while_it_grows_and_abandoned_files_are_removed() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "instant", "--nodes", "1"]);
     let files =
@@ -178,7 +182,8 @@ fn a_folder_without_a_record_is_replaced_unless_it_is_in_use_or_not_ours() {
 }
 
 #[test]
-fn an_interrupted_start_fails_and_a_killed_one_is_resumed_by_the_same_command() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_an_interrupted_start_fails_and_a_killed_one_is_resumed_by_the_same_command() {
     let home = Home::new();
     let file = |name: &str| home.0.path().join(name);
     // The start lasts until this miner sends something.

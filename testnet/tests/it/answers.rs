@@ -102,7 +102,8 @@ impl Net {
 }
 
 #[test]
-fn silent_stake_is_blamed_only_while_it_counts() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_silent_stake_is_blamed_only_while_it_counts() {
     let net = Net::new();
     net.refuses("explain epoch", &["query block 20 --wait"]);
     net.run("weights set -u 1 -k val-c --uids m1,m2 --weights 1,1; weights set -u 1 -k val-b --uids val-b --weights 1");
@@ -142,7 +143,8 @@ fn silent_stake_is_blamed_only_while_it_counts() {
 }
 
 #[test]
-fn hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     let net = Net::new();
     net.set("commit_reveal_enabled true");
     net.run("weights commit -u 1 -k val-a --uids 8 --weights 1; weights commit -u 1 -k val-b --uids m1 --weights 1");
@@ -377,7 +379,8 @@ fn a_read_of_a_past_block_gives_what_it_gave_then() {
 }
 
 #[test]
-fn a_purchase_and_its_epochs_are_explained_after_the_blocks_around_them_are_gone() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_purchase_and_its_epochs_are_explained_after_the_blocks_around_them_are_gone() {
     let net = Net::new();
     net.run("weights set -u 1 -k val-a --uids m1,m2 --weights 1,3; stake add -u 1 -k //Dave -H val-a --amount 100");
     let early = net.says("dev warp --epochs 2", &[]);

@@ -126,7 +126,8 @@ fn an_added_node_has_the_token_and_the_certificate() {
 }
 
 #[test]
-fn a_lone_node_without_its_chain_names_the_colleague_and_a_new_chain_replaces_hers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_lone_node_without_its_chain_names_the_colleague_and_a_new_chain_replaces_hers() {
     let net = Shared::up(71, 1);
     let colleague = net.join();
     net.run("dev fund //Zed 7");
@@ -148,7 +149,8 @@ fn a_lone_node_without_its_chain_names_the_colleague_and_a_new_chain_replaces_he
 }
 
 #[test]
-fn a_partition_is_named_although_a_colleague_hears_both_sides() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_partition_is_named_although_a_colleague_hears_both_sides() {
     let net = Shared::up(73, 4);
     let _colleague = net.join();
     for (sides, name) in [("n3", "LinksCut"), ("n0,n1", "NoQuorum")] {
@@ -163,7 +165,8 @@ fn a_partition_is_named_although_a_colleague_hears_both_sides() {
 }
 
 #[test]
-fn the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way_out() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way_out() {
     const WARNING: &str = "guest nodes have 33 % of the voting power";
     let net = Shared::up(74, 2);
     let colleague = net.join();
@@ -279,7 +282,8 @@ fn a_peer_that_is_too_slow_to_greet_is_not_called_foreign() {
 }
 
 #[test]
-fn a_node_that_restarts_behind_a_partition_keeps_its_database() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_that_restarts_behind_a_partition_keeps_its_database() {
     let net = Shared::up(84, 4);
     let colleague = net.join();
     for line in ["net partition n3", "kill n3", "dev fund //Zed 1", "net restart n3"] {
@@ -296,7 +300,8 @@ fn a_node_that_restarts_behind_a_partition_keeps_its_database() {
 }
 
 #[test]
-fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
     let net = Shared::up(86, 2);
     let colleague = net.join();
     for line in ["dev checkpoint c", "dev revert c", "dev fund //Zed 1"] {

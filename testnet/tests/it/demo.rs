@@ -153,7 +153,8 @@ miners = [{ name = 'quick', policy = 'sweep' }]
 
 #[test]
 #[cfg(target_os = "linux")]
-fn the_check_of_an_installation_waits_for_validators_that_miss_several_epochs() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_check_of_an_installation_waits_for_validators_that_miss_several_epochs() {
     let home = Home::new();
     let line = "up --preset demo --until-epoch 1 --nodes 1 --subnets text --no-sync --blocks 2s";
     let mut up = crate::shared::Background::start(&home, &Vec::from_iter(line.split(' ')));

@@ -277,7 +277,8 @@ async fn exhaustive_every_parameter_at_its_bounds_passes_every_reader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn extreme_transactions_of_ethereum_pass_every_reader() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+async fn exhaustive_extreme_transactions_of_ethereum_pass_every_reader() {
     let mut lab = Lab::start().await.expect("a network");
     let secret = hex::decode(&DEV_KEYS[0].1[2..]).expect("hex").try_into().expect("a key");
     let price = lab.readers.ask("eth_gasPrice", json!([]));
@@ -316,7 +317,8 @@ async fn extreme_transactions_of_ethereum_pass_every_reader() {
 
 /// Most events cannot be caused with extreme values, so they are written into the node's database.
 #[test]
-fn every_event_passes_every_reader() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_every_event_passes_every_reader() {
     let home = Home::new();
     let network = home.up(&Vec::from_iter(UP.split(' ')));
     run(&home, "dev mine 1");

@@ -92,7 +92,8 @@ fn a_file_that_is_too_long_is_refused_with_the_limit() {
 }
 
 #[test]
-fn a_count_above_its_limit_is_refused() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_count_above_its_limit_is_refused() {
     let home = Home::new();
     let subnets = |count: usize, miners: &str| -> String {
         let one = |at| {

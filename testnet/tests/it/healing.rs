@@ -83,7 +83,8 @@ fn a_chain_that_waits_for_a_node_without_a_database_goes_on() {
 }
 
 #[test]
-fn a_node_without_a_database_takes_the_branch_the_mode_and_the_clock_of_an_idle_network() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_without_a_database_takes_the_branch_the_mode_and_the_clock_of_an_idle_network() {
     let (home, nodes) = start("--nodes 2 --blocks instant --consensus stake");
     pay(&home, &nodes, 1);
     for line in ["dev checkpoint c", TRANSFER, "dev revert c", "dev mine 100"] {
@@ -100,7 +101,8 @@ fn a_node_without_a_database_takes_the_branch_the_mode_and_the_clock_of_an_idle_
 }
 
 #[test]
-fn a_node_without_a_database_takes_a_snapshot_of_a_reverted_chain() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_without_a_database_takes_a_snapshot_of_a_reverted_chain() {
     let (home, nodes) = start("--nodes 2 --blocks instant");
     let file = home.0.path().join("a/n0/node.toml");
     let settings = fs::read_to_string(&file).expect("readable");
@@ -114,7 +116,8 @@ fn a_node_without_a_database_takes_a_snapshot_of_a_reverted_chain() {
 }
 
 #[test]
-fn a_node_follows_a_revert_that_a_quorum_has_made() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_follows_a_revert_that_a_quorum_has_made() {
     let (home, nodes) = start("--blocks manual");
     for line in ["dev mine 3", "dev checkpoint c", "dev mine 5", "kill n3"] {
         run(&home, line);
@@ -127,7 +130,8 @@ fn a_node_follows_a_revert_that_a_quorum_has_made() {
 }
 
 #[test]
-fn a_lone_node_begins_a_new_chain_only_on_request_and_prefers_that_of_a_follower() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_lone_node_begins_a_new_chain_only_on_request_and_prefers_that_of_a_follower() {
     let (home, nodes) = start("--nodes 1 --blocks instant");
     pay(&home, &nodes, 1);
     delete_database(&home, "n0");
@@ -156,7 +160,8 @@ fn a_transaction_at_a_follower_is_executed_when_the_authority_is_back() {
 }
 
 #[test]
-fn nodes_that_have_all_lost_the_chain_say_so_and_begin_again_on_request() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_nodes_that_have_all_lost_the_chain_say_so_and_begin_again_on_request() {
     let (home, nodes) = start("--nodes 2 --blocks instant");
     pay(&home, &nodes, 1);
     for node in &["n0", "n1"] {

@@ -62,7 +62,8 @@ fn pay(node: &Value, nonce: u64) -> Value {
 }
 
 #[test]
-fn a_receipt_comes_before_its_slot_and_outlives_the_killing_of_all_nodes() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_receipt_comes_before_its_slot_and_outlives_the_killing_of_all_nodes() {
     for options in ["--nodes 1", "--nodes 4", "--nodes 1 --no-sync", "--nodes 4 --no-sync"] {
         let home = Home::new();
         let first = &up(&home, options)[0];
@@ -79,7 +80,8 @@ fn a_receipt_comes_before_its_slot_and_outlives_the_killing_of_all_nodes() {
 }
 
 #[test]
-fn a_revert_keeps_the_links_and_gossip_spreads_the_same_transaction_again() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_revert_keeps_the_links_and_gossip_spreads_the_same_transaction_again() {
     let home = Home::new();
     let all = up(&home, "--nodes 4 --no-sync");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");

@@ -159,7 +159,8 @@ fn miners_may_submit_and_end_or_have_no_program() {
 }
 
 #[test]
-fn a_scenario_runs_miners_that_submit_and_end() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_scenario_runs_miners_that_submit_and_end() {
     let user = submitting();
     let scenario = "schema = 1\nname = 'pays'\nsetup = 'subnet.toml'\ntime.until.epochs = 3\n\
                     [[assert]]\nexpr = \"incentive('submits') > incentive('elsewhere') && incentive('owner') == 0\"";
@@ -252,7 +253,8 @@ const SERVES: &str = "taonet axon set 120 --ip 127.0.0.1 --port 9";
 const VOTES: &str = "taonet weights set 120 --uids slow --weights 1";
 
 #[test]
-fn a_miner_may_wait_for_its_validator() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_miner_may_wait_for_its_validator() {
     let user = User::with(FAST, ONE_OF_EACH);
     user.write("miner.sh", &format!("until test -e judged; do taonet wait epoch; done; {SERVES}"));
     user.write("judge.sh", &format!("touch judged; {VOTES}"));

@@ -167,7 +167,8 @@ fn up_names_the_page_first_and_leaves_the_keys_to_accounts() {
 }
 
 #[test]
-fn every_word_of_the_glossary_is_explained_without_a_network_and_without_quotes() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_every_word_of_the_glossary_is_explained_without_a_network_and_without_quotes() {
     let (home, words) = (Home::new(), glossary());
     assert!(words.len() > 50);
     for (word, meaning) in words {

@@ -64,7 +64,8 @@ fn alone_the_recorded_commands_of_all_releases_hold() {
 }
 
 #[test]
-fn the_recorded_outputs_of_all_releases_hold() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_recorded_outputs_of_all_releases_hold() {
     interfaces_hold(&["outputs"]);
 }
 

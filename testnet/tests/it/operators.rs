@@ -45,7 +45,8 @@ fn is_one_chain(home: &Home) {
 }
 
 #[test]
-fn reverts_at_the_same_time_take_turns() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_reverts_at_the_same_time_take_turns() {
     let home = network("--blocks instant");
     for line in
         ["dev checkpoint z", FUND, "dev checkpoint c", "dev revert z", "dev fund //Zed 2", "dev checkpoint d"]
@@ -65,7 +66,8 @@ fn reverts_at_the_same_time_take_turns() {
 }
 
 #[test]
-fn a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_killed_one() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_killed_one() {
     let home = network("--blocks instant --nodes 2");
     let mut miner = mining(&home);
     let mut waiting = ["dev checkpoint c", "net link n0 n1 --latency 1ms"].map(|line| spawn(&home, line));
@@ -84,7 +86,8 @@ fn a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_killed_one() {
 }
 
 #[test]
-fn nothing_is_mined_while_other_nodes_could_decide_the_same_heights() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_nothing_is_mined_while_other_nodes_could_decide_the_same_heights() {
     let home = network("--blocks instant");
     let height = || number(&run(&home, "query status"), "height");
     let before = height();
@@ -170,7 +173,8 @@ fn the_only_copy_of_the_chain_is_not_removed() {
 }
 
 #[test]
-fn an_authority_that_waits_for_a_stopped_one_is_no_part_of_a_quorum() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_an_authority_that_waits_for_a_stopped_one_is_no_part_of_a_quorum() {
     let home = network("--blocks instant");
     run(&home, "kill n2 n3");
     fs::remove_dir_all(home.0.path().join("a/n2/db")).expect("deleted");
@@ -191,7 +195,8 @@ fn talk(home: &Home, line: &str) -> String {
 const STOPS: &str = "warning: this stops the chain";
 
 #[test]
-fn a_fault_or_a_removal_that_stops_the_chain_says_so() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_fault_or_a_removal_that_stops_the_chain_says_so() {
     let home = network("--blocks instant");
     for (line, stops) in [
         ("net partition n0", false),
@@ -254,7 +259,8 @@ fn a_removal_that_is_refused_for_one_node_removes_none() {
 }
 
 #[test]
-fn a_removal_that_fails_for_lack_of_a_quorum_does_not_take_effect_later() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_removal_that_fails_for_lack_of_a_quorum_does_not_take_effect_later() {
     let home = network("--blocks instant");
     run(&home, "net kill n2 n3");
     refused(&home, "net remove n3", "no quorum");
@@ -266,7 +272,8 @@ fn a_removal_that_fails_for_lack_of_a_quorum_does_not_take_effect_later() {
 }
 
 #[test]
-fn a_resume_that_loses_blocks_says_how_many() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_resume_that_loses_blocks_says_how_many() {
     let home = network("--blocks instant");
     is_one_chain(&home);
     run(&home, "net kill n3");
@@ -297,7 +304,8 @@ fn a_shared_network_that_was_renamed_says_that_it_is_not_shared() {
 }
 
 #[test]
-fn the_deleted_folder_of_a_node_is_written_again() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_deleted_folder_of_a_node_is_written_again() {
     let home = network("--blocks instant");
     run(&home, FUND);
     run(&home, "dev checkpoint early");

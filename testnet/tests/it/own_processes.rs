@@ -153,7 +153,8 @@ fn remove_notes(folder: &Path) {
 }
 
 #[test]
-fn no_command_lists_the_processes_of_the_computer() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_no_command_lists_the_processes_of_the_computer() {
     let net = Watched::new();
     let has_lists_of_children = Path::new("/proc/thread-self/children").exists();
     // Without these lists, only a network without neurons needs no search.
@@ -185,7 +186,8 @@ fn a_kernel_without_lists_of_children_still_shows_and_ends_a_program_that_detach
 }
 
 #[test]
-fn down_ends_a_program_whose_wrapper_was_killed_and_later_commands_do_not_search() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_down_ends_a_program_whose_wrapper_was_killed_and_later_commands_do_not_search() {
     for restarts in [false, true] {
         let net = Watched::new();
         net.up_with_orphans();

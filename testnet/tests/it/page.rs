@@ -148,7 +148,8 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
 }
 
 #[test]
-fn the_beginning_of_a_hash_is_found_in_the_last_thousand_blocks() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_beginning_of_a_hash_is_found_in_the_last_thousand_blocks() {
     let home = Home::new();
     home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
     let (server, block) = (Server::of(&home), home.json(&["query", "block", "--json"]));

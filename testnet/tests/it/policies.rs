@@ -123,7 +123,8 @@ fn check(backend: &str, tempo: u64) {
 }
 
 #[test]
-fn every_policy_acts_the_same_at_every_tempo_on_the_sim() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_every_policy_acts_the_same_at_every_tempo_on_the_sim() {
     for tempo in [3, 4, 7, 12, 20, 360] {
         check("sim", tempo);
     }

@@ -397,7 +397,8 @@ fn exhaustive_the_lessons_work_beside_a_forgotten_network() {
 }
 
 #[test]
-fn the_lesson_on_blocks_has_its_numbers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_lesson_on_blocks_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-blocks.md");
 }
 
@@ -415,7 +416,8 @@ fn builds_a_network(page: &str, nodes: usize, ip: &str) {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn the_lesson_on_building_a_network_has_its_numbers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_lesson_on_building_a_network_has_its_numbers() {
     builds_a_network("docs/book/lesson-network.md", 3, &crate::shared::ip(97));
 }
 
@@ -443,13 +445,15 @@ fn the_lesson_on_supply_has_its_numbers() {
 }
 
 #[test]
-fn the_lesson_on_gaming_has_its_numbers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_lesson_on_gaming_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-gaming.md");
 }
 
 /// The bundled scenarios keep the runtime with which they were released.
 #[test]
-fn the_lesson_on_gaming_has_the_same_numbers_under_the_demos_runtime() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_lesson_on_gaming_has_the_same_numbers_under_the_demos_runtime() {
     let reader = Reader::exact();
     let page = reader.open("docs/book/lesson-gaming.md");
     let page =
@@ -464,12 +468,14 @@ fn the_lesson_on_gaming_has_the_same_numbers_under_the_demos_runtime() {
 }
 
 #[test]
-fn the_page_on_scenarios_has_its_numbers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_page_on_scenarios_has_its_numbers() {
     Reader::exact().reads("docs/book/scenarios.md");
 }
 
 #[test]
-fn the_pages_on_explanations_and_forks_have_their_numbers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_pages_on_explanations_and_forks_have_their_numbers() {
     Reader::exact().reads("docs/book/explaining.md");
     Reader::exact().reads("docs/book/forking.md");
 }
@@ -503,25 +509,29 @@ fn the_commands_of_the_quick_start_work() {
 }
 
 #[test]
-fn the_commands_of_the_page_on_time_and_faults_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_of_the_page_on_time_and_faults_work() {
     Reader::new().reads("docs/book/time.md");
 }
 
 #[test]
-fn the_commands_of_the_other_pages_on_networks_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_of_the_other_pages_on_networks_work() {
     for page in &["book/networks", "book/page", "spec/light-client"] {
         Reader::new().reads(&format!("docs/{page}.md"));
     }
 }
 
 #[test]
-fn the_commands_of_the_market_tutorial_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_of_the_market_tutorial_work() {
     require_python();
     Reader::new().reads("docs/book/market.md");
 }
 
 #[test]
-fn the_commands_of_the_other_tutorials_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_of_the_other_tutorials_work() {
     Reader::new().reads("docs/book/tutorial-test-your-subnet.md");
     require_python();
     Reader::new().reads("docs/book/own-programs.md");
@@ -533,12 +543,14 @@ fn reads_transcripts(half: usize) {
 }
 
 #[test]
-fn the_commands_of_the_even_transcripts_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_of_the_even_transcripts_work() {
     reads_transcripts(0);
 }
 
 #[test]
-fn the_commands_of_the_odd_transcripts_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_of_the_odd_transcripts_work() {
     reads_transcripts(1);
 }
 

@@ -20,7 +20,8 @@ fn makes_a_block(home: &Home) {
 }
 
 #[test]
-fn a_revert_stops_no_chain_that_needs_one_colleague_while_another_is_away() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_revert_stops_no_chain_that_needs_one_colleague_while_another_is_away() {
     let (home, theirs, address) = (Home::new(), Home::new(), free_address(81));
     run(&home, &format!("up -d {OPTIONS} --listen {address}"));
     let [ann, ben] =

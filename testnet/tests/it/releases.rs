@@ -227,11 +227,12 @@ fn differences(at: &str, old: &Value, new: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// A test for each release, so that they run side by side.
+/// A test for each release, so that they run side by side. `make test` runs the newest of each database format.
 macro_rules! kept_networks {
-    ($($test:ident $release:expr;)*) => {
+    ($($(#[$suite:meta])? $test:ident $release:expr;)*) => {
         const TESTED: &[&str] = &[$($release),*];
         $(#[test]
+        $(#[$suite])?
         fn $test() {
             assert_eq!(releases().len(), TESTED.len(), "a release has no test");
             has_its_values_and_goes_on($release);
@@ -241,13 +242,19 @@ macro_rules! kept_networks {
 
 kept_networks! {
     the_kept_network_of_the_first_release_has_its_values_and_goes_on FIRST;
-    the_kept_network_of_0_1_0_has_its_values_and_goes_on "0.1.0";
-    the_kept_network_of_0_2_0_has_its_values_and_goes_on "0.2.0";
-    the_kept_network_of_0_3_0_has_its_values_and_goes_on "0.3.0";
-    the_kept_network_of_0_4_0_has_its_values_and_goes_on "0.4.0";
-    the_kept_network_of_0_5_0_has_its_values_and_goes_on "0.5.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_1_0_has_its_values_and_goes_on "0.1.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_2_0_has_its_values_and_goes_on "0.2.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_3_0_has_its_values_and_goes_on "0.3.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_4_0_has_its_values_and_goes_on "0.4.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_5_0_has_its_values_and_goes_on "0.5.0";
     the_kept_network_of_0_6_0_has_its_values_and_goes_on "0.6.0";
-    the_kept_network_of_0_7_0_has_its_values_and_goes_on "0.7.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_7_0_has_its_values_and_goes_on "0.7.0";
     the_kept_network_of_0_8_0_has_its_values_and_goes_on "0.8.0";
 }
 
@@ -314,7 +321,8 @@ fn neurons_work(stored: &Stored) {
 
 /// `taonet explain` and nodes that catch up execute stored blocks again. Format 2 is exempt: its rules are gone.
 #[test]
-fn stored_blocks_execute_to_their_headers() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_stored_blocks_execute_to_their_headers() {
     for release in releases().iter().filter(|release| *release != FIRST) {
         let stored = Stored::of(release);
         assert_eq!(stored.replay(), stored.height());
@@ -327,7 +335,8 @@ fn stored_blocks_execute_to_their_headers() {
 }
 
 #[test]
-fn a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
     for release in releases_with_names() {
         let stored = Stored::named(&release, "grown").with_free_ports();
         let setup = folder(&release).join("network.toml");
@@ -345,7 +354,8 @@ fn a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_shared_network_resumes_with_its_guest_node() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_shared_network_resumes_with_its_guest_node() {
     for release in releases().iter().filter(|release| revision(release) >= 3) {
         resumes_with_its_guest_node(release);
     }
@@ -423,7 +433,8 @@ fn export_has_its_values_and_goes_on(release: &str) {
 }
 
 #[test]
-fn a_kept_market_goes_on_selling() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_kept_market_goes_on_selling() {
     let stored = Stored::named("0.3.0", "grown").with_free_ports();
     stored.run("up -d --name grown");
     let from = number(&stored.run("query status"), "height") + 1;
@@ -434,7 +445,8 @@ fn a_kept_market_goes_on_selling() {
 }
 
 #[test]
-fn a_network_file_gives_the_same_parameters_and_keys() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_network_file_gives_the_same_parameters_and_keys() {
     for release in releases() {
         let mut stored = Stored::of(&release);
         fs::remove_dir_all(&stored.network).expect("removed");
@@ -455,7 +467,8 @@ fn a_network_file_gives_the_same_parameters_and_keys() {
 }
 
 #[test]
-fn a_fork_starts_with_the_same_subnet() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_fork_starts_with_the_same_subnet() {
     for release in releases().iter().filter(|release| *release != FIRST) {
         let stored = Stored::of(release);
         fs::remove_dir_all(&stored.network).expect("removed");
@@ -468,7 +481,8 @@ fn a_fork_starts_with_the_same_subnet() {
 }
 
 #[test]
-fn a_scenario_has_the_same_findings() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_scenario_has_the_same_findings() {
     for release in releases() {
         let stored = Stored::of(&release);
         let file = stored.home.0.path().join("story.toml");

@@ -74,7 +74,8 @@ fn a_scenario_holds_on_real_nodes() {
 }
 
 #[test]
-fn holders_replace_the_authorities_of_real_nodes() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_holders_replace_the_authorities_of_real_nodes() {
     let (output, shown) = run(&Home::new(), Path::new("key-to-holders"));
     assert!(output.status.success() && shown.contains("held    processes"), "{shown}");
 }
@@ -151,7 +152,8 @@ const ROOTS: [(&str, &str); 3] = [
 ];
 
 #[test]
-fn the_same_network_has_the_same_state_after_a_thousand_blocks() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_same_network_has_the_same_state_after_a_thousand_blocks() {
     let home = Home::new();
     let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
     for (name, root) in ROOTS {

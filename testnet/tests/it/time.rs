@@ -44,7 +44,8 @@ fn refused(home: &Home, words: &[&str], because: &str) {
 }
 
 #[test]
-fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "manual", "--nodes", "4"]);
     let (height, hash) = last(&home);
@@ -85,7 +86,8 @@ fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
 }
 
 #[test]
-fn a_revert_reunites_nodes_that_diverged() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_revert_reunites_nodes_that_diverged() {
     let home = Home::new();
     let network = home.up(&["--bare", "--blocks", "manual", "--nodes", "4"]);
     mine(&home, 3);
@@ -160,7 +162,8 @@ fn a_transaction_makes_a_block_and_nothing_else_does() {
 }
 
 #[test]
-fn instant_blocks_with_a_receipt_survive_the_killing_of_all_nodes() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_instant_blocks_with_a_receipt_survive_the_killing_of_all_nodes() {
     let home = Home::new();
     home.json(&["--json", "up", "-d", "--bare", "--blocks", "instant", "--nodes", "4"]);
     for round in 1..=2 {
@@ -323,7 +326,8 @@ fn miners_and_validators_continue_after_a_revert() {
 }
 
 #[test]
-fn a_network_without_neurons_pauses_at_the_same_block_however_long_its_start_takes() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_network_without_neurons_pauses_at_the_same_block_however_long_its_start_takes() {
     for mode in ["manual", "instant"] {
         // Many of these slots pass while the nodes start.
         let home = Home::new();

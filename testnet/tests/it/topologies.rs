@@ -160,7 +160,8 @@ impl Drop for Node {
 }
 
 #[test]
-fn a_line_starts_and_one_end_notices_the_loss_of_the_other() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_line_starts_and_one_end_notices_the_loss_of_the_other() {
     let net = Net::new(6);
     let mut nodes = net.line(&[0, 1, 2, 3, 4, 5]);
     net.check(&nodes, 5);
@@ -171,7 +172,8 @@ fn a_line_starts_and_one_end_notices_the_loss_of_the_other() {
 }
 
 #[test]
-fn a_ring_starts() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_ring_starts() {
     let net = Net::new(6);
     let mut nodes = net.line(&[0, 1, 2, 3, 4]);
     nodes.push(net.start(5, &[&nodes[0], &nodes[4]]));
@@ -190,7 +192,8 @@ fn a_star_starts_around_a_node_without_a_vote() {
 }
 
 #[test]
-fn status_names_the_links_that_a_recovery_needs() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_status_names_the_links_that_a_recovery_needs() {
     let net = Net::new(4);
     let mut nodes = net.line(&[0, 1, 2, 3]);
     net.check(&nodes, 3);

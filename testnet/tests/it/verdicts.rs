@@ -234,7 +234,8 @@ fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
 }
 
 #[test]
-fn a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() {
     let net = Net::up("--subnets tour --nodes 1");
     net.run("kill m1");
     net.assert_hint_fixes(&["NeuronDown"]);
@@ -254,7 +255,8 @@ fn a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() 
 }
 
 #[test]
-fn a_fork_is_found_and_its_smaller_side_fetches_the_chain_again() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_fork_is_found_and_its_smaller_side_fetches_the_chain_again() {
     let net = Net::up("--bare --blocks manual --nodes 3");
     net.assert_transfer_executes();
     let fork = |blocks: u64| {
@@ -281,7 +283,8 @@ fn a_fork_is_found_and_its_smaller_side_fetches_the_chain_again() {
 }
 
 #[test]
-fn nodes_that_differ_in_their_mode_or_branch_are_united() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_nodes_that_differ_in_their_mode_or_branch_are_united() {
     let net = Net::up("--bare --blocks instant --nodes 3");
     net.assert_transfer_executes();
     [Production::Instant, Production::Instant, Production::Manual]
@@ -298,7 +301,8 @@ fn nodes_that_differ_in_their_mode_or_branch_are_united() {
 }
 
 #[test]
-fn an_authority_that_only_observes_is_named() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_an_authority_that_only_observes_is_named() {
     let net = Net::up("--bare --blocks instant --nodes 4");
     net.assert_transfer_executes();
     net.run("net kill n2 n3");
@@ -311,7 +315,8 @@ fn an_authority_that_only_observes_is_named() {
 }
 
 #[test]
-fn a_chain_that_is_gone_is_named_and_a_new_one_begins_on_request() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_chain_that_is_gone_is_named_and_a_new_one_begins_on_request() {
     for (count, names) in [(1, &["n0"][..]), (2, &["n0", "n1"])] {
         let net = Net::up(&format!("--bare --nodes {count}"));
         net.run("net kill all");
@@ -335,7 +340,8 @@ fn a_transaction_at_a_follower_that_nobody_hears_is_executed_after_the_remedy() 
 }
 
 #[test]
-fn a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
     let net = Net::up("--bare --blocks manual --nodes 2");
     net.produce(0, Production::Manual, number(&net.run("query status"), "height") + 1);
     // The block is not due before its slot.
@@ -387,7 +393,8 @@ fn alone_a_block_that_is_ahead_of_the_clock_is_named() {
 }
 
 #[test]
-fn a_killed_command_and_a_vacant_seat_get_remedies_that_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_killed_command_and_a_vacant_seat_get_remedies_that_work() {
     let net = Net::up("--bare --blocks instant --nodes 4");
     kill(mining(&net.home));
     net.assert_hint_fixes(&["StillHeld"]);
@@ -398,7 +405,8 @@ fn a_killed_command_and_a_vacant_seat_get_remedies_that_work() {
 }
 
 #[test]
-fn a_node_that_has_banned_its_peer_is_cut_off() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_that_has_banned_its_peer_is_cut_off() {
     let net = Net::up("--bare --blocks instant --nodes 1");
     net.run("net add");
     net.run("net kill n1");
@@ -414,7 +422,8 @@ fn a_node_that_has_banned_its_peer_is_cut_off() {
 }
 
 #[test]
-fn a_node_with_another_genesis_is_named() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_with_another_genesis_is_named() {
     let net = Net::up("--bare --nodes 4 --blocks instant");
     net.run("net kill n3");
     fs::copy(net.file("genesis.toml"), net.file("n3/other.toml")).expect("copied");
@@ -431,7 +440,8 @@ fn a_node_with_another_genesis_is_named() {
 }
 
 #[test]
-fn a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remedies_that_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remedies_that_work() {
     let net = Net::up("--bare --blocks instant --nodes 1");
     let follower = text(&net.run("net add"), "rpc").to_owned();
     net.run("net add");
@@ -459,7 +469,8 @@ fn a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remed
 }
 
 #[test]
-fn the_remedies_for_nodes_of_other_computers_work() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_remedies_for_nodes_of_other_computers_work() {
     let net = Net::up("--bare --blocks manual --nodes 4");
     let step = |line: &str| drop(net.run(line));
     step("net kill n3");
@@ -497,7 +508,8 @@ fn the_remedies_for_nodes_of_other_computers_work() {
 }
 
 #[test]
-fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_slow_idle_or_mining_network_is_well_also_from_afar() {
     let net = Net::up("--bare --nodes 2");
     let is_well = || {
         net.assert_problems(&[]);

@@ -164,7 +164,8 @@ fn two_networks_on_one_computer_stay_separate() {
 }
 
 #[test]
-fn networks_that_start_at_once_and_want_the_same_port_need_no_second_try() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_networks_that_start_at_once_and_want_the_same_port_need_no_second_try() {
     let wanted = nodes(&Home::new().up(&["--bare"]))[0]["rpc"].clone();
     let wanted = wanted.as_str().and_then(|url| url.rsplit(':').next()).expect("a port");
     let homes = [(); 8].map(|()| Home::new());

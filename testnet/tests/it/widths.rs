@@ -76,7 +76,8 @@ fn write(home: &Home, file: &str, text: &str) {
 }
 
 #[test]
-fn the_commands_that_change_a_network_fit() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_commands_that_change_a_network_fit() {
     for width in WIDTHS {
         let home = Home::new();
         for line in [
@@ -163,7 +164,8 @@ fn the_log_of_a_node_fits() {
 }
 
 #[test]
-fn a_drill_fits_whether_it_passes_or_not() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_drill_fits_whether_it_passes_or_not() {
     let home = Home::new();
     let drill = "drill --setup subnet/subnet.toml --only refused-weights";
     write(&home, "subnet/subnet.toml", SUBNET);
@@ -179,7 +181,8 @@ fn a_drill_fits_whether_it_passes_or_not() {
 }
 
 #[test]
-fn the_log_and_the_reasons_below_an_error_fit() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_log_and_the_reasons_below_an_error_fit() {
     let home = Home::new();
     let up = "up --setup subnet/subnet.toml --no-sync --until-epoch 1";
     write(&home, "subnet/subnet.toml", SUBNET);
@@ -253,7 +256,8 @@ fn a_table_names_its_hidden_columns_and_data_is_never_wrapped() {
 }
 
 #[test]
-fn the_address_of_the_page_stays_below_the_feed_of_up() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_address_of_the_page_stays_below_the_feed_of_up() {
     WIDTHS.into_iter().for_each(check_feed);
 }
 

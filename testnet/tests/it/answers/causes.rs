@@ -54,7 +54,8 @@ fn a_parent_earns_through_its_child() {
 }
 
 #[test]
-fn a_miner_hears_why_the_weights_are_missing() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_miner_hears_why_the_weights_are_missing() {
     let net = Net::new();
     net.epoch();
     net.explains(
@@ -76,7 +77,8 @@ fn a_miner_hears_why_the_weights_are_missing() {
 }
 
 #[test]
-fn a_subnet_without_emission_is_the_first_cause() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_subnet_without_emission_is_the_first_cause() {
     let net = Net::new();
     net.set("registration_allowed false");
     net.refuses("explain neuron m1", &["pay nothing", "registration is off"]);

@@ -23,7 +23,8 @@ fn write(home: &Home, head: &str, market: &str) -> String {
 }
 
 #[test]
-fn commands_say_when_one_subnet_takes_all_tao() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_commands_say_when_one_subnet_takes_all_tao() {
     for (market, takes_all) in MARKETS {
         let net = Net(Home::new());
         let file = write(&net.0, "runtime = 495\nnetwork.authorities = 1", market);

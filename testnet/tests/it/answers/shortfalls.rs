@@ -16,7 +16,8 @@ impl Net {
 }
 
 #[test]
-fn weights_that_have_come_since_the_epoch_are_named_with_their_block() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_weights_that_have_come_since_the_epoch_are_named_with_their_block() {
     let net = Net::new();
     net.all_vote("--uids m1 --weights 1");
     net.epoch();
@@ -36,7 +37,8 @@ fn weights_that_have_come_since_the_epoch_are_named_with_their_block() {
 }
 
 #[test]
-fn a_staker_on_root_is_told_that_the_prices_are_too_low() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_staker_on_root_is_told_that_the_prices_are_too_low() {
     let subnet = "[[subnet]]\nname = 'low'\ntao = 2000\nalpha = 4000\ntempo = 5\n\
                   validators = [{ name = 'ann', stake = 1000 }]\nminers = [{ name = 'ben' }]";
     for runtime in ["425", "495"] {

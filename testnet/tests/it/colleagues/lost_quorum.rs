@@ -47,7 +47,8 @@ fn delete_databases(net: &Shared, names: &[&str]) {
 }
 
 #[test]
-fn a_restart_resumes_the_chain_of_a_guest_once_everybody_has_answered() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_restart_resumes_the_chain_of_a_guest_once_everybody_has_answered() {
     for (number, count) in [(120, 1), (121, 4)] {
         let net = Shared::up(number, count);
         let guest = net.join();
@@ -68,7 +69,8 @@ fn a_restart_resumes_the_chain_of_a_guest_once_everybody_has_answered() {
 }
 
 #[test]
-fn nothing_is_signed_or_mined_while_a_guest_may_have_more_blocks() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_nothing_is_signed_or_mined_while_a_guest_may_have_more_blocks() {
     let net = Shared::up(122, 4);
     let [early, late] = [net.join(), net.join()];
     let short = number(&net.run("dev mine 20"), "height");
@@ -105,7 +107,8 @@ fn nothing_is_signed_or_mined_while_a_guest_may_have_more_blocks() {
 }
 
 #[test]
-fn the_longer_chain_of_a_guest_wins_over_that_of_an_authority() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_longer_chain_of_a_guest_wins_over_that_of_an_authority() {
     let net = Shared::up(123, 4);
     let guest = net.join();
     wait_until_noted(&net, 1);
@@ -123,7 +126,8 @@ fn the_longer_chain_of_a_guest_wins_over_that_of_an_authority() {
 }
 
 #[test]
-fn the_only_copy_is_fetched_from_a_guest_that_has_missed_a_revert() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_only_copy_is_fetched_from_a_guest_that_has_missed_a_revert() {
     let net = Shared::up(124, 2);
     let guest = net.join();
     for line in ["dev fund //Zed 7", "dev checkpoint c"] {
@@ -183,7 +187,8 @@ fn a_log_that_was_cut_short_counts_as_a_lost_database() {
 }
 
 #[test]
-fn a_restored_backup_counts_as_a_lost_database() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_restored_backup_counts_as_a_lost_database() {
     an_incomplete_database_is_noticed(|database, backup| {
         fs::remove_dir_all(database).expect("removed");
         fs::rename(backup, database).expect("renamed");
@@ -191,7 +196,8 @@ fn a_restored_backup_counts_as_a_lost_database() {
 }
 
 #[test]
-fn a_network_with_the_rules_of_mainnet_is_resumed_from_afar_and_its_follower_comes_along() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_network_with_the_rules_of_mainnet_is_resumed_from_afar_and_its_follower_comes_along() {
     let home = Home::new();
     let network = run(&home, "up -d --name a --preset mainnet --nodes 1 --no-sync --sdk-port 0");
     let authority = text(&nodes(&network["network"])[0], "rpc").to_owned();

@@ -83,7 +83,8 @@ impl Subnet {
 }
 
 #[test]
-fn a_start_reports_refused_weights_while_it_still_waits() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_start_reports_refused_weights_while_it_still_waits() {
     let subnet = Subnet::new("while True: weigh(7); time.sleep(1)");
     subnet.interrupt_after("up --no-sync --sdk-port 0", &[REFUSED]);
     subnet.interrupt_after("drill --only slow-rpc", &[REFUSED]);
@@ -110,7 +111,8 @@ fn a_drill_shows_results_refusals_and_limits_at_once_and_its_table_after_ctrl_c(
 }
 
 #[test]
-fn miners_get_no_permit_and_the_report_names_the_longest_sleep() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_miners_get_no_permit_and_the_report_names_the_longest_sleep() {
     let subnet = Subnet::new(
         "
 for seconds in itertools.count(1000):
@@ -126,7 +128,8 @@ for seconds in itertools.count(1000):
 }
 
 #[test]
-fn a_crash_after_the_recovery_gets_no_advice_about_the_fault() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_crash_after_the_recovery_gets_no_advice_about_the_fault() {
     let subnet = Subnet::new(
         "
 while weigh(): time.sleep(1)
@@ -145,7 +148,8 @@ json.loads('a bug')
 }
 
 #[test]
-fn a_crash_during_the_fault_fails_no_check_if_it_also_happens_without_the_fault() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_crash_during_the_fault_fails_no_check_if_it_also_happens_without_the_fault() {
     // The mark stands in for a timer, which would miss the fault on a busy computer.
     let subnet = Subnet::new(
         "
@@ -162,7 +166,8 @@ raise TypeError('a bug')
 }
 
 #[test]
-fn an_sdk_that_cannot_work_on_mainnet_gets_a_warning() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_an_sdk_that_cannot_work_on_mainnet_gets_a_warning() {
     let subnet = Subnet::new("import bittensor.core.subtensor\nwhile True: weigh(); time.sleep(1)");
     subnet.write("bittensor/__init__.py", "");
     subnet.write("bittensor/core/subtensor.py", "");

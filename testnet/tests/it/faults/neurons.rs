@@ -142,7 +142,8 @@ fn a_newcomer_takes_the_uid_of_the_best_miner_and_gives_it_back() {
 }
 
 #[test]
-fn a_built_in_validator_gets_an_address_with_its_first_fault() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_built_in_validator_gets_an_address_with_its_first_fault() {
     let network = Network(Home::new());
     network.0.up_in_real_time(&[]);
     assert_eq!(network.run("net show")["neurons"], serde_json::json!([]));
@@ -173,7 +174,8 @@ fn alone_no_epoch_waits_for_a_validator_that_a_fault_keeps_from_its_weights() {
 }
 
 #[test]
-fn a_program_keeps_its_address_for_the_sdk_when_that_node_is_removed() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_program_keeps_its_address_for_the_sdk_when_that_node_is_removed() {
     let network = Network::start(4, &format!("echo $BT_CHAIN_ENDPOINT; {WEIGHTS}"), WEIGHTS);
     let log = network.0.taonet(&["logs", "judge", "--lines", "100000"]).stdout;
     let log = String::from_utf8_lossy(&log);

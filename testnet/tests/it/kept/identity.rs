@@ -27,7 +27,8 @@ fn assert_monday_reaches_nothing(home: &Home, running: &str) {
 }
 
 #[test]
-fn a_stopped_network_does_not_reach_the_one_that_has_its_ports_after_a_reboot() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_stopped_network_does_not_reach_the_one_that_has_its_ports_after_a_reboot() {
     let home = Home::new();
     for name in ["monday", "tuesday"] {
         run(&home, &format!("{UP} --name {name}"));
@@ -45,7 +46,8 @@ fn a_stopped_network_does_not_reach_the_one_that_has_its_ports_after_a_reboot() 
 }
 
 #[test]
-fn a_stopped_network_does_not_reach_its_copy() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_stopped_network_does_not_reach_its_copy() {
     let home = Home::new();
     run(&home, "up -d --name monday --nodes 2 --bare --blocks manual --no-sync --sdk-port 0");
     run(&home, "dev checkpoint ready");
@@ -59,7 +61,8 @@ fn a_stopped_network_does_not_reach_its_copy() {
 }
 
 #[test]
-fn a_network_and_its_copy_stay_apart_although_the_copy_takes_the_ports_of_a_killed_node() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_network_and_its_copy_stay_apart_although_the_copy_takes_the_ports_of_a_killed_node() {
     let home = Home::new();
     run(&home, "up -d --name team --nodes 4 --bare --blocks instant --no-sync --sdk-port 0");
     run(&home, "down --keep");

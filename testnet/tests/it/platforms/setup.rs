@@ -75,7 +75,8 @@ fn an_old_rocksdb_leads_to_a_cpp_compiler_and_not_in_a_circle() {
 }
 
 #[test]
-fn a_compiled_rocksdb_and_that_of_homebrew_are_found() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_compiled_rocksdb_and_that_of_homebrew_are_found() {
     let manifest = include_str!("../../../../node/librocksdb-sys/Cargo.toml");
     let version = manifest.lines().find_map(|line| line.strip_prefix("version = ")).expect("a version");
     let compiled = format!(

@@ -49,7 +49,8 @@ fn put_back(chain: &Path, node: &Path) {
 }
 
 #[test]
-fn a_guest_keeps_its_chain_after_a_revert_and_the_network_can_go_on_from_it() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_guest_keeps_its_chain_after_a_revert_and_the_network_can_go_on_from_it() {
     let (owner, theirs, address) = (Home::new(), Home::new(), free_address(111));
     run(&owner, &format!("up -d --name a {} --listen {address}", OPTIONS.replace("--nodes 1", "--nodes 2")));
     let guest = Guest::join(&theirs, &address);
@@ -88,7 +89,8 @@ fn a_guest_keeps_its_chain_after_a_revert_and_the_network_can_go_on_from_it() {
 }
 
 #[test]
-fn short_chains_do_not_push_out_a_long_one() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_short_chains_do_not_push_out_a_long_one() {
     let (owner, theirs, address) = (Home::new(), Home::new(), free_address(112));
     run(&owner, &format!("up -d {OPTIONS} --listen {address}"));
     let guest = Guest::join(&theirs, &address);
@@ -105,7 +107,8 @@ fn short_chains_do_not_push_out_a_long_one() {
 }
 
 #[test]
-fn a_guest_keeps_the_chain_of_each_earlier_start() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_guest_keeps_the_chain_of_each_earlier_start() {
     let (owner, theirs, address) = (Home::new(), Home::new(), free_address(113));
     let state = owner.0.path().join("state").display().to_string();
     run(&owner, &format!("up -d {OPTIONS} --listen {address}"));

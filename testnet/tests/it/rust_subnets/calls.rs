@@ -103,7 +103,8 @@ fn weights_that_became_invalid_are_replaced(backend: Backend) -> Result<()> {
 }
 
 #[test]
-fn a_built_in_validator_replaces_weights_that_became_invalid() -> Result<()> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_built_in_validator_replaces_weights_that_became_invalid() -> Result<()> {
     for height in 10..20 {
         let mut sim = Sim::builder()
             .subnet(SubnetSpec::named("tour").tempo(10))

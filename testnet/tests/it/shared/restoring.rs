@@ -54,7 +54,8 @@ fn a_guest_that_is_overtaken_keeps_its_history_aside_and_the_owner_is_told() {
 }
 
 #[test]
-fn the_owner_is_told_of_a_guest_on_another_history_and_the_advice_works() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_owner_is_told_of_a_guest_on_another_history_and_the_advice_works() {
     let Restored { owner, address, guest, home, rpc } = restored(93);
     let notes = || run(&owner, "status")["notes"].to_string();
     until("the guest is noted", || notes() != "[]");
@@ -122,7 +123,8 @@ fn a_host_without_data_does_not_take_a_recovering_peer_for_a_new_one() {
 }
 
 #[test]
-fn a_host_that_meets_another_history_stops_and_keeps_its_own() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_host_that_meets_another_history_stops_and_keeps_its_own() {
     let hosts = Hosts::new(223..227);
     let nodes = [0, 1, 2, 3].map(|index| hosts.start(index));
     until("blocks come", || hosts.height(3) > Some(1));

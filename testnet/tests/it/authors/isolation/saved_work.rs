@@ -79,7 +79,8 @@ fn a_full_trash_gives_up_the_chain_but_not_the_files() {
 }
 
 #[test]
-fn unnamed_runs_push_no_named_network_out_of_the_trash() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_unnamed_runs_push_no_named_network_out_of_the_trash() {
     let user = User::with_network();
     user.run("down");
     user.write("miner.sh", "touch model.pt; exit 1");

@@ -85,7 +85,8 @@ fn a_newcomers_mistake_writes_nothing() {
 }
 
 #[test]
-fn a_node_with_one_peer_knows_which_candidates_and_authorities_have_no_node() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_with_one_peer_knows_which_candidates_and_authorities_have_no_node() {
     let file = "network = { consensus = 'stake', slot_ms = 100, params = { max_missed_slots = 0 } }";
     let export = Export::new(Some(file), &own_hosts(204, 3));
 
