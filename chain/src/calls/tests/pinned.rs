@@ -563,3 +563,31 @@ fn revision_4_has_the_results_of_0_7_0() {
     ];
     assert_eq!(under_both_runtimes("4", 111, &[corrections_of_revision_3]), [of_425, of_495]);
 }
+
+fn restricted_development(run: &mut Run) {
+    let set_price = Call::DevSetMovingPrice { netuid: 1, price: 3 << 30 };
+    run.ok("//Alice", Call::DevRestrict { enabled: true });
+
+    let of_guest = signed(&run.chain, "//Bob", set_price.clone());
+    let admitted = admit(&run.chain.state, run.chain.head.height + 1, &of_guest);
+    assert_eq!(admitted, Err(InvalidTransaction::DevelopmentRestricted));
+    assert_eq!(run.block(vec![of_guest]), []);
+    run.ok("//Alice", set_price.clone());
+
+    run.ok("//Alice", Call::DevRestrict { enabled: false });
+    run.ok("//Bob", set_price);
+}
+
+#[test]
+fn revision_4_has_the_results_of_0_8_0() {
+    let of_425 = [
+        "76d33a896997d3eb4bb1f815895017d3e2c36bcbacb725b1bd4e9cc950e3fd22",
+        "ef4b2535638e55361da1bee8c104da4068a1a4ea14d398328ea5526f95c171c8",
+    ];
+    let of_495 = [
+        "de42fa0b82ec6a5cda629ad7d5ea0ff84e4e31dd0057cd1861146286a92a6908",
+        "1abb33c228fa63c4fdbb21b04bf113081a64c0c42bfca4e0c9503b22b59cf4f8",
+    ];
+    let parts = [corrections_of_revision_3, restricted_development];
+    assert_eq!(under_both_runtimes("4", 112, &parts), [of_425, of_495]);
+}
