@@ -190,7 +190,8 @@ impl ChainCommand {
             signing.key = signing.key.as_deref().map(|text| session.names.as_ed25519(text));
         }
 
-        let signed = session.sign(signing, async |signer| self.plan(session, matches, signer).await);
+        let signed =
+            Box::pin(session.sign(signing, async |signer| self.plan(session, matches, signer).await));
         match stall_reports::needing_blocks(session.names.global(), &session.client, signed).await {
             // If the transaction was already submitted, the error also says what became of it.
             Err(error) if session.submitted.get().is_some() => {
@@ -238,8 +239,10 @@ impl ChainCommand {
                 session.warn_if_never_connected().await;
             }
 
-            stall_reports::naming_silent_node(output, &session.client, self.run_at_node(&session, matches))
-                .await
+            // Each function that wraps a future holds it twice. Without the boxes here and in `run_at_node`, a command
+            // would copy megabytes before it starts.
+            let work = Box::pin(self.run_at_node(&session, matches));
+            stall_reports::naming_silent_node(output, &session.client, work).await
         };
 
         // Resolves when the user interrupts the command. A query also ends when the reader of its output is gone.
