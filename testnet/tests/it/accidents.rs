@@ -1,7 +1,7 @@
 //! Commands that are killed halfway, networks without a quorum, and full disks.
 
 use crate::{
-    home::{Home, TAONET, interrupt, nodes, number, refused, run, text, until},
+    home::{Home, TAONET, interrupt, nodes, refused, run, text, until},
     kept::{column, status},
     time::go_back_alone,
 };
@@ -71,7 +71,7 @@ fn exhaustive_a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_a
 fn exhaustive_a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a_partition() {
     let home = Home::new();
     home.up(&["--bare", "--nodes", "4"]);
-    let next = number(&run(&home, "query status"), "height") + 1;
+    let next = home.height() + 1;
     run(&home, "net partition n0,n1 / n2,n3");
     let waiting = spawn(&home, &format!("wait block {next}"));
     assert_eq!(run(&home, "status")["well"], false);
@@ -88,7 +88,7 @@ fn exhaustive_a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a
 
 /// Starts mining without end, and returns when the network is held.
 pub(crate) fn mining(home: &Home) -> Child {
-    let height = || number(&run(home, "query status"), "height");
+    let height = || home.height();
     let (before, command) = (height(), spawn(home, "dev mine 1000000"));
     until("a block is mined", || height() > before);
     command
@@ -218,7 +218,7 @@ fn a_node_that_ends_under_a_transaction_and_a_full_disk_are_named() {
     let home = Home::new();
     run(&home, "up -d --name a --bare --blocks manual --nodes 1");
     let transfer = spawn(&home, TRANSFER);
-    until("the transfer is pending", || run(&home, "query status")["mempool"] == 1);
+    until("the transfer is pending", || home.node_status()["mempool"] == 1);
     run(&home, "kill n0");
     ends(transfer, 1, &["the node ended; the transaction may have been executed"]);
     let settings = home.0.path().join("a/n0/node.toml");

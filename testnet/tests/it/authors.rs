@@ -357,7 +357,7 @@ fn a_transaction_is_told_of_a_revert_that_comes_before_its_wait() {
         .stderr(OwnedFd::from(full))
         .spawn();
     let mut sender = Background(sender.expect("taonet runs"));
-    until("the transfer is sent", || json(&home, "query status")["mempool"] == 1);
+    until("the transfer is sent", || home.node_status()["mempool"] == 1);
     json(&home, "dev revert start");
     BufReader::new(&mut notes).read_line(&mut String::new()).expect("the warning");
     until("the command ends", || sender.0.try_wait().expect("a process").is_some());

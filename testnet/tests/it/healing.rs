@@ -54,7 +54,7 @@ fn level(home: &Home, mode: &str) {
 fn pay(home: &Home, nodes: &[Value], total: u64) {
     run(home, &format!("{TRANSFER} --no-wait --rpc {}", text(&nodes[0], "rpc")));
     has(home, nodes, total);
-    let seats = |home: &Home| run(home, "query status")["authorities"].as_array().map(Vec::len);
+    let seats = |home: &Home| home.node_status()["authorities"].as_array().map(Vec::len);
     assert_eq!(seats(home), Some(nodes.len()));
 }
 

@@ -10,6 +10,8 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
+use taonet_node::{ApiError, Client};
+use taonet_testnet::network::record::{self, NetworkRecord, NodeRecord};
 use tempfile::TempDir;
 
 /// The path of the binary `taonet`.
@@ -69,6 +71,33 @@ impl Home {
     }
 }
 
+/// Reads that start no process, for tests that are not about the command.
+impl Home {
+    fn networks(&self) -> Vec<NetworkRecord> {
+        record::Home::at(self.0.path()).records()
+    }
+
+    /// What `query status` says about the first running node.
+    #[track_caller]
+    pub(crate) fn node_status(&self) -> Value {
+        let mut nodes = self.networks().into_iter().flat_map(|network| network.nodes);
+        let node = nodes.find(NodeRecord::is_running).expect("a running node");
+        node_status(&node.rpc).expect("the node answers")
+    }
+
+    #[track_caller]
+    pub(crate) fn height(&self) -> u64 {
+        number(&self.node_status(), "height")
+    }
+}
+
+/// What `query status` says about the node at `rpc`.
+pub(crate) fn node_status(rpc: &str) -> Result<Value, ApiError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    let status = runtime.block_on(async { Client::connect(rpc).await?.status().await })?;
+    Ok(serde_json::json!(status))
+}
+
 /// What can happen to the folders of stopped networks.
 impl Home {
     pub(crate) fn copy(&self, original: &str, copy: &str) {
@@ -104,10 +133,7 @@ impl Home {
 
 impl Drop for Home {
     fn drop(&mut self) {
-        let networks: Value =
-            serde_json::from_slice(&self.taonet(&["ls", "--json"]).stdout).unwrap_or_default();
-        for network in networks.as_array().into_iter().flatten() {
-            let id = network["id"].as_str().unwrap_or_default();
+        for NetworkRecord { id, .. } in &self.networks() {
             if thread::panicking() {
                 let logs = self.taonet(&["logs", "--network", id, "--lines", "15"]).stdout;
                 eprintln!("-- the logs of {id}\n{}", String::from_utf8_lossy(&logs));

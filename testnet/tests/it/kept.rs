@@ -40,7 +40,7 @@ pub(crate) fn column(status: &Value, list: &str, field: &str) -> Value {
 }
 
 fn head(home: &Home) -> (u64, String) {
-    let status = run(home, "query status");
+    let status = home.node_status();
     (number(&status, "height"), text(&status, "state_root").to_owned())
 }
 

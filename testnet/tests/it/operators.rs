@@ -89,7 +89,7 @@ fn exhaustive_a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_kill
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_nothing_is_mined_while_other_nodes_could_decide_the_same_heights() {
     let home = network("--blocks instant");
-    let height = || number(&run(&home, "query status"), "height");
+    let height = || home.height();
     let before = height();
     for (fault, cause, remedy) in [
         ("net partition n0", "links keep n1 n2 n3 from n0", "net heal"),
@@ -126,7 +126,7 @@ fn alone_blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
     // The others hear of the mined blocks much later than their next slot comes.
     run(&home, "net link n0 all --latency 400ms");
     let mine = || {
-        let height = || number(&run(&home, "query status"), "height");
+        let height = || home.height();
         let (before, command) = (height(), spawn(&home, "dev mine 1000000"));
         until("blocks are mined", || status(&home)["blocks"] == "manual" && height() > before + 20);
         command

@@ -3,7 +3,7 @@
 mod old_chains;
 
 use crate::{
-    home::{Home, nodes, number, text, until},
+    home::{Home, nodes, text, until},
     shared::{Background, free_address, level, run, status},
 };
 use std::{fs, path::Path};
@@ -13,7 +13,7 @@ const OPTIONS: &str = "--bare --nodes 1 --blocks instant --no-sync";
 
 /// Sends a transfer, and waits for its block.
 fn makes_a_block(home: &Home) {
-    let height = || number(&run(home, "query status"), "height");
+    let height = || home.height();
     let before = height();
     run(home, "wallet transfer -k //Alice --to //Zed --amount 1 --no-wait");
     until("the transfer has a block", || height() > before);
@@ -28,11 +28,9 @@ fn exhaustive_a_revert_stops_no_chain_that_needs_one_colleague_while_another_is_
         ["ann", "ben"].map(|name| Background::start(&theirs, &["start", name, "--join", &address]));
     let seats = format!("--authority {} --authority {}", ann.after("Account"), ben.after("Account"));
     let rpc = ann.after("RPC");
-    until("ann has all peers", || status(&home, &rpc)["peers"] == 2);
+    until("ann has all peers", || status(&rpc)["peers"] == 2);
     run(&home, &format!("authorities set --authority //Bob=2 {seats}"));
-    until("the seats are taken", || {
-        status(&home, &rpc)["authorities"].as_array().is_some_and(|all| all.len() == 3)
-    });
+    until("the seats are taken", || status(&rpc)["authorities"].as_array().is_some_and(|all| all.len() == 3));
     drop(ben);
     makes_a_block(&home);
     run(&home, "dev checkpoint c");
@@ -49,7 +47,7 @@ fn the_owner_takes_a_lost_chain_from_a_colleague_whose_address_is_configured() {
     let (rpc, folder) = (colleague.after("RPC"), colleague.after("Folder"));
     makes_a_block(&home);
     level(&home, &rpc);
-    let hash = status(&home, &rpc)["hash"].clone();
+    let hash = status(&rpc)["hash"].clone();
 
     run(&home, "kill n0");
     fs::remove_dir_all(dir.join("db")).expect("removed");
@@ -58,7 +56,7 @@ fn the_owner_takes_a_lost_chain_from_a_colleague_whose_address_is_configured() {
     own.p2p.peers.push(settings(Path::new(&folder)).p2p.listen[0].replace("0.0.0.0", "127.0.0.1"));
     fs::write(dir.join("node.toml"), own.to_toml()).expect("written");
     run(&home, "restart n0");
-    until("the owner has the chain", || run(&home, "query status")["hash"] == hash);
+    until("the owner has the chain", || home.node_status()["hash"] == hash);
     makes_a_block(&home);
     level(&home, &rpc);
 }

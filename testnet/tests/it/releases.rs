@@ -170,7 +170,7 @@ impl Stored {
     /// Makes a transfer, and returns the height of the chain.
     fn pay(&self) -> u64 {
         self.run("tx transfer --to //New --amount 1");
-        number(&self.run("query status"), "height")
+        self.home.height()
     }
 
     /// Waits until both nodes have the block at `height`, and checks that it is the same.
@@ -312,7 +312,7 @@ fn neurons_work(stored: &Stored) {
     stored.run("restart val-a m1 m2");
     // The validator has weights from before, so wait for new ones.
     let sets_weights = |_| {
-        let next = number(&stored.run("query status"), "height") + 1;
+        let next = stored.home.height() + 1;
         let words = format!("query events --netuid 1 --name WeightsSet --from {next} --to {}", next + 9);
         stored.run(&words).to_string().contains("WeightsSet")
     };
@@ -426,7 +426,7 @@ fn export_has_its_values_and_goes_on(release: &str) {
     let settings: toml::Table =
         fs::read_to_string(path("n0/node.toml")).expect("a file").parse().expect("TOML");
     let rpc = settings["rpc"]["address"].as_str().expect("an address");
-    until("the nodes have met", || status(&stored.home, rpc)["peers"] == 1);
+    until("the nodes have met", || status(rpc)["peers"] == 1);
 
     stored.compare("exported", &format!(" --rpc {rpc}"));
     stored.run(&format!("tx transfer --to //Zed --amount 1 --key {} --rpc {rpc}", path("keys/sudo")));
@@ -437,9 +437,9 @@ fn export_has_its_values_and_goes_on(release: &str) {
 fn exhaustive_a_kept_market_goes_on_selling() {
     let stored = Stored::named("0.3.0", "grown").with_free_ports();
     stored.run("up -d --name grown");
-    let from = number(&stored.run("query status"), "height") + 1;
+    let from = stored.home.height() + 1;
     stored.run("dev warp --epochs 3 --with-neurons");
-    let to = number(&stored.run("query status"), "height");
+    let to = stored.home.height();
     let sales = stored.run(&format!("query events --name StakeRemoved --from {from} --to {to}")).to_string();
     assert!(sales.contains("StakeRemoved"), "{sales}");
 }

@@ -84,14 +84,13 @@ fn refusal(home: &Home, words: &str) -> String {
 }
 
 /// The status of a node; `Null` while it does not answer.
-pub(crate) fn status(home: &Home, rpc: &str) -> Value {
-    let output = home.taonet(&["--json", "--rpc", rpc, "query", "status"]);
-    serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success()).unwrap_or_default()
+pub(crate) fn status(rpc: &str) -> Value {
+    crate::home::node_status(rpc).unwrap_or_default()
 }
 
 /// Waits until the node at `rpc` has the last block of the owner's network, which is idle or about to be.
 pub(crate) fn level(owner: &Home, rpc: &str) {
-    let is_level = || status(owner, rpc)["hash"] == run(owner, "query status")["hash"];
+    let is_level = || status(rpc)["hash"] == owner.node_status()["hash"];
     until("the colleague has the owner's block", is_level);
 }
 
@@ -183,7 +182,7 @@ fn neither_the_owner_nor_a_colleague_takes_the_blocks_that_a_visitor_has_mined()
     level(&home, &their_rpc);
 
     // A node that is set up by hand lets its user mine, and then offers the blocks to its peers.
-    let before = run(&home, "query status");
+    let before = home.node_status();
     let (dir, rpc) = (visitor.0.path(), free_address(63));
     let (ip, port) = address.split_once(':').expect("a port");
     let mut file =
@@ -195,7 +194,7 @@ fn neither_the_owner_nor_a_colleague_takes_the_blocks_that_a_visitor_has_mined()
     save_key(&dir.join("key"), &Keypair::from_seed([61; 32])).expect("written");
     let _node = Background::start(&visitor, &["node", "--dir", &dir.display().to_string()]);
     level(&home, &rpc);
-    until("the visitor has both peers", || status(&home, &rpc)["peers"] == 2);
+    until("the visitor has both peers", || status(&rpc)["peers"] == 2);
     let mine = |blocks| {
         with_client(&rpc, async |client| {
             client.produce(Production::Manual, 0).await.expect("held");
@@ -225,7 +224,7 @@ fn colleagues_join_find_each_other_and_follow_mining_reverts_and_restarts() {
     assert_controls_nothing(&rpc);
     let _ben = Background::start(&theirs, &["start", "ben", "--join", &address]);
     run(&home, "net add");
-    until("ann has all peers", || status(&home, &rpc)["peers"] == 3);
+    until("ann has all peers", || status(&rpc)["peers"] == 3);
     for words in ["dev mine 30", "dev revert start", "dev mine 3", "net kill n0"] {
         run(&home, words);
         level(&home, &rpc);
@@ -234,7 +233,7 @@ fn colleagues_join_find_each_other_and_follow_mining_reverts_and_restarts() {
     drop(ann);
     let ann = Background::start(&theirs, &["start", "ann", "--join", &address]);
     assert_eq!((ann.after("Account"), ann.after("RPC")), (account, rpc.clone()));
-    until("ann has the peers that are left", || status(&home, &rpc)["peers"] == 2);
+    until("ann has the peers that are left", || status(&rpc)["peers"] == 2);
     for words in ["down --keep a", "up -d --name a", "dev mine 2"] {
         run(&home, words);
     }
@@ -262,7 +261,7 @@ fn the_owner_mines_and_reverts_while_a_colleague_has_a_seat() {
         let has_seat = |one: &Value| one["account"] == *account;
         let is_set =
             |all: &Vec<Value>| all.iter().any(has_seat) && all.iter().any(|one| one["power"] == power);
-        until("the seat is taken", || status(&home, &rpc)["authorities"].as_array().is_some_and(is_set));
+        until("the seat is taken", || status(&rpc)["authorities"].as_array().is_some_and(is_set));
     };
     seat(3);
     for _ in 0..3 {
@@ -291,14 +290,14 @@ fn a_changed_file_is_rolled_out_host_by_host_and_the_settings_stay() {
     };
     let rpc = hosts.each_ref().map(|host| format!("{host}:9850"));
     let has_blocks = |genesis: &Value| {
-        let status = status(&homes[0], &rpc[1]);
+        let status = status(&rpc[1]);
         status["height"].as_u64() > Some(0) && status["genesis"] != *genesis
     };
     describe(1).expect("written");
     let (n0, n1) = (start(0), start(1));
     until("the chain has blocks", || has_blocks(&Value::Null));
     assert!(!n0.said().contains("no effect"));
-    let old = status(&homes[0], &rpc[1])["genesis"].clone();
+    let old = status(&rpc[1])["genesis"].clone();
     let dir = homes[0].0.path().join(format!("lab-{}/n0", &old.as_str().expect("a hash")[..8]));
 
     let settings = fs::read_to_string(dir.join("node.toml")).expect("settings");

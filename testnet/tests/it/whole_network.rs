@@ -18,7 +18,7 @@
 
 use crate::{
     accidents::spawn,
-    home::{Home, TAONET, interrupt, nodes, number, ps, runs, text, until},
+    home::{Home, TAONET, interrupt, node_status, nodes, number, ps, runs, text, until},
 };
 use serde_json::Value;
 use std::{
@@ -40,8 +40,8 @@ fn block(home: &Home, node: &Value, height: u64) -> Value {
     home.json(&["--json", "--rpc", text(node, "rpc"), "query", "block", &height.to_string(), "--wait"])
 }
 
-fn height(home: &Home, node: &Value) -> u64 {
-    number(&home.json(&["--json", "--rpc", text(node, "rpc"), "query", "status"]), "height")
+fn height(node: &Value) -> u64 {
+    number(&node_status(text(node, "rpc")).expect("the node answers"), "height")
 }
 
 /// Kills the process of a node or a neuron; returns when its ports and files are free.
@@ -108,7 +108,7 @@ fn three_nodes_go_on_without_the_fourth_which_catches_up_when_it_returns() {
     let network = home.up_in_real_time(&["--nodes", "4"]);
     let nodes = nodes(&network);
     kill(&nodes[3]);
-    let ahead = height(&home, &nodes[0]) + 20;
+    let ahead = height(&nodes[0]) + 20;
     agree(&home, &nodes[..3], ahead);
     let mut restarted = Restarted::from(&nodes[3]);
     wait_until_it_listens(&nodes[3], &mut restarted);
@@ -122,7 +122,7 @@ fn a_node_whose_data_is_wiped_follows_again_with_its_old_key() {
     let nodes = nodes(&network);
     kill(&nodes[3]);
     std::fs::remove_dir_all(Path::new(text(&nodes[3], "dir")).join("db")).expect("removed");
-    let ahead = height(&home, &nodes[0]) + 5;
+    let ahead = height(&nodes[0]) + 5;
     agree(&home, &nodes[..3], ahead);
     let mut restarted = Restarted::from(&nodes[3]);
     wait_until_it_listens(&nodes[3], &mut restarted);
@@ -134,7 +134,7 @@ fn four_killed_nodes_resume_at_their_last_block() {
     let home = Home::new();
     let network = home.up_in_real_time(&["--nodes", "4"]);
     let nodes = nodes(&network);
-    let before = height(&home, &nodes[0]);
+    let before = height(&nodes[0]);
     let hash = text(&block(&home, &nodes[0], before), "hash").to_owned();
     nodes.iter().for_each(kill);
     let mut restarted: Vec<Restarted> = nodes.iter().map(Restarted::from).collect();
@@ -154,7 +154,7 @@ fn two_networks_on_one_computer_stay_separate() {
     assert_ne!(text(&first, "genesis"), text(&second, "genesis"));
     for network in [&first, &second] {
         for node in nodes(network) {
-            let status = home.json(&["--json", "--rpc", text(&node, "rpc"), "query", "status"]);
+            let status = node_status(text(&node, "rpc")).expect("the node answers");
             assert_eq!(number(&status, "peers"), 1);
             assert_eq!(text(&status, "genesis"), text(network, "genesis"));
         }
@@ -369,7 +369,7 @@ fn agree_with_archive(home: &Home, nodes: &[Value], height: u64) {
     let archive = nodes.last().expect("a node");
     block(home, archive, height);
     for node in nodes {
-        let newest = home.json(&["--json", "--rpc", text(node, "rpc"), "query", "status"]);
+        let newest = node_status(text(node, "rpc")).expect("the node answers");
         let same = block(home, archive, newest["height"].as_u64().expect("a height"));
         assert_eq!(text(&same, "state_root"), text(&newest, "state_root"), "{}", text(node, "name"));
     }

@@ -114,7 +114,7 @@ fn exhaustive_the_longer_chain_of_a_guest_wins_over_that_of_an_authority() {
     wait_until_noted(&net, 1);
     net.run("net kill n3");
     let height = number(&net.run("dev fund //Zed 7"), "height");
-    until("the guest has the block", || shared::status(&net.home, &guest.rpc)["height"] == height);
+    until("the guest has the block", || shared::status(&guest.rpc)["height"] == height);
 
     delete_databases(&net, &["n0", "n1", "n2"]);
     let talk = net.talk("net restart n0 n1 n2");
@@ -212,7 +212,5 @@ fn exhaustive_a_network_with_the_rules_of_mainnet_is_resumed_from_afar_and_its_f
     let resumed = run(&Home::new(), &format!("net recover --rpc {authority}"));
     assert_eq!((&resumed["branch"], &resumed["nodes"]), (&json!(1), &json!(["n0"])));
     let height = number(&resumed, "height");
-    until("the follower has a new block", || {
-        shared::status(&home, &follower)["height"].as_u64() > Some(height)
-    });
+    until("the follower has a new block", || shared::status(&follower)["height"].as_u64() > Some(height));
 }

@@ -63,7 +63,7 @@ fn exhaustive_a_guest_keeps_its_chain_after_a_revert_and_the_network_can_go_on_f
     drop(guest);
     run(&owner, "down --keep");
     let guest = Guest::join(&theirs, &address);
-    until("the guest runs", || status(&owner, &guest.rpc)["height"] == height);
+    until("the guest runs", || status(&guest.rpc)["height"] == height);
     drop(guest);
     run(&owner, "up -d --name a");
     run(&owner, "dev revert early");

@@ -90,7 +90,7 @@ fn as_programs() -> Result<Incentives> {
     home.up(&["--blocks", "manual", "--setup", &file.display().to_string()]);
 
     // The programs take a varying number of blocks to start.
-    let last_block = || number(&run(&home, "query status"), "height");
+    let last_block = || home.height();
     let strict_from = last_block().next_multiple_of(TEMPO) + TEMPO;
     fs::write(home.0.path().join(STRICT_FILE), strict_from.to_string())?;
 

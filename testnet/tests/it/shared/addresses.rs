@@ -58,7 +58,7 @@ fn an_added_node_avoids_the_port_of_the_sdk_and_those_of_other_programs() {
     let _taken = TcpListener::bind(above(&first, 5)).expect("a free port");
 
     assert_eq!(run(&home, "net add n1")["name"], "n1");
-    assert_eq!(status(&home, &above(&first, 6).to_string())["name"], "n1");
+    assert_eq!(status(&above(&first, 6).to_string())["name"], "n1");
 }
 
 #[test]
@@ -72,5 +72,5 @@ fn removing_the_first_node_names_the_address_that_replaces_its_own() {
     let new = above(&address, 2).to_string();
     assert!(printed.contains(&format!("{address} is closed")), "{printed}");
     assert!(printed.contains(&format!("taonet start --join {new}")), "{printed}");
-    assert_eq!(status(&home, &new)["name"], "n1");
+    assert_eq!(status(&new)["name"], "n1");
 }

@@ -65,7 +65,7 @@ impl Export {
 
     fn start(&self, index: usize) -> Background {
         let node = Background::start(&self.home, &["node", "--dir", self.node(index, "dir")]);
-        until("the node answers", || !status(&self.home, self.node(index, "rpc")).is_null());
+        until("the node answers", || !status(self.node(index, "rpc")).is_null());
         node
     }
 

@@ -96,7 +96,7 @@ impl Hosts {
     }
 
     fn height(&self, index: usize) -> Option<u64> {
-        status(&self.home, &format!("{}:9850", self.ips[index]))["height"].as_u64()
+        status(&format!("{}:9850", self.ips[index]))["height"].as_u64()
     }
 
     fn path(&self, name: &str) -> PathBuf {

@@ -36,9 +36,7 @@ impl Storm<'_> {
     /// Waits until the nodes that have been started answer, or have ended.
     pub(super) fn await_colleagues(&mut self) {
         for her in self.colleagues.iter_mut().filter(|her| !her.is_suspended) {
-            until("a colleague's node answers", || {
-                !her.has_process() || !shared::status(&her.home, &her.rpc).is_null()
-            });
+            until("a colleague's node answers", || !her.has_process() || !shared::status(&her.rpc).is_null());
         }
     }
 

@@ -56,7 +56,7 @@ fn a_node_that_has_never_connected_says_so_with_its_answers() {
     until("the lone node warns", warns);
 
     let _second = export.start(1);
-    until("they connect", || status(&export.home, export.node(0, "rpc"))["peers"] == 1);
+    until("they connect", || status(export.node(0, "rpc"))["peers"] == 1);
     assert!(!warns());
 }
 
@@ -95,7 +95,7 @@ fn exhaustive_a_node_with_one_peer_knows_which_candidates_and_authorities_have_n
     let node = export.add("late", export.node(1, "p2p"));
     let _late = Background::start(&export.home, &["node", "--dir", text(&node, "dir")]);
     let rpc = text(&node, "rpc");
-    until("the newcomer follows", || status(&export.home, rpc)["height"].as_u64() > Some(0));
+    until("the newcomer follows", || status(rpc)["height"].as_u64() > Some(0));
 
     let send = |line: &str| {
         let output = export.output(rpc, &format!("{line} -k keys/sudo"));
@@ -110,7 +110,7 @@ fn exhaustive_a_node_with_one_peer_knows_which_candidates_and_authorities_have_n
         assert_eq!(talk.contains("this stops the chain"), stops, "{talk}");
         assert_eq!(talk.contains("warning"), stops, "{talk}");
     }
-    assert_eq!(status(&export.home, rpc)["peers"], 1);
+    assert_eq!(status(rpc)["peers"], 1);
 
     until("status names the parameter", || {
         said(&export.output(rpc, "status")).contains("hparams set max_missed_slots")

@@ -15,7 +15,7 @@ impl Export {
     }
 
     fn wait_for_more_blocks(&self, count: u64) {
-        let height = || number(&status(&self.home, self.node(0, "rpc")), "height");
+        let height = || number(&status(self.node(0, "rpc")), "height");
         let goal = height() + count;
         until("more blocks", || height() >= goal);
     }
