@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. The map (`docs/map.md`) lists every call, and its links to the code are correct.
-//! 2. The example of a parameter in `CONTRIBUTING.md` exists in the parameter registry.
+//! 2. The example of a parameter in `docs/contributing/recipes.md` exists in the parameter registry.
 //! 3. Every page is listed in the summary.
 //! 4. The page on errors lists exactly the errors that the code defines.
 
@@ -81,7 +81,7 @@ fn the_map_names_existing_functions() {
 #[test]
 fn the_example_line_is_in_the_registry() {
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let chapter = read("CONTRIBUTING.md");
+    let chapter = read("docs/contributing/recipes.md");
     let (_, line) = chapter.split_once("```text\n").expect("the chapter has a text block");
     let (line, _) = line.split_once("```").expect("the text block is closed");
     assert!(words(&read("chain/src/params/table.rs")).contains(&words(line)), "not in the registry: {line}");
