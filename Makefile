@@ -1,6 +1,6 @@
 # make up          install what is missing, build, and start the demo network; ARGS replaces --preset demo
 # make test        the main tests; ARGS=WORD runs those with that word in their name
-#                  SUITE=NAME runs another suite instead. CONTRIBUTING.md says what each checks and needs:
+#                  SUITE=NAME runs another suite instead. docs/contributing/testing.md says what each checks and needs:
 #                    in .ci/run  exhaustive alone widths page python lessons launch model localnet sdk contracts hosts
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs the suite $1 of `make test SUITE=…`, with the other arguments. CONTRIBUTING.md says what each suite checks.
+# Runs the suite $1 of `make test SUITE=…`, with the other arguments. See docs/contributing/testing.md.
 set -eu
 cd "$(dirname "$0")/../.."
 
@@ -32,7 +32,7 @@ main)
     echo "test: compiling the tests (some minutes the first time)" >&2
     python3 -B scripts/test/rust_tests.py "$@"
     echo "passed${1:+ those named $*}. Skipped: the exhaustive tests, the page in a browser, and the other suites \
-of \`make help\`; see CONTRIBUTING.md." ;;
+of \`make help\`; see docs/contributing/testing.md." ;;
 alone | exhaustive) python3 -B scripts/test/rust_tests.py --suite "$suite" "$@" ;;
 widths)
     for columns in 60 120; do

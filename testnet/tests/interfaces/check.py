@@ -79,7 +79,7 @@ def holds(part: str, options: argparse.Namespace) -> bool:
     lost, today = compared(part, promised, options)
     if lost:
         print(f"{part}: a release offered this, and today's taonet does not:\n{facts.text(lost)}")
-        print("Keep the old form working: CONTRIBUTING.md says where old forms live.")
+        print("Keep the old form working: docs/contributing/recipes.md says where old forms live.")
     else:
         print(f"{part}: all {len(promised)} released facts hold")
     new = today - promised - facts.read(ADDITIONS)
