@@ -10,7 +10,7 @@
 //! A call is encoded as its number, followed by its fields in the order of its row. So the fields of an existing call
 //! cannot change either. The type of a new field must implement `Argument` (`call/nesting.rs`). A new call also needs
 //! an arm in `calls/dispatch.rs` and in `call/stake_flow.rs`, and a row in `extrinsic/calls/native.rs` of the Substrate
-//! extension. "Add a call" in CONTRIBUTING.md lists all steps.
+//! extension. "Add a call" in docs/contributing/recipes.md lists all steps.
 //!
 //! A *runtime*, such as 425 or 495, is a version of subtensor's rules. A *revision* is a version of taonet's own
 //! corrections to them. A network's genesis fixes both.

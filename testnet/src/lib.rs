@@ -7,6 +7,20 @@
 //! - [`init`] creates the files of a new subnet.
 //!
 //! [`taonet_simulator`] runs networks in one process, and [`taonet_conformance`] checks the golden vectors.
+//!
+//! | to find | read |
+//! |---|---|
+//! | where a network keeps each file | `network/stored/layout.rs` |
+//! | which folders taonet may delete | `network/stored/ownership.rs` |
+//! | which processes taonet may signal | `network/process/writers.rs` |
+//! | the lock that keeps two commands from forking the chain | `network/stored/turn.rs` |
+//! | which options apply to an existing network | `cli/networks/up/existing_network.rs` |
+//! | which of the user's files a program can change | `network/programs/isolation/` |
+//! | whether a program is starting, working or dead | `network/waits/state.rs` |
+//! | how long a block waits for programs | `network/waits/block_barrier.rs`, `network/blocks/pace.rs` |
+//! | which commands a browser may run | `cli/networks/page/commands.rs` |
+//! | how accounts and subnets are named | `cli/input/names.rs` |
+//! | how the exit code is chosen | `cli/output/exit_code.rs` |
 
 #[cfg(feature = "processes")]
 pub mod cli;
