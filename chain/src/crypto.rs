@@ -22,6 +22,10 @@ use std::{fmt, str::FromStr};
 
 /// The kind of data that a hash or a signature covers. A domain is a name, padded with dots to 32 bytes, and is used as
 /// the key of the keyed hash.
+///
+/// blake3's `derive_key` would hash a context string on every call. Its keyed mode costs nothing extra, which matters
+/// because the state tree needs thousands of hashes per block on a large network. Names are also easy to spot in a hex
+/// dump.
 #[derive(Clone, Copy)]
 pub struct Domain(&'static [u8; 32]);
 

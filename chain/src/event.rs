@@ -5,6 +5,9 @@
 //!    include the events `PricePaid` and `NeuronRemoved`, and the amounts in `RootClaimed`.
 //! 2. A block first emits the events of its per-block logic ([`crate::step`]), and then the events of each transaction.
 //! 3. The number of an event never changes, because the number is hashed into block headers and stored by nodes.
+//! 4. Subtensor has an event for each parameter, such as `TempoSet`. Here they share [`Event::ParamSet`], so that a new
+//!    parameter needs no new variant. Clients still see subtensor's names ([`Event::public_name`]). A receipt holds the
+//!    parameter's number and raw value, so changing its name or its text form changes no hash.
 //!
 //! The tests read the source of [`Event`] and compare it with docs/book/events.md, so a change here needs one there.
 

@@ -1,5 +1,5 @@
 //! The event queue from the swarm loop to the node. It has three *lanes* with different priorities: agreement, sync and
-//! transactions.
+//! transactions. With a single bounded queue, a flood of transactions could delay votes or crowd them out.
 //!
 //! Rules:
 //! 1. The agreement lane (votes, proposals and connection events) comes first, then sync messages, then transactions.

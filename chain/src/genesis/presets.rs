@@ -51,7 +51,7 @@ pub const DEV_NETUID: u16 = 1;
 
 /// The reserves of the dev subnet's pool, in whole TAO and whole alpha. The pool is small, so that each block moves the
 /// price visibly. Root stakers earn dividends only while the moving prices of all subnets sum to more than 1. This is
-/// the only subnet, so its price starts above 1.
+/// the only subnet, so its price starts above 1, and every path of the payout is used from block 1.
 const DEV_POOL: (u64, u64) = (5_000, 4_000);
 
 impl Default for DevOptions {

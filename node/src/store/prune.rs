@@ -5,6 +5,10 @@
 //! | a state | `history` blocks | only just before and after an epoch, within [`MAX_EPOCH_BYTES`] |
 //! | a block | [`BLOCKS_PER_UNDO`] times as long | unless it is empty, within [`MAX_OLD_BLOCK_BYTES`] |
 //!
+//! Blocks outlive states so that a peer that was offline for more than a few minutes can still catch up by replaying
+//! them. A peer that has missed even more needs a snapshot or an archive node. The states around epochs are kept so
+//! that `explain` can run an old epoch again, which a stored summary would not allow.
+//!
 //! Rules:
 //! 1. A separate thread prunes, [`STEPS`] times in `history` blocks. Each of its batches includes the new bounds
 //!    ([`Kept`]), so it may be killed at any moment. Whatever replaces the chain waits for it first.

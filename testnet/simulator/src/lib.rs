@@ -9,7 +9,9 @@
 //! - [`lab`] runs experiments with Yuma consensus.
 //!
 //! This crate uses only the crates without I/O (`subnets`, `chain` and `consensus`), so a subnet's tests compile
-//! neither RocksDB nor libp2p.
+//! neither RocksDB nor libp2p. It is a separate crate instead of a feature of `testnet`, so that this boundary shows in
+//! the folders and every build checks it. The same goes for `testkit` and `conformance`. To run scenarios on real
+//! processes, `testnet` implements this crate's `Backend` trait.
 
 pub mod compare;
 pub mod explain;
