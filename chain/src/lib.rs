@@ -17,6 +17,18 @@
 //! below its own. The folder `extensions` has the optional features, such as [`contracts`] and [`extrinsic`]. A first
 //! reader can skip it, and also `old_rules`, which only networks of old revisions need.
 //!
+//! | to find | read |
+//! |---|---|
+//! | each call's number, fields, cost and flags | `call.rs` |
+//! | which calls a proxy may make, and which stake a call moves | `call/filters.rs`, `call/stake_flow.rs` |
+//! | who may change a parameter | `params/table.rs` |
+//! | which corrections a network has | `params/revisions.rs` |
+//! | where TAO and alpha are created or destroyed | `ledger/issuance.rs` |
+//! | who governs, and how holders vote | `ledger/governance.rs`, `extensions/proposals/` |
+//! | when an extrinsic has root privileges | `extensions/substrate/origins.rs` |
+//! | safe mode and guards | `extensions/protection/` |
+//! | what a light client checks | `light.rs`, `state/tree.rs` |
+//!
 //! There is no I/O and no clock: the same block on the same state gives the same root on every machine.
 
 #![cfg_attr(

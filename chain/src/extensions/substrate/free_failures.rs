@@ -11,6 +11,7 @@
 //!    even if its call fails, and uses its nonce. A native transaction does not: its sender is told the cause at once.
 //! 2. Nobody pays for such a failure. So a block has at most [`MAX_PER_BLOCK`] of them, and [`MAX_PER_SIGNER`] of one
 //!    signer. Together they use at most an eighth of the block's bytes and cost. The others wait for a later block.
+//!    These limits apply within one block, so they need no state.
 //! 3. Outside development networks, and with `restrict_dev`, only a registered hotkey may fail for free.
 //! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
 //!    the errors. They count as failures too.
