@@ -1,5 +1,7 @@
 //! Tests of state files, and of the copy of a database for a new node.
 
+mod fuzz;
+
 use super::*;
 use crate::store::{
     History, RocksStore,
@@ -108,4 +110,10 @@ fn invalid_parts_are_refused_although_the_checksum_is_right() {
         let error = Saved::read(&file).err().expect("refused");
         assert!(error.to_string().contains(says), "{error}");
     }
+}
+
+#[test]
+fn the_number_of_rows_in_a_part_is_limited() {
+    let decoded = |rows| deltas::decode(&deltas::encode(&[], &vec![0; rows]));
+    assert_eq!([131_072, 131_073].map(decoded), [Some(Vec::new()), None]);
 }
