@@ -566,7 +566,8 @@ call_errors! {
         "Send less. Encryption adds 244 bytes to the data.";
     1003 UnreadableTimelock InvalidArgument
         "The commit could not be opened as weights of its hotkey."
-        "Encrypt the weights with the SDK, for the hotkey that signs the commit.";
+        "After a hotkey swap, commit again with the new hotkey. Otherwise, encrypt the weights with the SDK, \
+         for the hotkey that signs the commit.";
     1004 TimelockExpired Expired
         "The commit's round did not come within its reveal epoch."
         "Commit again. The SDK's commits need a tempo of at least 4.";
