@@ -12,6 +12,7 @@ pub(crate) mod draw;
 mod entries;
 mod governance;
 mod keys;
+pub(crate) mod limits;
 mod locking;
 mod nesting;
 pub(crate) mod neuron;

@@ -32,7 +32,7 @@ fn prepare(chain: &mut MemoryChain, signer: &str, step: &Call) {
 }
 
 /// Reads `name=value`, or `name=value@netuid` for another subnet than 1.
-fn setting(text: &str) -> (Option<u16>, ParamId, i128) {
+pub(super) fn setting(text: &str) -> (Option<u16>, ParamId, i128) {
     let (text, netuid) = text.split_once('@').unwrap_or((text, "1"));
     let (name, value) = text.split_once('=').expect(text);
     let param = Param::by_name(name).expect(name);
@@ -62,35 +62,56 @@ const SETTERS: &str = "
     425 495 | | owner | max_allowed_uids=64 | ok | ok
     425 495 | min_allowed_uids=2 | owner | max_allowed_uids=7 | InvalidValue | MaxAllowedUIdsLessThanCurrentUIds
     425 495 | min_allowed_uids=2 | owner | max_allowed_uids=8 | ok | ok
+    425 495 | | sudo | max_allowed_uids=256 | ok | ok
     425 495 | | sudo | max_allowed_uids=257 | ValueNotInBounds | MaxAllowedUidsGreaterThanDefaultMaxAllowedUids
     495 | epoch_consensus=1 mechanism_count=2 | owner | max_allowed_uids=2500 | ok | ok
     425 | max_allowed_uids=128 mechanism_count=2 | owner | max_allowed_uids=129 | InvalidValue | TooManyUIDsPerMechanism
+    425 495 | max_allowed_uids=128 | owner | mechanism_count=2 | ok | ok
     425 495 | | owner | mechanism_count=2 | InvalidValue | TooManyUIDsPerMechanism
     425 495 | | owner | mechanism_count=3 | InvalidValue | InvalidValue
     425 495 | | owner | mechanism_count=0 | InvalidValue | InvalidValue
     425 495 | | sudo | min_allowed_uids=256 | InvalidValue | MinAllowedUidsGreaterThanMaxAllowedUids
     425 495 | | sudo | min_allowed_uids=8 | InvalidValue | MinAllowedUidsGreaterThanCurrentUids
+    425 495 | | sudo | min_allowed_uids=7 | ok | ok
     425 495 | | sudo | max_allowed_validators=257 | ValueNotInBounds | MaxValidatorsLargerThanMaxUIds
     425 495 | | sudo | max_allowed_validators=256 | ok | ok
     425 495 | max_allowed_uids=64 | sudo | max_allowed_validators=65 | InvalidValue | MaxValidatorsLargerThanMaxUIds
     495 | epoch_consensus=1 | sudo | max_allowed_validators=2 | ok | InvalidValue
     495 | epoch_consensus=1 | sudo | max_allowed_validators=1 | ok | ok
     425 495 | | owner | bonds_moving_average=975001 | ValueNotInBounds | BondsMovingAverageMaxReached
+    425 495 | | owner | bonds_moving_average=975000 | ok | ok
     425 495 | | sudo | bonds_moving_average=975001 | ok | ok
     425 495 | | owner | alpha_sigmoid_steepness=-1 | ValueNotInBounds | NegativeSigmoidSteepness
+    425 495 | | owner | alpha_sigmoid_steepness=0 | ok | ok
     425 495 | | sudo | alpha_sigmoid_steepness=-1 | ok | ok
     425 495 | | owner | alpha_low=2000 | InvalidValue | LiquidAlphaDisabled
     425 495 | | owner | alpha_high=60000 | InvalidValue | LiquidAlphaDisabled
     425 495 | liquid_alpha_enabled=1 | owner | alpha_high=2000 | InvalidValue | AlphaLowOutOfRange
     425 495 | liquid_alpha_enabled=1 | owner | alpha_low=60000 | InvalidValue | AlphaLowOutOfRange
     425 495 | liquid_alpha_enabled=1 | owner | alpha_high=1637 | ValueNotInBounds | AlphaHighTooLow
+    425 | liquid_alpha_enabled=1 alpha_low=1638 | owner | alpha_high=1638 | ok | ok
+    425 | liquid_alpha_enabled=1 | owner | alpha_high=45875 | ok | ok
+    425 | liquid_alpha_enabled=1 | owner | alpha_high=45874 | InvalidValue | AlphaLowOutOfRange
+    425 | liquid_alpha_enabled=1 | owner | alpha_low=58982 | ok | ok
+    425 | liquid_alpha_enabled=1 | owner | alpha_low=58983 | InvalidValue | AlphaLowOutOfRange
+    425 | liquid_alpha_enabled=1 | owner | alpha_low=1638 | ok | ok
+    425 | liquid_alpha_enabled=1 | owner | alpha_low=1637 | ValueNotInBounds | AlphaLowOutOfRange
     425 495 | | sudo | activity_cutoff=359 | ValueNotInBounds | ActivityCutoffTooLow
     425 495 | | owner | activity_cutoff=360 | ok | ok
     425 495 | | owner | reveal_period=101 | ValueNotInBounds | RevealPeriodTooLarge
+    425 495 | | owner | reveal_period=100 | ok | ok
+    425 495 | | owner | reveal_period=1 | ok | ok
     425 495 | | owner | reveal_period=0 | ValueNotInBounds | RevealPeriodTooSmall
     425 495 | admin_freeze_window=20 | owner | reveal_period=0 | frozen | frozen
     425 495 | | owner | max_burn=18446744073709551615 | ValueNotInBounds | ok
     425 495 | | owner | max_burn=100000000 | ValueNotInBounds | ValueNotInBounds
+    425 495 | | owner | max_burn=100000001 | ok | ok
+    425 495 | max_burn=200000000 | owner | min_burn=199999999 | ok | ok
+    425 495 | max_burn=200000000 | owner | min_burn=200000000 | ValueNotInBounds | ValueNotInBounds
+    425 495 | childkey_take_min=5 | owner | min_childkey_take=4 | InvalidValue | InvalidValue
+    425 495 | childkey_take_min=5 | owner | min_childkey_take=5 | ok | ok
+    425 495 | childkey_take_min=5 | owner | min_childkey_take=11796 | ok | ok
+    425 495 | childkey_take_min=5 | owner | min_childkey_take=11797 | InvalidValue | InvalidValue
     425 495 | admin_freeze_window=20 | sudo | adjustment_interval=5 | frozen | ok
     425 | | owner | min_difficulty=1000 | BadOrigin | BadOrigin
     495 | | owner | min_difficulty=1000 | BadOrigin | ok
@@ -117,13 +138,17 @@ const SETTERS: &str = "
 
 #[test]
 fn setters() {
+    let networks = BTreeMap::from(["425", "495"].map(|name| {
+        let runtime = Runtime::parse(name).expect("a runtime");
+        (name, [Revision::FIRST, Revision::LATEST].map(|revision| network(runtime, revision)))
+    }));
+
     for row in SETTERS.lines().skip(1) {
         let row = row.replace("frozen", AdminActionProhibitedDuringWeightsWindow.name());
         let cells = Vec::from_iter(row.split('|').map(str::trim));
         let [runtimes, before, signer, tried, old, new] = cells[..] else { panic!("{row}") };
         for runtime in runtimes.split(' ') {
-            let results = [Revision::FIRST, Revision::LATEST].map(|revision| {
-                let mut chain = network(Runtime::parse(runtime).expect("a runtime"), revision);
+            let results = networks[runtime].clone().map(|mut chain| {
                 given(&mut chain, before);
                 result(&chain, if signer == "sudo" { SUDO } else { OWNER }, &set(tried))
             });

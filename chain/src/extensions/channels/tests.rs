@@ -215,3 +215,26 @@ proptest! {
         prop_assert_eq!(violations(&state), []);
     }
 }
+
+#[test]
+fn the_smallest_payment_the_price_limit_and_the_shortest_notice() {
+    let mut chain = limits::network(425, "");
+    chain.change(fill);
+    let view = view(&chain.state);
+
+    chain.limit([500, 499], CallError::NothingToCollect, |chain, rao| {
+        chain.call("//m1", &collect(pay(&view, None, view.fee.saturating_add(Tao::new(rao))), 0))
+    });
+
+    let price_after = |chain: &mut properties::Bare, limit| {
+        chain.ok("//m1", collect(pay(&view, None, PRICE), limit));
+        chain.subnet(1).pool.worth(Alpha::whole(1)).units()
+    };
+    let raised = price_after(&mut chain.clone(), u64::MAX);
+    assert_eq!(chain.each([raised, raised - 1], price_after), [raised, 1_250_000_000]);
+
+    chain.ok("//Charlie", close());
+    chain.limit([21, 20], CallError::NoticePeriodNotOver, |chain, now| {
+        chain.at(now).call("//Charlie", &close())
+    });
+}

@@ -133,3 +133,11 @@ fn the_mempool_takes_a_proof_on_its_head_from_a_coldkey_without_tao() {
     let forged = signed(&chain, COLDKEY, proof(1, Hash::ZERO, "//third"));
     assert_eq!(admit(&chain.state, 3, &forged), Err(InvalidTransaction::Call(InvalidSeal)));
 }
+
+#[test]
+fn the_mempool_refuses_a_proof_for_which_no_block_has_room() {
+    network(&EASY).limit([1, 0], TooManyRegistrationsThisBlock, |chain, most| {
+        chain.given(&format!("max_registrations_per_block={most}"));
+        crate::calls::try_call(&chain.state, &chain.block, &account(COLDKEY), &on(0, "//new"))
+    });
+}

@@ -117,6 +117,7 @@ fn errors_of_the_split() {
         (OWNER, change(&[5], &[0]), EmissionWeightIndexOutOfRange),
         (OWNER, change(&[1, 1], &[0, 0]), EmissionWeightIndexDuplicated),
         (OWNER, slots(&[(4, 1), (3, 1)]), EmissionSlotsNotAscending),
+        (OWNER, slots(&[(3, 1), (3, 1)]), EmissionSlotsNotAscending),
         (OWNER, slots(&[(3, 1), (6, 1)]), GammaEmissionTargetNotWhitelisted),
         (OWNER, replace(1, [17, 17, 0, 30]), BurnRecycleEmissionAboveMaximum),
         (OWNER, replace(1, [0, 0, 34, 30]), OwnerEmissionAboveMaximum),
@@ -385,4 +386,19 @@ fn governance_sets_how_many_mechanisms_there_can_be() {
         step(&mut state, &block(number));
     }
     assert_eq!((subnet(&state, 1).clock.epoch_index, violations(&state)), (1, Vec::new()));
+}
+
+#[test]
+fn the_bar_avoids_an_overflow_only_with_fewer_than_100_subnets() {
+    let base = latest_chain().state;
+    let tiny = U64F64::from_ratio(1u64, 1_000_000_000u64);
+
+    let bars = [99, 100].map(|count| {
+        let mut state = Overlay::new(&base);
+        let mut shares = vec![tiny; count];
+        shares[0] = U64F64::ONE;
+        super::pass_gate(&mut state, 1, shares, &mut ());
+        emission::gate_bar(&state)
+    });
+    assert_eq!(bars, [U64F64::ONE, tiny]);
 }

@@ -382,6 +382,26 @@ fn parents_of_a_child_without_dividends_are_listed_with_zero() {
     let mut state = Overlay::new(&base);
     children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
     let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 0 };
-    let shared = share(&state, NETUID, &[earned], &mut ());
+    let mut notes = Vec::<crate::step::StepEvent>::new();
+    let shared = share(&state, NETUID, &[earned], &mut notes);
     assert_eq!(shared.by_hotkey.into_values().collect::<Vec<_>>(), [0, 0]);
+    assert!(notes.is_empty(), "the child has shared nothing");
+}
+
+#[test]
+fn a_takeover_needs_a_tenth_of_the_alpha_and_under_runtime_495_more_than_18_percent() {
+    for (runtime, most) in [(425, 18_000_000), (495, 9_999_999)] {
+        // A lock for the owner's hotkey has its full conviction at once, so the amounts are exact.
+        let mut chain = crate::calls::tests::limits::network(runtime, "takeover_age=0");
+        chain.ok("//Alice", Call::DevSetSubnetOwner { netuid: NETUID, owner: account("//Eve") });
+        chain.ok(
+            "//Alice",
+            Call::LockStake { hotkey: account("//val-a"), netuid: NETUID, amount: Alpha::new(1_800_000) },
+        );
+
+        let is_taken_over = chain.each([most, most + 1], |chain, lockable| {
+            chain.change(|state| change_owner(state, NETUID, Alpha::new(lockable), 1)).is_some()
+        });
+        assert_eq!(is_taken_over, [true, false], "runtime {runtime}");
+    }
 }

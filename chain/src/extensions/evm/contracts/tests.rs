@@ -5,6 +5,7 @@
 
 mod corrections;
 mod keys_and_locks;
+mod limits;
 mod miners;
 mod owners;
 mod proxies;

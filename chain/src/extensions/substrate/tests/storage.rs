@@ -83,3 +83,27 @@ fn the_first_revision_writes_no_parameter() {
         Err(CallError::NeedsNewerRevision)
     );
 }
+
+#[test]
+fn an_item_needs_its_runtime_and_its_subnet() {
+    let old = chain_of(Revision::LATEST).state;
+    let new = newest().state;
+    let split =
+        |netuid: u16| item("SubnetEmissionWeights", netuid, vec![0, 0, 1u64 << 62, 1 << 62, u64::MAX / 2]);
+
+    for (base, item, error) in [
+        (&old, item("EmissionBarRank", (), 7u16), CallError::NeedsNewerRuntime),
+        (&old, split(1), CallError::NeedsNewerRuntime),
+        (&new, split(0), CallError::SubnetDoesNotExist),
+        (&new, split(9), CallError::SubnetDoesNotExist),
+        (&new, item("BurnHalfLife", 0u16, 7u16), CallError::InvalidValue),
+    ] {
+        assert_eq!(write(&mut Overlay::new(base), vec![item]), Err(error));
+    }
+}
+
+#[test]
+fn the_low_alpha_value_may_equal_the_high_one() {
+    let is_valid = [3_000u16, 3_001].map(|low| writes(&[item("AlphaValues", 1u16, (low, 3_000u16))]).is_ok());
+    assert_eq!(is_valid, [true, false]);
+}

@@ -1,0 +1,136 @@
+//! Everything that is stored about a key follows its swap, and ends with its slot or its subnet.
+
+use super::*;
+use crate::{
+    PrometheusInfo,
+    call::Field,
+    ledger::{evm_keys, tables, timelocks},
+};
+
+/// `//val-b`, which has UID 1, and its coldkey `//Ferdie` have entries in most tables.
+fn busy(runtime: u32) -> Bare {
+    let mut chain = network(runtime, "commit_reveal_enabled=1");
+    let hotkey = account("//val-b");
+    let netuid = 1;
+    let axon = crate::AxonInfo { version: 1, ip: 7, port: 80, ip_type: 4, protocol: 4 };
+    let fields = vec![Field::Timelocked { encrypted: vec![7; 40], round: 70 }];
+
+    for call in [
+        Call::ServeAxonTls { netuid, axon, certificate: vec![7; 9] },
+        Call::ServePrometheus {
+            netuid,
+            prometheus: PrometheusInfo { version: 1, ip: 7, port: 80, ip_type: 4 },
+        },
+        Call::SetCommitment { netuid, fields },
+        Call::CommitWeights { netuid, mechanism: 0, hash: Hash::ZERO },
+        commit_timelocked(vec![7; 40], 9),
+        evm_keys::association(netuid, &hotkey, [7; 32]).expect("a secret key"),
+    ] {
+        chain.ok("//val-b", call);
+    }
+    for call in [
+        Call::DecreaseTake { hotkey, take: 7 },
+        Call::SetChildkeyTake { hotkey, netuid, take: 7 },
+        Call::SetChildren { hotkey, netuid, children: vec![(7, account("//m1"))] },
+        Call::SetColdkeyAutoStakeHotkey { netuid, hotkey },
+        Call::SetPerpetualLock { netuid, enabled: true },
+        Call::LockStake { hotkey, netuid, amount: Alpha::whole(7) },
+        Call::JoinAuthorities { hotkey },
+        Call::SetIdentity { identity: Box::default() },
+        Call::SetGuard { daily: Some(Tao::whole(900_000)), rescuer: None },
+    ] {
+        chain.ok("//Ferdie", call);
+    }
+
+    chain.ok("//One", Call::SetChildren { hotkey: account("//val-c"), netuid, children: vec![(7, hotkey)] });
+    chain.ok("//Alice", Call::LockStake { hotkey: account("//val-a"), netuid, amount: Alpha::whole(7) });
+    chain.change(|state| {
+        children::link(state, netuid, &hotkey, (7, account("//m2")));
+        children::set_lends_to_new_subnets(state, &hotkey, false);
+        timelocks::push_revealed(state, (netuid, hotkey), vec![7], (0, 1));
+        timelocks::set_dropped(
+            state,
+            netuid,
+            &hotkey,
+            Some(timelocks::Dropped { committed: 0, block: 1, error: TimelockExpired }),
+        );
+        subnets::update(state, netuid, |subnet| {
+            subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(7))
+        });
+        claims::credit(state, netuid, &hotkey, Alpha::whole(7));
+    });
+    chain.ok("//Ferdie", stake_to_val_b(ROOT, UNIT));
+    chain
+}
+
+/// The tables that have an account in a key or a value.
+fn tables_with(chain: &Bare, uri: &str) -> BTreeSet<&'static str> {
+    let wanted = account(uri).0;
+    let has_it = |bytes: &[u8]| bytes.windows(32).any(|window| window == wanted);
+    let found = tables()
+        .filter(|table| chain.state.scan(&[table.prefix]).any(|(key, value)| has_it(&key) || has_it(&value)));
+    found.map(|table| table.name).collect()
+}
+
+#[test]
+fn a_swapped_hotkey_leaves_only_its_lineage() {
+    // Under runtime 495, the coldkey that holds the baskets keeps the old hotkey in its list.
+    for (runtime, left) in [(425, "HOTKEY_LINEAGE"), (495, "HOTKEY_LINEAGE STAKING")] {
+        let mut chain = busy(runtime);
+        let before = tables_with(&chain, "//val-b");
+        chain.must("//Ferdie", swap_hotkey("//val-b", "//new"));
+
+        assert_eq!(Vec::from_iter(tables_with(&chain, "//val-b")).join(" "), left, "{runtime}");
+        assert_eq!(Vec::from_iter(&before - &tables_with(&chain, "//new")), ["CANDIDATES"], "{runtime}");
+    }
+}
+
+#[test]
+fn a_swapped_coldkey_leaves_only_its_lineage() {
+    for runtime in [425, 495] {
+        let mut chain = busy(runtime);
+        let before = tables_with(&chain, "//Ferdie");
+        chain.must(
+            "//Alice",
+            Call::SwapColdkey { old_coldkey: account("//Ferdie"), new_coldkey: account("//new") },
+        );
+
+        assert_eq!(Vec::from_iter(tables_with(&chain, "//Ferdie")), ["COLDKEY_LINEAGE"], "{runtime}");
+        assert_eq!(
+            Vec::from_iter(&before - &tables_with(&chain, "//new")),
+            ["GUARDS", "GUARD_PRICES"],
+            "{runtime}"
+        );
+    }
+}
+
+#[test]
+fn a_deregistered_hotkey_loses_its_addresses_and_commitments() {
+    let mut chain = busy(495);
+    let before = tables_with(&chain, "//val-b");
+    chain.must("//Eve", Call::DevRegisterAt { netuid: 1, uid: 1, hotkey: account("//new") });
+
+    let lost = Vec::from_iter(&before - &tables_with(&chain, "//val-b")).join(" ");
+    assert_eq!(
+        lost,
+        "AXONS CERTIFICATES COMMITMENTS COMMITMENT_SPACE EVM_KEYS EVM_NEURONS PROMETHEUS QUEUE REVEALED"
+    );
+}
+
+#[test]
+fn a_dissolved_subnet_leaves_no_entries_whether_it_takes_one_block_or_several() {
+    for runtime in [425, 495] {
+        let are_slow = busy(runtime).each([250_000, 100], |chain, cost| {
+            chain.with_limits(|limits| limits.block_cost = cost);
+            chain.must("//Alice", Call::DissolveNetwork { netuid: 1 });
+            let is_slow = subnets::exists(&chain.state, 1);
+
+            // One of the invariants is that no table has an entry of a missing subnet.
+            chain.next_block();
+            assert!(!subnets::exists(&chain.state, 1));
+            assert_eq!(violations(&chain.state), [], "{runtime}");
+            is_slow
+        });
+        assert_eq!(are_slow, [false, true]);
+    }
+}

@@ -1,0 +1,245 @@
+//! Takes, child keys, the number of a coldkey's hotkeys, and key swaps.
+
+use super::*;
+use crate::extensions::swaps::tests::{announce, swap_to};
+
+/// `//val-c` asks for children with these proportions.
+fn set_children(chain: &mut Bare, parts: &[u64]) -> CallResult {
+    let children = parts.iter().copied().zip((0..).map(stranger)).collect();
+    chain.call("//One", &Call::SetChildren { hotkey: account("//val-c"), netuid: 1, children })
+}
+
+#[test]
+fn delegate_takes() {
+    let hotkey = account("//m1");
+    let increase = |chain: &mut Bare, take| chain.call("//Two", &Call::IncreaseTake { hotkey, take });
+    let decrease = |chain: &mut Bare, take| chain.call("//Two", &Call::DecreaseTake { hotkey, take });
+
+    for revision in [Revision::FIRST, Revision::LATEST] {
+        let mut chain = network_under(revision, 425, "min_delegate_take=70 tx_delegate_take_rate_limit=30");
+        decrease(&mut chain, 500).expect("in range");
+
+        chain.limit([70, 69], DelegateTakeTooLow, decrease);
+        chain.limit([499, 500], DelegateTakeTooLow, decrease);
+        // Unlike most rate limits, this one has passed only one block after its end.
+        chain.limit([32, 31], DelegateTxRateLimitExceeded, |chain, now| increase(chain.at(now), 600));
+        chain.at(32).limit([501, 500], DelegateTakeTooLow, increase);
+        chain.limit([11_796, 11_797], DelegateTakeTooHigh, increase);
+    }
+}
+
+#[test]
+fn childkey_takes() {
+    let mut chain = network(425, "min_childkey_take=70 tx_childkey_take_rate_limit=30");
+    let set = |chain: &mut Bare, take| {
+        chain.call("//Two", &Call::SetChildkeyTake { hotkey: account("//m1"), netuid: 1, take })
+    };
+    chain.limit([70, 69], InvalidChildkeyTake, set);
+    chain.limit([11_796, 11_797], InvalidChildkeyTake, set);
+
+    set(&mut chain, 500).expect("in range");
+    chain.limit([500, 501], TxChildkeyTakeRateLimitExceeded, set);
+    chain.limit([31, 30], TxChildkeyTakeRateLimitExceeded, |chain, now| set(chain.at(now), 501));
+}
+
+#[test]
+fn children() {
+    let mut chain = network(425, "pending_childkey_cooldown=30");
+    chain.limit([5, 6], TooManyChildren, |chain, count| set_children(chain, &vec![1; count]));
+    chain.limit([1, 2], ProportionOverflow, |chain, part| set_children(chain, &[u64::MAX - 1, part]));
+
+    // The parent has 30,000 TAO on root, and alpha worth 5,000 TAO on each subnet.
+    chain.limit([40_000 * UNIT, 40_000 * UNIT + 1], NotEnoughStakeToSetChildkeys, |chain, least| {
+        set_children(chain.given(&format!("stake_threshold={least}")), &[1])
+    });
+
+    set_children(&mut chain, &[1]).expect("requested");
+    chain.limit([151, 150], TxRateLimitExceeded, |chain, now| set_children(chain.at(now), &[2]));
+    let granted = chain
+        .each([31, 32], |chain, now| chain.change(|state| children::grant_requests(state, 1, now).len()));
+    assert_eq!(granted, [0, 1]);
+}
+
+#[test]
+fn the_hotkeys_of_a_coldkey() {
+    for (runtime, most, error) in [(425, 512, TooManyHotkeys), (495, 256, TooManyStakingHotkeys)] {
+        let mut chain = network(runtime, "");
+        chain.with_hotkeys("//Bob", 1..most).limit([0, 1], error, |chain, more| {
+            chain.with_hotkeys("//Bob", 0..more).call("//Bob", &stake_to_val_b(1, UNIT))
+        });
+    }
+}
+
+#[test]
+fn others_give_a_coldkey_root_stake_with_at_most_32_hotkeys() {
+    let coldkey = account("//Bob");
+    let give = Call::TransferStake {
+        destination_coldkey: coldkey,
+        hotkey: account("//val-b"),
+        origin_netuid: ROOT,
+        destination_netuid: ROOT,
+        amount: Alpha::whole(1),
+        min_received: Alpha::ZERO,
+    };
+
+    network(425, "").limit([31, 32], TooManyHotkeys, |chain, count| {
+        chain
+            .fill(0..count, |state, hotkey| stakes::increase(state, ROOT, hotkey, &coldkey, Alpha::whole(1)));
+        chain.call("//Ferdie", &give)
+    });
+}
+
+#[test]
+fn the_price_and_the_rate_of_hotkey_swaps() {
+    let swap = |chain: &mut Bare, old: &str, new: &str| {
+        chain.call(
+            "//Two",
+            &Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid: Some(1) },
+        )
+    };
+
+    for (revision, least) in [(Revision::FIRST, 1_000_000), (Revision::LATEST, 1_000_500)] {
+        let mut chain = network_under(revision, 425, "tx_rate_limit=30 hotkey_swap_interval=10");
+        chain.at(100).limit([least, least - 1], NotEnoughBalanceToPaySwapHotKey, |chain, rao| {
+            swap(chain.with_balance("//Two", rao), "//m1", "//new")
+        });
+
+        swap(&mut chain, "//m1", "//new").expect("the first swap");
+        let again = |chain: &mut Bare, now| swap(chain.at(now), "//new", "//newer");
+        chain.limit([131, 130], HotKeySetTxRateLimitExceeded, again);
+        chain.given("tx_rate_limit=0").limit([111, 110], HotKeySwapOnSubnetIntervalNotPassed, again);
+    }
+}
+
+#[test]
+fn the_delays_of_a_coldkey_swap() {
+    let mut chain = network(425, "coldkey_swap_delay=30 coldkey_swap_reannounce_delay=10");
+    chain.ok("//Bob", announce("//new"));
+
+    chain.limit([31, 30], ColdkeySwapTooEarly, |chain, now| chain.at(now).call("//Bob", &swap_to("//new")));
+    chain.limit([41, 40], ColdkeySwapReannouncedTooEarly, |chain, now| {
+        chain.at(now).call("//Bob", &announce("//newer"))
+    });
+    chain.limit([41, 40], ColdkeySwapClearTooEarly, |chain, now| {
+        chain.at(now).call("//Bob", &Call::ClearColdkeySwapAnnouncement)
+    });
+}
+
+#[test]
+fn the_size_of_a_coldkey_swap() {
+    let old = account("//Bob");
+    let announced = |runtime| {
+        let mut chain = network(runtime, "coldkey_swap_delay=0");
+        chain.ok("//Bob", announce("//new"));
+        chain.with_hotkeys("//Bob", 0..256);
+        chain
+    };
+    let check =
+        |chain: &mut Bare| crate::calls::try_call(&chain.state, &chain.block, &old, &swap_to("//new"));
+    let with_hotkeys = |chain: &mut Bare, count| check(chain.with_hotkeys("//Bob", 256..count));
+
+    let mut chain = announced(425);
+    chain.limit([256, 257], TooManyHotkeys, with_hotkeys);
+    chain.ok("//new", Call::SetRejectLockedAlpha { enabled: false });
+    chain.limit([256, 257], TooManyHotkeys, with_hotkeys);
+    chain.ok("//new", Call::AcceptColdkeySwap { old_coldkey: old });
+    chain.limit([1_024, 1_025], TooManyHotkeys, with_hotkeys);
+
+    let chain = announced(495);
+    chain.limit([256, 257], ColdkeySwapTooHeavy, with_hotkeys);
+    chain.limit([1_024, 1_025], ColdkeySwapTooHeavy, |chain, count| {
+        chain.change(|state| {
+            for netuid in 0..count {
+                stakes::increase(state, netuid, &stranger(0), &old, Alpha::whole(1));
+            }
+        });
+        check(chain)
+    });
+}
+
+#[test]
+fn a_full_list_of_requests_takes_only_a_hotkey_with_more_stake() {
+    let child = account("//m1");
+    let request = |chain: &mut Bare, stake: u64| {
+        chain.with_stake(1, "//m2", "//Three", stake).call(
+            "//Three",
+            &Call::SetChildren { hotkey: account("//m2"), netuid: 1, children: vec![(7, child)] },
+        )
+    };
+
+    let mut waiting = network(425, "");
+    let pending =
+        borsh::to_vec(&children::Pending { children: Vec::new(), cool_down: 9 }).expect("encoding succeeds");
+    let add = |state: &mut Overlay<'_>, hotkey: &AccountId| {
+        state.put([&[prefix("PENDING_CHILDREN"), 0, 1][..], &hotkey.0[..]].concat(), pending.clone());
+    };
+    waiting.limit([255, 256], NotEnoughStakeToSetChildkeys, |chain, count| {
+        request(chain.fill(0..count, add), 0)
+    });
+    waiting.fill(0..256, add).limit([1, 0], NotEnoughStakeToSetChildkeys, request);
+}
+
+#[test]
+fn a_hotkey_swap_keeps_the_lower_take_with_its_rate_limit() {
+    let old = account("//m1");
+    let new = account("//new");
+    let takes = network(425, "").each([499, 500, 501], |chain, take| {
+        chain.change(|state| {
+            stakes::set_take(state, &old, 500, 7);
+            stakes::set_take(state, &new, take, 3);
+        });
+        chain.each([None, Some(1)], |chain, netuid| {
+            chain.at(10_000).ok("//Two", Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid });
+            (stakes::take(&chain.state, &new), stakes::take_set_at(&chain.state, &new))
+        })
+    });
+    assert_eq!(takes, [[(Some(499), 3); 2], [(Some(500), 7), (Some(500), 3)], [(Some(500), 7); 2]]);
+}
+
+#[test]
+fn merged_locks_keep_the_hotkey_of_the_new_coldkey_only_if_its_lock_is_larger() {
+    let lock = |hotkey: &str, alpha| Call::LockStake {
+        hotkey: account(hotkey),
+        netuid: 1,
+        amount: Alpha::new(alpha),
+    };
+    let mut chain = network(425, "");
+    chain.ok("//Ferdie", lock("//val-b", UNIT));
+    chain.ok("//One", Call::SetRejectLockedAlpha { enabled: false });
+
+    let hotkeys = chain.each([UNIT, UNIT + 1], |chain, alpha| {
+        chain.ok("//One", lock("//val-c", alpha));
+        chain
+            .change(|state| locks::swap_coldkey(state, &account("//Ferdie"), &account("//One"), 1))
+            .expect("accepted");
+        locks::lock(&chain.state, 1, &account("//One")).expect("a lock").0
+    });
+    assert_eq!(hotkeys, ["//val-b", "//val-c"].map(account));
+}
+
+#[test]
+fn a_swap_without_the_stake_moves_at_most_1000_locks_and_the_links_that_fit_a_block() {
+    let hotkey = account("//val-b");
+    let new_hotkey = account("//new");
+    let swap = Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid: Some(1), keep_stake: true };
+    let mut chain = network(425, "");
+    chain.at(10_000).ok("//Ferdie", Call::LockStake { hotkey, netuid: 1, amount: Alpha::whole(1) });
+
+    // The 8 neurons cost 3 each, a lock costs 20, and a parent 10.
+    let index = [&[prefix("LOCKERS"), 0, 1][..], &hotkey.0[..]].concat();
+    let moved = chain.each([1_000, 1_001], |chain, count| {
+        chain.fill(1..count, |state, coldkey| state.put([&index[..], &coldkey.0[..]].concat(), Vec::new()));
+        let cost =
+            crate::calls::count_entries(&chain.state, &chain.block, &account("//Ferdie"), &swap, u64::MAX);
+        chain.ok("//Ferdie", swap.clone());
+        (cost, locks::lockers(&chain.state, 1, &new_hotkey).count())
+    });
+    assert_eq!(moved, [(Ok(20_024), 1), (Ok(24), 0)]);
+
+    chain.change(|state| children::link(state, 1, &account("//m1"), (7, hotkey)));
+    let parents = chain.each([20_054, 20_053], |chain, cost| {
+        chain.with_limits(|limits| limits.block_cost = cost).ok("//Ferdie", swap.clone());
+        children::parents(&chain.state, 1, &new_hotkey).len()
+    });
+    assert_eq!(parents, [1, 0]);
+}

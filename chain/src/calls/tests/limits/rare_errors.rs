@@ -1,0 +1,129 @@
+//! Checks that fail only in an extreme state, such as an empty account or a drained pool.
+
+use super::*;
+use crate::{extensions::swaps::tests::announce, ledger::baskets};
+use taonet_subnets::{
+    fixed::I96F32,
+    pool::Pool,
+    share_pool::{SafeFloat, SharePool},
+};
+
+fn with_pool(chain: &Bare, rao: u64, alpha: u64) -> Bare {
+    chain.clone().with_subnet(|subnet| subnet.pool = Pool::new(Tao::new(rao), Alpha::new(alpha))).clone()
+}
+
+fn add_collateral(netuid: u16) -> Call {
+    Call::AddCollateral { netuid, hotkey: account("//m5"), alpha: Alpha::whole(1), limit: u64::MAX }
+}
+
+#[test]
+fn a_payment_of_nothing() {
+    let mut chain = network(425, "network_min_lock=0 min_stake=0");
+    chain.change(|state| {
+        subnets::set_creation(state, &subnets::Creation { last_block: 0, last_lock: Tao::ZERO })
+    });
+    chain.fails("//Eve", Call::RegisterNetwork { hotkey: account("//new") }, InsufficientBalance);
+
+    // The balance covers these amounts, but only what exceeds the existential deposit is paid.
+    chain.with_subnet(|subnet| subnet.burn = Tao::new(500));
+    for spending in [register_new(), stake_to_val_b(ROOT, 500)] {
+        chain.limit([510, 500], InsufficientBalance, |chain, rao| {
+            chain.with_balance("//Eve", rao).call("//Eve", &spending)
+        });
+    }
+}
+
+#[test]
+fn a_purchase_that_is_too_small_for_the_pool() {
+    let mut chain = network(425, "");
+    let hotkey = account("//val-b");
+    let partial = Call::AddStakeLimit {
+        hotkey,
+        netuid: 1,
+        amount: Tao::whole(1),
+        limit: 1_250_000_100,
+        allow_partial: true,
+    };
+    chain.fails("//Eve", partial, AmountTooLow);
+
+    // The minimum comes before the balance.
+    chain.fails("//poor", stake_to_val_b(1, 1), AmountTooLow);
+    chain.given("min_stake=0").fails("//Eve", stake_to_val_b(1, 1), InsufficientLiquidity);
+}
+
+#[test]
+fn collateral_that_cannot_be_bought() {
+    let mut chain = network(495, "collateral_lock_share=30000");
+    with_pool(&chain, 1, 4_000 * UNIT).fails("//Eve", register_new(), InsufficientLiquidity);
+    chain.clone().given("subtoken_enabled=0").fails("//Eve", add_collateral(1), SubtokenDisabled);
+    chain.fails("//Eve", add_collateral(9), SubnetNotExists);
+
+    chain.with_subnet(|subnet| subnet.moving_price = I96F32::ZERO).fails(
+        "//Eve",
+        add_collateral(1),
+        InsufficientLiquidity,
+    );
+    chain.with_subnet(|subnet| subnet.moving_price = I96F32::from_bits(1 << 32));
+    chain.limit([UNIT + 500, UNIT + 499], NotEnoughBalanceToStake, |chain, rao| {
+        chain.with_balance("//Eve", rao).call("//Eve", &add_collateral(1))
+    });
+}
+
+#[test]
+fn a_coldkey_swap_that_cannot_happen() {
+    let mut chain = network(425, "");
+    // Ferdie has three stakes, which cost 20 each and must fit half a block.
+    chain.limit([120, 119], TooMuchForABlock, |chain, cost| {
+        chain.with_limits(|limits| limits.block_cost = cost).call("//Ferdie", &announce("//new"))
+    });
+
+    // The new coldkey has a lock but no hotkeys, which an earlier check would refuse.
+    let new_coldkey = account("//new");
+    chain.with_stake(1, "//m1", "//new", UNIT).change(|state| {
+        locks::add(state, 1, &new_coldkey, &account("//m1"), Alpha::whole(1), 1).expect("enough stake");
+        stakes::replace_coldkey(state, &new_coldkey, &stranger(0), &[]);
+    });
+    for runtime in ["runtime=425", "runtime=495"] {
+        let swap = |new_coldkey| Call::SwapColdkey { old_coldkey: account("//Bob"), new_coldkey };
+        chain.given(runtime).fails("//Alice", swap(new_coldkey), ActiveLockExists);
+        chain.fails("//Alice", swap(account("//m1")), NewColdKeyIsHotkey);
+    }
+}
+
+#[test]
+fn a_hotkey_whose_shares_are_worthless_takes_no_stake() {
+    let mut chain = network(495, "collateral_lock_share=30000");
+    let share = SafeFloat::from_u64(7);
+    let worthless =
+        borsh::to_vec(&SharePool::with_shares(Alpha::ZERO, share, &[share])).expect("encoding succeeds");
+    for hotkey in ["//val-c", "//new"] {
+        let key = [&[prefix("STAKE_POOLS"), 0, 1][..], &account(hotkey).0[..]].concat();
+        chain.change(|state| state.put(key, worthless.clone()));
+    }
+
+    // This check comes before the payment, which would fail here too.
+    let stake = Call::AddStake { hotkey: account("//val-c"), netuid: 1, amount: Tao::new(500) };
+    chain.given("min_stake=0").with_balance("//Bob", 500).fails("//Bob", stake, InsufficientLiquidity);
+    chain.fails("//Ferdie", staking::move_stake(ROOT, 1, UNIT, 0), InsufficientLiquidity);
+    chain.fails("//Eve", register_new(), InsufficientLiquidity);
+}
+
+#[test]
+fn a_pool_at_its_highest_price_takes_only_a_part_of_a_payment() {
+    let hotkey = account("//val-b");
+    let buy_shares = |tao| Call::StakeIntoBasket { hotkey, amount: Tao::whole(tao) };
+    let mut chain = network(495, "");
+    chain.change(|state| stakes::increase(state, 1, &hotkey, &baskets::ESCROW, Alpha::whole(1)));
+
+    let mut expensive = with_pool(&chain, 1_999 * UNIT, 2_000_000);
+    expensive.fails("//Eve", buy_shares(100), InsufficientLiquidity);
+    expensive.with_subnet(|subnet| subnet.burn = Tao::whole(100)).fails(
+        "//Eve",
+        register_new(),
+        SlippageTooHigh,
+    );
+
+    // The basket's cash is so little that its part of a purchase rounds to nothing.
+    chain.change(|state| stakes::increase(state, ROOT, &hotkey, &baskets::ESCROW, Alpha::new(1)));
+    chain.fails("//Eve", buy_shares(1), AmountTooLow);
+}

@@ -1,0 +1,178 @@
+//! Amounts of stake, price limits, locks and claims. Root's price is exactly 1, so it shows the minimums to the RAO.
+
+use super::*;
+use crate::calls::stake::market;
+use taonet_subnets::pool::Pool;
+
+pub(super) fn move_stake(
+    origin_netuid: u16,
+    destination_netuid: u16,
+    amount: u64,
+    min_received: u64,
+) -> Call {
+    Call::MoveStake {
+        origin_hotkey: account("//val-b"),
+        destination_hotkey: account("//val-c"),
+        origin_netuid,
+        destination_netuid,
+        amount: Alpha::new(amount),
+        min_received: Alpha::new(min_received),
+    }
+}
+
+#[test]
+fn the_smallest_amounts() {
+    let chain = network(425, "");
+    let least = [2_000_000, 1_999_999];
+    chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &stake_to_val_b(ROOT, rao)));
+    chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &unstake_from_val_b(ROOT, rao)));
+    chain.limit(least, AmountTooLow, |chain, rao| chain.call("//Ferdie", &move_stake(ROOT, ROOT, rao, 0)));
+
+    // Between subnets, subtensor wants more than the minimum.
+    chain.limit([2_000_001, 2_000_000], AmountTooLow, |chain, rao| {
+        chain.call("//Ferdie", &move_stake(ROOT, 1, rao, 0))
+    });
+
+    network(495, "").limit([100_000, 99_999], AmountTooLow, |chain, rao| {
+        chain.call("//Ferdie", &move_stake(ROOT, ROOT, rao, 0))
+    });
+}
+
+#[test]
+fn the_largest_amounts() {
+    let mut chain = network(425, "");
+    let hotkey = account("//val-b");
+    chain.limit([UNIT, UNIT - 1], NotEnoughBalanceToStake, |chain, rao| {
+        chain.with_balance("//Eve", rao).call("//Eve", &stake_to_val_b(1, UNIT))
+    });
+    chain.limit([UNIT, UNIT - 1], InsufficientLiquidity, |chain, alpha| {
+        chain.with_subnet(|subnet| subnet.alpha_out = Alpha::new(alpha));
+        chain.call("//Two", &Call::BurnAlpha { hotkey, amount: Alpha::whole(1), netuid: 1 })
+    });
+    chain.limit([1_000 * UNIT, 1_000 * UNIT + 1], InsufficientStakeForLock, |chain, alpha| {
+        chain.call("//Two", &Call::LockStake { hotkey, netuid: 1, amount: Alpha::new(alpha) })
+    });
+
+    // A pool takes at most 1,000 times its reserve.
+    chain.with_subnet(|subnet| subnet.pool = Pool::new(Tao::whole(1), Alpha::whole(1)));
+    let most = [1_000 * UNIT, 1_000 * UNIT + 1];
+    chain.limit(most, InsufficientLiquidity, |chain, rao| {
+        let amount = Tao::new(rao);
+        chain.call(
+            "//Ferdie",
+            &Call::AddStakeLimit { hotkey, netuid: 1, amount, limit: 2 * UNIT, allow_partial: true },
+        )
+    });
+    chain.limit(most, InsufficientLiquidity, |chain, alpha| {
+        let amount = Alpha::new(alpha);
+        chain.call(
+            "//Ferdie",
+            &Call::RemoveStakeLimit { hotkey, netuid: 1, amount, limit: UNIT / 2, allow_partial: true },
+        )
+    });
+}
+
+#[test]
+fn a_trade_may_reach_its_price_limit() {
+    let chain = network(425, "");
+    let hotkey = account("//val-b");
+    let (pool, fee_rate) = market(&chain.state, 1);
+
+    let most = pool.max_buy(2 * UNIT, fee_rate).expect("above the price").units();
+    chain.limit([most, most + 1], SlippageTooHigh, |chain, rao| {
+        let amount = Tao::new(rao);
+        chain.call(
+            "//Ferdie",
+            &Call::AddStakeLimit { hotkey, netuid: 1, amount, limit: 2 * UNIT, allow_partial: false },
+        )
+    });
+
+    let most = pool.max_sell(UNIT, fee_rate).expect("below the price").units();
+    chain.limit([most, most + 1], SlippageTooHigh, |chain, alpha| {
+        let amount = Alpha::new(alpha);
+        chain.call(
+            "//Ferdie",
+            &Call::RemoveStakeLimit { hotkey, netuid: 1, amount, limit: UNIT, allow_partial: false },
+        )
+    });
+    chain.limit([most, most + 1], SlippageTooHigh, |chain, alpha| {
+        let amount = Alpha::new(alpha);
+        let swap = Call::SwapStakeLimit {
+            hotkey,
+            origin_netuid: 1,
+            destination_netuid: ROOT,
+            amount,
+            limit: UNIT,
+            allow_partial: false,
+        };
+        chain.call("//Ferdie", &swap)
+    });
+}
+
+#[test]
+fn a_trade_may_pay_exactly_what_was_asked() {
+    let mut chain = network(425, "");
+    chain.ok("//Eve", stake_to_val_b(ROOT, UNIT));
+
+    chain.limit([UNIT, UNIT + 1], SlippageTooHigh, |chain, least| {
+        chain.call("//Eve", &move_stake(ROOT, ROOT, UNIT, least))
+    });
+    chain.limit([UNIT, UNIT + 1], SlippageTooHigh, |chain, least| {
+        chain.call("//Eve", &Call::UnstakeAll { hotkey: account("//val-b"), min_received: Tao::new(least) })
+    });
+}
+
+#[test]
+fn a_nomination_of_exactly_the_minimum_stays() {
+    let mut chain = network(425, "nominator_min_required_stake=10000000");
+    chain.ok("//Eve", stake_to_val_b(ROOT, UNIT));
+
+    let left = chain.each([20_000_000, 19_999_999], |chain, rest| {
+        chain.ok("//Eve", unstake_from_val_b(ROOT, UNIT - rest));
+        stakes::root_stake_of(&chain.state, &account("//val-b"), &account("//Eve")).units()
+    });
+    assert_eq!(left, [20_000_000, 0]);
+}
+
+#[test]
+fn the_subnets_of_a_claim() {
+    let chain = network(425, "");
+    for counts in [[1, 0], [5, 6]] {
+        chain.limit(counts, InvalidSubnetNumber, |chain, count| {
+            chain.call("//Ferdie", &Call::ClaimRoot { subnets: (0..count).collect() })
+        });
+    }
+    for counts in [[1, 0], [4_096, 4_097]] {
+        chain.limit(counts, InvalidSubnetNumber, |chain, count| {
+            let claim_type = RootClaimType::KeepSubnets { subnets: (0..count).collect() };
+            chain.call("//Ferdie", &Call::SetRootClaimType { claim_type })
+        });
+    }
+}
+
+#[test]
+fn a_forced_balance() {
+    let chain = network(425, "");
+    let who = account("//new");
+    let force = |chain: &mut Bare, rao| {
+        chain.call("//Alice", &Call::ForceSetBalance { who, amount: Tao::new(rao) })?;
+        Ok::<_, CallError>(accounts::balance(&chain.state, &who).units())
+    };
+
+    let room = MAX_SUPPLY - issuance::issuance(&chain.state).total.units();
+    assert_eq!(
+        chain.each([499, 500, room, room + 1], force),
+        [Ok(0), Ok(500), Ok(room), Err(SupplyExhausted)]
+    );
+}
+
+#[test]
+fn a_purchase_of_basket_shares() {
+    let chain = network(495, "");
+    let buy = |rao| Call::StakeIntoBasket { hotkey: account("//val-b"), amount: Tao::new(rao) };
+
+    chain.limit([2_000_000, 1_999_999], AmountTooLow, |chain, rao| chain.call("//Eve", &buy(rao)));
+    chain.limit([UNIT + 500, UNIT + 499], NotEnoughBalanceToStake, |chain, rao| {
+        chain.with_balance("//Eve", rao).call("//Eve", &buy(UNIT))
+    });
+}
