@@ -1,5 +1,5 @@
-//! Damaged state files. The checksum and DEFLATE would hide most damage from the decoders behind them, so a case damages
-//! one layer of the file, and then builds the outer layers correctly.
+//! Damaged state files. The checksum and DEFLATE would hide most damage from the decoders behind them, so a case
+//! damages one layer of the file, and then builds the outer layers correctly.
 
 use super::*;
 use crate::fuzzing::{Random, damaged, fuzz, noise};
