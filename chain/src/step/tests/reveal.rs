@@ -11,6 +11,7 @@ use crate::{
     query,
     state::Overlay,
     step::{
+        StepEvent,
         epochs::change_owner,
         payout::{Shared, share},
     },
@@ -382,7 +383,7 @@ fn parents_of_a_child_without_dividends_are_listed_with_zero() {
     let mut state = Overlay::new(&base);
     children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
     let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 0 };
-    let mut notes = Vec::<crate::step::StepEvent>::new();
+    let mut notes = Vec::<StepEvent>::new();
     let shared = share(&state, NETUID, &[earned], &mut notes);
     assert_eq!(shared.by_hotkey.into_values().collect::<Vec<_>>(), [0, 0]);
     assert!(notes.is_empty(), "the child has shared nothing");
@@ -404,4 +405,25 @@ fn a_takeover_needs_a_tenth_of_the_alpha_and_under_runtime_495_more_than_18_perc
         });
         assert_eq!(is_taken_over, [true, false], "runtime {runtime}");
     }
+}
+
+#[test]
+fn only_a_hotkey_with_a_dividend_is_noted_as_earning() {
+    fn epoch(_: &mut Overlay<'_>, _: u16, _: u64, _: Alpha) -> Vec<Earnings> {
+        let earned =
+            |uri: &str, dividend: u64| Earnings { hotkey: account(uri), incentive: Alpha::ZERO, dividend };
+        vec![earned("//val-b", 0), earned("//val-c", 1)]
+    }
+
+    let base = dev_state();
+    let mut notes = Vec::<StepEvent>::new();
+    crate::step::payout::run(
+        &mut Overlay::new(&base),
+        NETUID,
+        subnets::Pending::default(),
+        20,
+        &epoch,
+        &mut notes,
+    );
+    assert_eq!(notes.iter().filter(|note| matches!(note, StepEvent::Earned { .. })).count(), 1);
 }

@@ -90,3 +90,18 @@ fn a_basket_without_shares_sells_new_ones_but_earns_nothing_with_its_cash() {
     chain.ok("//Bob", Call::StakeIntoBasket { hotkey, amount: Tao::whole(1) });
     assert!(settle(&mut chain, "//m1", UNIT));
 }
+
+#[test]
+fn only_a_basket_that_owes_a_share_counts_as_a_hotkey_of_the_holder() {
+    let hotkey = account("//val-b");
+    let coldkey = account("//Eve");
+    let mut chain = network(495, "");
+    chain.change(|state| baskets::put(state, &hotkey, &Basket { shares: 1_000, ..Basket::default() }));
+    chain.with_hotkeys("//Eve", 0..512);
+    assert!(baskets::hotkeys_of(&chain.state, &coldkey).is_empty());
+
+    chain.limit([0, 1], TooManyHotkeys, |chain, shares: i128| {
+        chain.change(|state| baskets::raise_watermark(state, &hotkey, &coldkey, -shares));
+        chain.call("//Eve", &Call::ClaimRootWithHotkey { hotkey })
+    });
+}

@@ -244,3 +244,26 @@ fn a_block_checks_fees_in_stake_for_at_most_its_own_cost() {
     });
     assert_eq!(checked, [100, 99]);
 }
+
+#[test]
+fn a_transaction_is_valid_at_its_first_and_its_last_height() {
+    let chain = network(425, "");
+    let body = Body { valid_from: 5, valid_until: 9, ..body_of(&chain, "//Bob", pay("//Eve", 1)) };
+    let transaction = Transaction::sign(&key("//Bob"), body);
+
+    let admit_at = |chain: &mut Bare, height: u64| admit(&chain.state, height, &transaction);
+    chain.limit([5, 4], InvalidTransaction::NotYetValid(5), admit_at);
+    chain.limit([9, 10], InvalidTransaction::Expired(9), admit_at);
+}
+
+#[test]
+fn a_dissolution_pays_for_the_entries_of_its_subnet() {
+    let chain = network(425, "subnet_limit=2 network_immunity_period=0");
+    for call in [Call::DissolveNetwork { netuid: 1 }, Call::RegisterNetwork { hotkey: account("//new") }] {
+        let [before, after] = chain.each([0, UNIT], |chain, stake| {
+            chain.with_stake(1, "//val-b", "//Bob", stake).with_stake(2, "//val-b", "//Bob", stake);
+            fees::cost_of_entries(&chain.state, &chain.block, &body_of(chain, "//Alice", call.clone())).units
+        });
+        assert_eq!(after - before, 16, "{call:?}");
+    }
+}

@@ -134,3 +134,73 @@ fn a_dissolved_subnet_leaves_no_entries_whether_it_takes_one_block_or_several() 
         assert_eq!(are_slow, [false, true]);
     }
 }
+
+#[test]
+fn a_coldkey_that_merges_into_a_used_one_leaves_no_settings_behind() {
+    let mut chain = busy(495);
+    chain.ok("//Two", Call::SetRejectLockedAlpha { enabled: false });
+    chain.ok("//Two", Call::SetIdentity { identity: Box::default() });
+    chain.must(
+        "//Alice",
+        Call::SwapColdkey { old_coldkey: account("//Ferdie"), new_coldkey: account("//Two") },
+    );
+
+    assert_eq!(Vec::from_iter(tables_with(&chain, "//Ferdie")), ["COLDKEY_LINEAGE"]);
+    assert_eq!(stakes::auto_stake(&chain.state, &account("//Two"), 1), None);
+}
+
+#[test]
+fn bonds_follow_a_trim_and_end_with_their_slot() {
+    let mut chain = network(425, "min_allowed_uids=2 immunity_period=0");
+    chain.change(|state| {
+        epochs::set_emission(state, 1, &vec![1, 0, 1, 1, 1, 1, 1, 1]);
+        epochs::set_bonds(state, 1, 2, &vec![(1, 5), (7, 9)]);
+    });
+
+    chain.must("//Alice", Call::TrimSubnet { netuid: 1, max_n: 7 });
+    assert_eq!(epochs::bonds(&chain.state, 1, 1), [(6, 9)]);
+    assert!(epochs::bonds(&chain.state, 1, 2).is_empty());
+
+    chain.must("//Eve", Call::DevRegisterAt { netuid: 1, uid: 1, hotkey: account("//new") });
+    assert!(epochs::bonds(&chain.state, 1, 1).is_empty());
+}
+
+#[test]
+fn what_a_null_subnet_remembers_ends_with_its_consensus_or_with_the_subnet() {
+    use crate::ledger::null;
+
+    let consensus = |value| Call::SetParam { netuid: Some(1), param: ParamId::epoch_consensus, value };
+    let mut chain = network(495, "");
+    chain.ok("//Alice", consensus(1));
+    chain.change(|state| null::set_trim_target(state, 1, Some(70)));
+
+    let ends = [Call::TrimSubnet { netuid: 1, max_n: 80 }, consensus(0), Call::DissolveNetwork { netuid: 1 }];
+    let remembered = chain.each(ends, |chain, end| {
+        chain.must("//Alice", end);
+        (null::trim_target(&chain.state, 1), null::saved_validators(&chain.state, 1).is_some())
+    });
+    assert_eq!(remembered, [(None, true), (None, false), (None, false)]);
+}
+
+#[test]
+fn a_removed_proxy_is_no_longer_paid_for() {
+    let delegate = account("//Eve");
+    let mut chain = network(425, "");
+    chain.ok("//Bob", Call::AddProxy { delegate, proxy_type: crate::ProxyType::Any, delay: 0 });
+    chain.ok("//Bob", Call::SetRealPaysFee { delegate, pays_fee: true });
+
+    chain.ok("//Bob", Call::RemoveProxies);
+    assert!(!crate::ledger::proxies::real_pays_fee(&chain.state, &account("//Bob"), &delegate));
+}
+
+#[test]
+fn the_sum_of_the_owners_locks_follows_a_new_owner_hotkey() {
+    let mut chain = network(425, "");
+    let old = account("//val-a");
+    chain.ok("//Alice", Call::LockStake { hotkey: old, netuid: 1, amount: Alpha::whole(7) });
+    chain.ok("//Alice", Call::SetOwnerHotkey { netuid: 1, hotkey: account("//new") });
+
+    let sums =
+        [None, Some(&old)].map(|hotkey| locks::lock_sum(&chain.state, 1, hotkey, false).map(|sum| sum.mass));
+    assert_eq!(sums, [None, Some(Alpha::whole(7))]);
+}

@@ -128,3 +128,28 @@ fn version_6_of_the_metadata_is_the_first_with_origins_and_empty_fields() {
     });
     assert_eq!(seen, [[false; 3], [true; 3]]);
 }
+
+#[test]
+fn the_mempool_takes_free_calls_only_from_a_proxy_without_a_delay() {
+    let weights = ([7u8, 0], 1u16, vec![3u16], vec![1u16], 0u64);
+    let proxied = ([16u8, 0, 0], account("//val-a"), None::<u8>, weights).encode();
+    let transaction = extrinsic(&chain(), "//Eve", SPEC_VERSION, &proxied);
+
+    network(495, "").limit([0, 1], Unannounced, |chain, delay| {
+        let grant = Call::AddProxy { delegate: account("//Eve"), proxy_type: ProxyType::Any, delay };
+        chain.with_balance("//val-a", UNIT).ok("//val-a", grant);
+        hooks::check_pool(&chain.state, 1, &transaction)
+    });
+}
+
+#[test]
+fn an_extrinsic_may_be_born_in_the_head_but_not_after_it() {
+    let chain = chain();
+    let signed = extrinsic(&chain, "//Bob", SPEC_VERSION, &[30, 1, 0]);
+    let mut born = signed.extrinsic().expect("an extrinsic").clone();
+    born.birth_hash = chain.head.id;
+    assert!(!born.contradicts(&chain.head));
+
+    born.birth = 1;
+    assert!(born.contradicts(&chain.head));
+}

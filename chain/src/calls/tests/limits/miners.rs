@@ -221,3 +221,12 @@ fn the_weights_of_a_null_mechanism() {
         });
     }
 }
+
+#[test]
+fn the_price_of_a_slot_decays_from_block_2() {
+    let has_decayed = network(425, "").each([1, 2], |chain, now: u64| {
+        chain.with_subnet(|subnet| subnet.burn = Tao::whole(1)).at(now - 1).next_block();
+        chain.subnet(1).burn < Tao::whole(1)
+    });
+    assert_eq!(has_decayed, [false, true]);
+}

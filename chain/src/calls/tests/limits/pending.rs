@@ -120,3 +120,35 @@ fn a_timelocked_commitment_follows_a_swap_and_under_runtime_495_ends_with_its_sl
         assert_eq!(timelocks::waiting(&chain.state).count(), 0);
     }
 }
+
+#[test]
+fn an_unfinished_trim_pauses_in_the_freeze_window() {
+    let mut chain = network(495, "epoch_consensus=1 min_allowed_uids=4 admin_freeze_window=100");
+    chain.change(|state| crate::ledger::null::set_trim_target(state, 1, Some(8)));
+    chain.fails(
+        "//Alice",
+        Call::TrimNullUids { netuid: 1, target: 8 },
+        AdminActionProhibitedDuringWeightsWindow,
+    );
+}
+
+#[test]
+fn an_accepted_proposal_fails_once_the_holders_no_longer_govern() {
+    let calls = [Inner::new(Call::Remark { bytes: Vec::new() }).expect("an ordinary call")];
+    let result =
+        network(425, "").change(|state| crate::extensions::proposals::enact(state, &block(1), &calls));
+    assert_eq!(result, Err((0, HoldersDoNotGovern)));
+}
+
+#[test]
+fn stake_that_leaves_the_last_summed_hotkey_leaves_the_sum_of_a_dissolution() {
+    let last = account("//val-c");
+    let claims = network(425, "").change(|state| {
+        let summed =
+            subnets::Dissolution { pot: Tao::ZERO, claims: u128::from(9_000 * UNIT), summed_to: Some(last) };
+        subnets::put_dissolution(state, 1, &summed);
+        stakes::move_stakes(state, 1, &last, &AccountId([255; 32]), true);
+        subnets::dissolution(state, 1).map(|dissolution| dissolution.claims)
+    });
+    assert_eq!(claims, Some(u128::from(5_000 * UNIT)));
+}

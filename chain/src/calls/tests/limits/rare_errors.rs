@@ -127,3 +127,26 @@ fn a_pool_at_its_highest_price_takes_only_a_part_of_a_payment() {
     chain.change(|state| stakes::increase(state, ROOT, &hotkey, &baskets::ESCROW, Alpha::new(1)));
     chain.fails("//Eve", buy_shares(1), AmountTooLow);
 }
+
+#[test]
+fn stake_of_nothing_or_with_a_hotkey_that_has_no_owner() {
+    let mut chain = network(425, "min_stake=0");
+    chain.fails("//Eve", stake_to_val_b(ROOT, 0), InsufficientLiquidity);
+
+    chain.change(|state| stakes::disown(state, &account("//val-b")));
+    chain.fails("//Two", unstake_from_val_b(1, UNIT), HotKeyAccountNotExists);
+}
+
+#[test]
+fn the_first_revision_compares_the_lists_of_a_batch_without_prechecks() {
+    let batch =
+        Call::BatchSetWeights { netuids: vec![1], weights: vec![vec![(3, 1)]], version_keys: vec![0, 0] };
+    network_under(Revision::FIRST, 425, "").fails("//val-a", batch, InputLengthsUnequal);
+}
+
+#[test]
+fn calls_that_the_subnet_has_turned_off() {
+    let mut chain = network_under(Revision::FIRST, 495, "subtoken_enabled=0");
+    chain.with_stake(1, "//m5", "//Eve", UNIT).fails("//Eve", add_collateral(1), SubtokenDisabled);
+    chain.fails("//val-a", Call::BatchRevealWeights { netuid: 1, reveals: Vec::new() }, CommitRevealDisabled);
+}

@@ -176,3 +176,27 @@ fn a_purchase_of_basket_shares() {
         chain.with_balance("//Eve", rao).call("//Eve", &buy(UNIT))
     });
 }
+
+#[test]
+fn budgets_count_as_halves_if_they_differ_by_at_most_65535() {
+    use taonet_subnets::yuma::mechanisms::Rounding;
+
+    let chain = network(495, "");
+    let roundings = [65_535, 65_536].map(|more| {
+        let pending = subnets::Pending {
+            server: Alpha::new(UNIT + more),
+            validator: Alpha::new(UNIT),
+            ..Default::default()
+        };
+        crate::ledger::emission::rounding(&chain.state, 1, &pending)
+    });
+    assert_eq!(roundings, [Rounding::Down, Rounding::Exact]);
+}
+
+#[test]
+fn the_root_dividend_of_a_hotkey_without_stakers_or_an_owner_is_recycled() {
+    let mut chain = network(425, "");
+    let before = chain.subnet(1).alpha_out.units();
+    chain.change(|state| claims::credit(state, 1, &stranger(0), Alpha::new(7)));
+    assert_eq!(chain.subnet(1).alpha_out.units(), before - 7);
+}

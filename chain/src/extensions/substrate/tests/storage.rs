@@ -107,3 +107,11 @@ fn the_low_alpha_value_may_equal_the_high_one() {
     let is_valid = [3_000u16, 3_001].map(|low| writes(&[item("AlphaValues", 1u16, (low, 3_000u16))]).is_ok());
     assert_eq!(is_valid, [true, false]);
 }
+
+#[test]
+fn the_last_lock_cost_can_be_written() {
+    let base = newest().state;
+    let state = &mut Overlay::new(&base);
+    assert_eq!(write(state, vec![item("NetworkLastLockCost", (), 7u64)]), Ok(()));
+    assert_eq!(subnets::creation(state).last_lock.units(), 7);
+}

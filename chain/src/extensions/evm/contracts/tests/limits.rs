@@ -113,3 +113,50 @@ fn the_lists_of_a_batch_have_one_length() {
         assert_eq!(refusal(&world, signature, &arguments), Some(InputLengthsUnequal));
     }
 }
+
+#[test]
+fn the_input_of_a_precompile_has_at_most_512_kib() {
+    // Only a long slot has enough gas for so many bytes.
+    let mut world = world(0x805);
+    let settings = params::Settings { slot_ms: 12_000, ..params::settings(&world.chain.state) };
+    change(&mut world.chain, |state| params::init_settings(state, &settings));
+
+    let errors = [524_288, 524_289].map(|length| {
+        let mut input = keccak(b"getHotkeyOwner(bytes32)").0[..4].to_vec();
+        input.resize(length, 0);
+        let message = Message {
+            from: ME,
+            to: n(0x805).last_chunk().copied().map(Address),
+            input,
+            ..Message::default()
+        };
+        error_of(&machine::run(&mut Overlay::new(&world.chain.state), world.now(), &message, 12_000_000))
+    });
+    assert_eq!(errors, [None, Some(InvalidPrecompileCall)]);
+}
+
+#[test]
+fn a_network_with_only_the_first_precompiles_lacks_later_functions() {
+    let chain = crate::testing::chain_of(crate::params::revisions::Revision::FIRST);
+    let mut world = World { chain, precompile: 0x805, checked: BTreeSet::new() };
+    world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
+
+    let errors = [1, 0].map(|value| {
+        world.native("//Bob", &Call::DevSetParam { netuid: None, param: ParamId::all_precompiles, value });
+        refusal(&world, "getHotkeyOwner(bytes32)", &[n(1)])
+    });
+    assert_eq!(errors, [None, Some(InvalidPrecompileCall)]);
+}
+
+#[test]
+fn the_addresses_of_eip_55_have_valid_checksums() {
+    for text in [
+        "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
+        "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359",
+        "0xdbF03B407c01E7cD3CBea99509d93f8DDDC8C6FB",
+        "0xD1220A0cf47c7B9Be7A2E6BA89F429762e7b9aDb",
+    ] {
+        assert!(Address::from_hex(text).is_some(), "{text}");
+        assert!(Address::from_hex(&text.replacen('c', "C", 1).replacen('F', "f", 1)).is_none(), "{text}");
+    }
+}
