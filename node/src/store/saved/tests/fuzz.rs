@@ -2,7 +2,7 @@
 //! damages one layer of the file, and then builds the outer layers correctly.
 
 use super::*;
-use crate::fuzzing::{Random, damaged, fuzz, noise};
+use fuzzing::{Random, damaged, fuzz, noise};
 use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec};
 
 /// Every refusal must give one of these reasons.
