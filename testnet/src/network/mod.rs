@@ -209,9 +209,12 @@ impl Running {
             let node = &network.nodes[0];
             let works =
                 async { readiness::start(node, record, held_back).await.map_err(|failure| failure.error) };
-            wait_report::saying(record, screen, network.with_early_blocks(new.options, works)).await
+            let works = Box::pin(network.with_early_blocks(new.options, Box::pin(works)));
+            wait_report::saying(record, screen, works).await
         };
-        Running::start_with(new, screen, nodes_agree, until_ready).await
+
+        // Without the boxes, copies of this future nearly fill the 2 MiB stack of a caller's test.
+        Box::pin(Running::start_with(new, screen, nodes_agree, until_ready)).await
     }
 
     /// Like [`Running::start_showing`]. `until_ready` waits for the neurons. It gets the locks that keep custom
@@ -230,7 +233,7 @@ impl Running {
             let attempt = wallet::Attempt::begin();
             // `_claims` keeps other networks from choosing the neurons' ports. An error or a new attempt drops
             // `network`, which stops its processes and removes its folder.
-            let (mut network, _claims) = Running::start_nodes(new, screen).await?;
+            let (mut network, _claims) = Box::pin(Running::start_nodes(new, screen)).await?;
             nodes_agree(screen);
 
             // The neurons' environment depends on these steps, so they come first: their isolation, the limit
@@ -309,7 +312,9 @@ impl Running {
         loop {
             let mut ports = Ports::default();
             let mut network = Running::plan(new, &mut ports, screen)?;
-            let Err(error) = network.try_nodes(new, screen).await else { return Ok((network, ports)) };
+            let Err(error) = Box::pin(network.try_nodes(new, screen)).await else {
+                return Ok((network, ports));
+            };
 
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == START_ATTEMPTS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {

@@ -183,6 +183,15 @@ async fn two_halves_stop_and_continue_after_healing() {
     fixture.holds().await;
 }
 
+/// A slow start needs more stack than a quick one, so a quick one must leave plenty of a test's 2 MiB.
+#[test]
+fn a_network_starts_on_half_the_stack_of_a_test() {
+    let start = || drop(taonet_testkit::block_on(Fixture::start()));
+    let thread = std::thread::Builder::new().stack_size(1 << 20).spawn(start).expect("a thread");
+
+    thread.join().expect("the network starts");
+}
+
 #[tokio::test]
 async fn slow_and_lossy_links_delay_blocks_and_stop_none() {
     let mut fixture = Fixture::start().await;

@@ -117,7 +117,7 @@ impl Dev {
                 None => (None, TimeControl::of(&record).await?),
             };
 
-            let work = self.execute(&time_control, turn, &record, &mut screen, names);
+            let work = Box::pin(self.execute(&time_control, turn, &record, &mut screen, names));
             let result = naming_paused_nodes(&record, output, work).await;
             screen.end_status();
             result
