@@ -21,7 +21,6 @@ pub mod control;
 mod duplicate;
 mod first_height;
 mod messages;
-mod probation;
 mod recall;
 mod rejoin;
 mod resend;
@@ -50,7 +49,6 @@ use attendance::Attendance;
 use duplicate::KeyWatch;
 use first_height::Gathering;
 use messages::NextHeight;
-use probation::Probation;
 use recall::Recall;
 use resend::Resend;
 use restore::Restore;
@@ -75,7 +73,6 @@ pub struct Replica<S> {
     chain: Chain<S>,
     signing: SigningState,
     key_watch: KeyWatch,
-    probation: Option<Probation>,
     wal_checksum: LogChecksum,
     /// Whether blocks have been committed since the last sync.
     has_unsynced_blocks: bool,
@@ -141,7 +138,6 @@ impl<S: Store> Replica<S> {
             chain,
             signing: SigningState::Lost,
             key_watch: KeyWatch::default(),
-            probation: None,
             wal_checksum: LogChecksum::EMPTY,
             has_unsynced_blocks: false,
             recall,
@@ -181,7 +177,6 @@ impl<S: Store> Replica<S> {
             return out.push(Outgoing::Halted { height, reason: taonet_chain::Error::NotTrusted });
         }
 
-        self.begin_probation_if_copied();
         self.note_unseen_blocks();
         self.rejoin();
         self.load_settings();
@@ -235,10 +230,6 @@ impl<S: Store> Replica<S> {
                     self.await_start();
                 }
             }
-            // A timeout would lead to a vote, so it is put off.
-            Timer::Timeout { height, .. } if height == self.height() && self.is_on_probation() => {
-                self.wake_at(self.now.saturating_add(timing::heartbeat(&self.config.timing)), timer);
-            }
             // A step of Tendermint has taken too long. If the proposal turns up after all, later timeouts get longer.
             Timer::Timeout { height, round, step } if height == self.height() => {
                 let agreement = &self.current.agreement;
@@ -263,7 +254,7 @@ impl<S: Store> Replica<S> {
         loop {
             if let Some(value) = self.current.decision.take() {
                 self.commit(value);
-            } else if self.must_build() && !self.executed {
+            } else if self.current.to_build.is_some() && !self.executed {
                 self.build();
             } else {
                 break;
@@ -271,16 +262,13 @@ impl<S: Store> Replica<S> {
         }
 
         // If work is left, ask to be woken at once. Other inputs then get their turn in between.
-        let has_work =
-            self.must_build() || self.received.is_some() || !self.current.early_proposals.is_empty();
+        let has_work = self.current.to_build.is_some()
+            || self.received.is_some()
+            || !self.current.early_proposals.is_empty();
         if has_work && !self.work_requested {
             self.work_requested = true;
             self.wake_at(self.now, Timer::Work);
         }
-    }
-
-    fn must_build(&self) -> bool {
-        self.current.to_build.is_some() && !self.is_on_probation()
     }
 
     /// Handles one proposal that arrived before its height began. If there is none, handles one decided block from a

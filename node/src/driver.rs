@@ -26,7 +26,6 @@
 //! and does not stop the node.
 
 mod clock;
-mod has_blocks;
 pub(crate) mod last_signed;
 mod mining;
 mod rejoin;

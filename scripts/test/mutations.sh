@@ -40,6 +40,7 @@ future timestamps are prevoted%consensus/src/timing.rs%timestamp <= now.saturati
 double votes go unnoticed%consensus/src/replica/agreement.rs%if !is_known \&\& self.evidence.len() < MAX_AUTHORITIES%if !is_known \&\& self.evidence.len() > MAX_AUTHORITIES
 certificates give no evidence%consensus/src/replica/sync.rs%self.add_evidence(evidence);%drop(evidence);
 new nodes watch like wiped ones%$rejoin%self.config.trust_empty || begins_alone%begins_alone
+restored nodes wait like lost ones%consensus/src/replica/duplicate.rs%self.signing = SigningState::Outdated;%self.signing = SigningState::Lost;
 lost nodes are witnesses%consensus/src/replica/recall.rs%if answer.remembers {%if true {
 a wiped node votes one height early%$rejoin%reached < height);%reached <= height);
 a lost quorum resumes by itself%$rejoin%if self.lacks_witnesses() {%if false {

@@ -281,7 +281,6 @@ impl<S: Store> Replica<S> {
         let head = taonet_chain::next_head(&block, &outcome);
         let block = CommittedBlock { block, certificate };
         self.review_signatures(&block, is_received);
-        self.review_block_on_probation(&block.block.header, &block.certificate);
 
         // The block, the changes to the state and the next height's log are stored in one atomic write.
         let log = self.next_log();
@@ -347,7 +346,6 @@ impl<S: Store> Replica<S> {
         let agreement = self.chain.agreement(self.signing.may_sign().then_some(self.me));
         self.current = CurrentHeight::new(agreement, self.now);
         self.replay_wal(log);
-        self.review_probation();
         if settled.is_none() {
             self.note_unseen_blocks();
         }

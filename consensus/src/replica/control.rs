@@ -61,7 +61,6 @@ impl<S: Store> Replica<S> {
     /// Whether the mode of production lets the height in progress start once its slot has come.
     pub(super) fn may_start(&self) -> bool {
         match self.control.production {
-            _ if self.is_on_probation() => false,
             // A node that may not sign, for example after losing its store, may not know the mode yet. It follows the
             // others.
             _ if !self.signing.may_sign() => self.has_messages(),

@@ -2,12 +2,13 @@
 //! runs twice".
 //!
 //! A vote is *foreign* if it was signed with this node's key, but does not follow from this node's log. It may come
-//! from another node, or from this one before it lost its database.
+//! from another node, or from this one before it lost its database or was restored from a backup.
 //!
 //! Rules:
-//! 1. A node that votes and sees a foreign vote has an incomplete log. From the next height on it counts as lost.
-//! 2. A lost node votes again only once its key has been silent for [`SILENT_BLOCKS`] blocks, or the chain has stalled.
-//!    The rules of `rejoin.rs` must hold as well.
+//! 1. A node that votes and sees a foreign vote is *outdated*. It stops voting at the end of the height, or at once if
+//!    the vote is for a later one.
+//! 2. An outdated or lost node votes again once its key has been silent for [`SILENT_BLOCKS`] blocks, or the chain has
+//!    stalled. For a lost node, the rules of `rejoin.rs` must hold as well.
 //! 3. If a foreign precommit was signed after the witnesses had answered, the key runs twice. The node then never votes
 //!    again, and the program that drives it must stop it ([`Replica::duplicate_key`]).
 //! 4. A peer of both nodes takes them for one, and sends its messages to them in turn. The second node may then hardly
@@ -15,9 +16,9 @@
 //! 5. These rules apply only to secret keys. Every node has the development keys, and mines blocks with them.
 //!
 //! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
-//! before its block is committed. `probation.rs` holds back a second node that has a copy of the log too.
+//! before its block is committed.
 
-use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
+use super::{Replica, agreement::CurrentHeight, signing::SigningState, surroundings::SETTLING_MS};
 use crate::{
     message::{Message, NodeId},
     store::Store,
@@ -65,7 +66,19 @@ impl<S: Store> Replica<S> {
     /// Whether another node seems to vote with this node's key, although there is no proof.
     #[doc(hidden)]
     pub fn suspects_duplicate_key(&self) -> bool {
-        self.key_watch.is_suspected && self.signing == SigningState::Lost && self.duplicate_key().is_none()
+        self.key_watch.is_suspected && self.is_watching_key() && self.duplicate_key().is_none()
+    }
+
+    /// Whether this node has stopped voting by rule 1.
+    #[doc(hidden)]
+    pub fn is_outdated(&self) -> bool {
+        self.signing == SigningState::Outdated
+    }
+
+    /// Whether rule 2 applies.
+    fn is_watching_key(&self) -> bool {
+        self.surroundings.has_secret_key
+            && matches!(self.signing, SigningState::Lost | SigningState::Outdated)
     }
 
     pub(super) fn note_own_vote(&mut self, vote: &Vote) {
@@ -79,13 +92,6 @@ impl<S: Store> Replica<S> {
             self.current.own_votes.has_foreign_vote = true;
             self.current.own_votes.has_foreign_precommit |= commits_to_block(vote);
         }
-    }
-
-    /// Whether a vote for this height or a later one proves that the log is incomplete.
-    pub(super) fn is_missing_from_log(&self, vote: &Vote) -> bool {
-        let OwnVotes { signed, has_joined, .. } = &self.current.own_votes;
-
-        !has_joined && !signed.contains(vote) && self.has_own_signature(vote)
     }
 
     /// Signatures are deterministic, so signing again leaves out those of earlier branches and of mined blocks.
@@ -113,28 +119,52 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Applies rule 3 to the vote that a witness has shown. This node may not know the authorities of that height yet,
-    /// so it allows the witnesses to have been one more block behind.
+    /// Applies rules 1 and 3 to the vote that a peer has shown.
     pub(super) fn review_shown_vote(&mut self, from: NodeId, votes: &[Vote]) {
-        if let [vote] = votes
-            && self.signing == SigningState::Lost
+        let [vote] = votes else { return };
+
+        if self.has_whole_log()
+            && vote.height > self.height()
+            && self.trusts(&from)
+            && self.has_own_signature(vote)
+        {
+            self.distrust_log(vote.height);
+            self.leave_height();
+        }
+
+        // This node may not know the authorities of that height yet, so the witnesses may be one more block behind.
+        let earlier = vote.height.saturating_sub(1);
+        if self.is_watching_key()
             && commits_to_block(vote)
-            && let earlier = vote.height.saturating_sub(1)
             && self.witnesses_below(earlier).any(|witness| *witness == from)
             && self.has_own_signature(vote)
         {
-            self.key_watch.is_suspected = true;
-            if self.began_after_answers(earlier) {
-                self.key_watch.duplicate_at = Some(vote.height);
-            }
+            self.suspect_duplicate(vote.height, earlier);
         }
     }
 
-    /// A lost or copied node stays out of step with its peers. Otherwise all their answers might go to the other node.
-    pub(super) fn pause_until_heartbeat(&self, usual: Time) -> Time {
-        let is_watching = self.surroundings.has_secret_key && self.signing == SigningState::Lost;
+    /// Begins the height in progress again as an observer. The network has decided it long ago.
+    fn leave_height(&mut self) {
+        self.current = CurrentHeight::new(self.chain.agreement(None), self.now);
+        for entry in self.signing.initial_log(self.me) {
+            self.append_to_wal_and_handle(entry);
+        }
 
-        if is_watching || self.is_on_probation() { usual - usual / 7 } else { usual }
+        self.must_sync = true;
+        self.await_start();
+    }
+
+    /// Notes a foreign precommit at `height`. It is a proof if enough witnesses were below `unreached`.
+    fn suspect_duplicate(&mut self, height: u64, unreached: u64) {
+        self.key_watch.is_suspected = true;
+        if self.began_after_answers(unreached) {
+            self.key_watch.duplicate_at = Some(height);
+        }
+    }
+
+    /// A watching node stays out of step with its peers. Otherwise all their answers might go to the other node.
+    pub(super) fn pause_until_heartbeat(&self, usual: Time) -> Time {
+        if self.is_watching_key() { usual - usual / 7 } else { usual }
     }
 
     pub(super) fn note_joined(&mut self) {
@@ -144,11 +174,15 @@ impl<S: Store> Replica<S> {
 
     /// After a start or a snapshot, the node has not seen who signed the last blocks. It assumes that its key did.
     pub(super) fn note_unseen_blocks(&mut self) {
-        let is_lost_authority = self.signing == SigningState::Lost && self.power_of(&self.me) > 0;
+        let may_have_voted = self.is_outdated() || self.power_of(&self.me) > 0 && !self.chain.is_new();
 
-        if self.surroundings.has_secret_key && is_lost_authority && !self.chain.is_new() {
-            self.key_watch.last_used = Some(self.chain.head.height);
+        if self.is_watching_key() && may_have_voted {
+            self.note_key_used(self.chain.head.height);
         }
+    }
+
+    fn note_key_used(&mut self, height: u64) {
+        self.key_watch.last_used = self.key_watch.last_used.max(Some(height));
     }
 
     /// Applies the rules to the height that `decided` ends.
@@ -167,30 +201,33 @@ impl<S: Store> Replica<S> {
         }
         let OwnVotes { has_foreign_vote, has_foreign_precommit, .. } = self.current.own_votes;
 
-        if self.signing != SigningState::Lost {
+        if !self.is_watching_key() {
             if has_foreign_vote {
-                self.distrust_log();
+                self.distrust_log(self.height());
             }
             return;
         }
 
         // The votes of a distant authority may always come too late for a certificate, but its blocks arrive.
         if has_foreign_vote || decided.block.header.proposer == self.me {
-            self.key_watch.last_used = Some(self.height());
+            self.note_key_used(self.height());
         }
-        if has_foreign_precommit && self.witnesses_below(self.height()).next().is_some() {
-            self.key_watch.is_suspected = true;
-        }
-        if has_foreign_precommit && self.began_after_answers(self.height()) {
-            self.key_watch.duplicate_at = Some(self.height());
+
+        // The witnesses of an outdated node may have been restored too, so old blocks can lie above their answers.
+        if has_foreign_precommit
+            && !self.is_outdated()
+            && self.witnesses_below(self.height()).next().is_some()
+        {
+            self.suspect_duplicate(self.height(), self.height());
         }
         self.key_watch.awaits_only_silence = self.is_past_the_loss();
     }
 
-    pub(super) fn distrust_log(&mut self) {
-        self.signing = SigningState::Lost;
+    /// Applies rule 1 to a foreign vote at `height`.
+    fn distrust_log(&mut self, height: u64) {
+        self.signing = SigningState::Outdated;
         self.config.trust_empty = false;
-        self.key_watch = KeyWatch { last_used: Some(self.height()), ..KeyWatch::default() };
+        self.key_watch = KeyWatch { last_used: Some(height), ..KeyWatch::default() };
 
         // Earlier answers say nothing about what the key has signed since.
         self.recall.ask_again(self.control.wall(self.now));
@@ -230,7 +267,7 @@ impl<S: Store> Replica<S> {
         self.is_key_silent_until(self.chain.head.height) || has_stalled && self.duplicate_key().is_none()
     }
 
-    pub(super) fn is_block_overdue(&self) -> bool {
+    fn is_block_overdue(&self) -> bool {
         let patience = self.config.timing.slot_ms.saturating_add(SETTLING_MS);
 
         self.now >= self.current.entered.saturating_add(patience)

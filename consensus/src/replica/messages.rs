@@ -47,7 +47,6 @@ impl<S: Store> Replica<S> {
     pub(super) fn receive(&mut self, from: NodeId, message: Message) -> Acceptance {
         match message {
             Message::Transaction(transaction) => self.on_transaction(transaction),
-            Message::Proposal(_) | Message::Abstain { .. } if self.is_on_probation() => Acceptance::Ignore,
             Message::Proposal(proposed) => self.on_proposal(*proposed),
             Message::Vote(vote) => self.on_vote(vote),
             Message::Votes(votes) => {
@@ -106,10 +105,6 @@ impl<S: Store> Replica<S> {
 
     fn on_vote(&mut self, vote: Vote) -> Acceptance {
         match vote.height.checked_sub(self.height()) {
-            Some(_) if self.is_on_probation() => {
-                self.review_vote_on_probation(&vote);
-                Acceptance::Ignore
-            }
             Some(0) => self.on_current_vote(vote),
             Some(1) => self.on_early_vote(vote),
             _ => Acceptance::Ignore,

@@ -136,6 +136,9 @@ impl<S: Store> Replica<S> {
         if answer.remembers {
             let lowest = recall.witnesses.entry(from).or_insert(answer.height);
             *lowest = answer.height.min(*lowest);
+        } else if self.is_outdated() {
+            // That node may have been restored too, and have answered before it noticed.
+            recall.witnesses.remove(&from);
         }
         self.recall = recall;
     }

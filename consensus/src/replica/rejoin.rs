@@ -44,7 +44,7 @@ pub enum Rejoining {
 }
 
 impl<S: Store> Replica<S> {
-    /// Why this node does not know what it has signed; `None` if it knows, or is no authority.
+    /// Why this node has not recovered from the loss of its log; `None` if it has, or is no authority.
     #[doc(hidden)]
     pub fn rejoining(&self) -> Option<Rejoining> {
         if self.power_of(&self.me) == 0 {
@@ -52,7 +52,7 @@ impl<S: Store> Replica<S> {
         }
 
         match self.signing {
-            SigningState::Voting | SigningState::NewToBranch => None,
+            SigningState::Voting | SigningState::NewToBranch | SigningState::Outdated => None,
             SigningState::InheritedLock => Some(Rejoining::InProgress),
             SigningState::Lost if self.has_lost_quorum() => Some(Rejoining::QuorumLost),
             SigningState::Lost
@@ -69,7 +69,8 @@ impl<S: Store> Replica<S> {
 
     /// The log with which the next height begins. It is empty if the node votes there.
     pub(super) fn next_log(&self) -> Vec<WalEntry> {
-        let may_vote = self.is_past_the_loss() && self.is_key_silent_until(self.height());
+        let may_vote =
+            (self.is_outdated() || self.is_past_the_loss()) && self.is_key_silent_until(self.height());
 
         let state = if may_vote { SigningState::Voting } else { self.signing };
         state.initial_log(self.me)
@@ -100,7 +101,7 @@ impl<S: Store> Replica<S> {
         }
 
         let is_key_free = self.is_key_free();
-        if self.has_signed_nothing() || is_key_free && self.awaits_only_silence() {
+        if self.has_signed_nothing() || is_key_free && (self.is_outdated() || self.awaits_only_silence()) {
             self.append_to_wal_and_handle(WalEntry::Joined);
         } else if is_key_free && self.signing == SigningState::Lost && self.power_of(&self.me) > 0 {
             self.rejoin_after_abstaining();
@@ -220,6 +221,15 @@ impl<S: Store> Replica<S> {
         let present = self.peers_on(self.config.network.branch).chain([&self.me]);
 
         self.is_quorum(present.filter(|id| !self.is_recovering(id)))
+    }
+
+    /// Whether a lost log justifies resuming the chain on `branch`. A peer that has resumed already has a log again, so
+    /// its presence on that branch counts too.
+    #[doc(hidden)]
+    pub fn has_reason_to_resume(&self, branch: u32) -> bool {
+        self.is_blank()
+            || self.authorities().any(|id| self.is_recovering(id))
+            || self.peers_on(branch).any(|peer| self.trusts(peer))
     }
 
     pub(super) fn authorities(&self) -> impl Iterator<Item = &NodeId> {

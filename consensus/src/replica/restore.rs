@@ -309,9 +309,6 @@ impl<S: Store> Replica<S> {
     /// Installs the complete snapshot. The chain continues from its header.
     fn install(&mut self) {
         let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
-        let certified = &manifest.change.certified;
-        self.review_block_on_probation(&certified.header, &certified.certificate);
-
         let head = manifest.head();
         let log = self.next_log();
 

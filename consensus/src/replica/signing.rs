@@ -17,6 +17,7 @@ use crate::{
     double_sign_guard::DoubleSignGuard,
     message::NodeId,
     store::{Store, WalEntry},
+    tendermint::Step,
 };
 use taonet_chain::Keypair;
 
@@ -30,9 +31,14 @@ pub(super) enum SigningState {
     InheritedLock,
     /// It has signed nothing on this branch, and votes as soon as it has caught up.
     NewToBranch,
+    /// Its log seemed whole, but its key has signed more, as after a restore of its whole folder (`duplicate.rs`).
+    Outdated,
     /// It does not know what it has signed.
     Lost,
 }
+
+/// Stands for [`SigningState::Outdated`] in the stored format. No such timeout is ever set, and it has no effect.
+const OUTDATED: WalEntry = WalEntry::Timeout { round: u32::MAX, step: Step::Waiting };
 
 impl SigningState {
     pub(super) fn may_sign(self) -> bool {
@@ -44,6 +50,7 @@ impl SigningState {
         match self {
             SigningState::Voting => Vec::new(),
             SigningState::InheritedLock | SigningState::Lost => vec![WalEntry::Observing],
+            SigningState::Outdated => vec![WalEntry::Observing, OUTDATED],
             // The stored format has no entry for this state. It uses an abstention from no round at all.
             SigningState::NewToBranch => {
                 vec![WalEntry::Observing, WalEntry::Abstained { authority: me, below: 0 }]
@@ -60,7 +67,7 @@ impl SigningState {
             }
             WalEntry::Joined | WalEntry::Rejoined { locked: None, .. } => Some(SigningState::Voting),
             WalEntry::Rejoined { locked: Some(_), .. } => Some(SigningState::InheritedLock),
-            _ => None,
+            _ => (*entry == OUTDATED).then_some(SigningState::Outdated),
         }
     }
 }

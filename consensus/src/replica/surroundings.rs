@@ -45,8 +45,6 @@ pub struct Surroundings {
     pub last_signed: Option<LogPosition>,
     /// Whether no other node should have this node's key, which is not so for a development key.
     pub has_secret_key: bool,
-    /// Whether a secret key and its store were copied from another node, which may still run.
-    pub is_copy: bool,
 }
 
 /// The branches on which the connected peers have reported their status.

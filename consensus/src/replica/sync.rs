@@ -40,8 +40,9 @@ pub(super) struct ReceivedBlocks {
 impl<S: Store> Replica<S> {
     /// Sends our status to the peers whose turn it is, and requests blocks if we are behind.
     pub(super) fn heartbeat(&mut self) {
-        if self.is_quorum([&self.me]) {
-            self.end_probation_if_stalled();
+        // A node that is a quorum by itself may have no peer whose status would end its wait.
+        if self.is_outdated() && self.is_quorum([&self.me]) {
+            self.rejoin();
         }
 
         let heartbeat = self.backoff.heartbeat(&self.config.timing);
@@ -98,9 +99,6 @@ impl<S: Store> Replica<S> {
         }
 
         self.peers.set_status(&from, status);
-        if status.height == self.height() {
-            self.end_probation_if_stalled();
-        }
         self.rejoin();
         self.start_if_ready();
         if status.height >= self.height() && self.peers.catches_up(&from) {

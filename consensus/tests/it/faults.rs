@@ -195,12 +195,6 @@ fn exhaustive_storms_of_small_networks_break_neither_agreement_nor_progress() {
     assert!(all.wiped > 40, "{all:#?}");
 }
 
-/// In this storm, a node on probation keeps falling so far behind that it needs a snapshot.
-#[test]
-fn a_moved_node_takes_part_again_despite_repeated_snapshots() {
-    run(&Storm { consensus: ConsensusMode::Stake, ..Storm::short(185, 7) });
-}
-
 /// A run depends only on its seed, so the digests must be the same in every build and on every machine.
 #[test]
 fn a_seed_has_one_digest() {

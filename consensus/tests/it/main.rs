@@ -1,6 +1,7 @@
 //! The tests of this crate that need a whole network. They are compiled into one binary.
 
 mod authorities;
+mod backups;
 mod collusion;
 mod faults;
 mod network;

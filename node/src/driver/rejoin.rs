@@ -15,7 +15,6 @@
 
 use super::{
     Driver, Origin,
-    has_blocks::{self, HadBlocks},
     last_signed::LastSigned,
     mining::{DEVELOPMENT_KEYS, development_keys},
 };
@@ -27,6 +26,7 @@ use crate::{
     store::Syncs,
 };
 use std::{
+    fs,
     mem::{self, Discriminant},
     path::{Path, PathBuf},
 };
@@ -42,8 +42,6 @@ pub(crate) struct Rejoin {
     /// The replica's input, except for `last_signed`, which the next field keeps up to date.
     surroundings: Surroundings,
     last_signed: LastSigned,
-    /// Whether [`HAS_BLOCKS`] has yet to be written for this folder.
-    must_record_blocks: bool,
     /// Asks for a move to a branch. The servers must take part in it, as in a revert.
     follow: mpsc::Sender<u32>,
     /// Why the node did not vote after the last step.
@@ -60,17 +58,15 @@ impl Rejoin {
         follow: mpsc::Sender<u32>,
         syncs: Syncs,
     ) -> Result<Rejoin, Error> {
-        let had_blocks = has_blocks::read(dir);
         let has_secret_key = development_keys().all(|key| key.account() != account);
 
         let surroundings = Surroundings {
             peers: network.configured.borrow().clone(),
-            had_blocks: had_blocks != HadBlocks::Never,
+            had_blocks: dir.join(HAS_BLOCKS).exists(),
             // On a shared network, these are the keys that the owner's nodes can have.
             owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(DevKey::account).collect()),
             last_signed: None,
             has_secret_key,
-            is_copy: has_secret_key && had_blocks == HadBlocks::InAnotherFolder,
         };
         let last_signed = LastSigned::load(dir, syncs)?;
 
@@ -78,7 +74,6 @@ impl Rejoin {
             dir: dir.into(),
             surroundings,
             last_signed,
-            must_record_blocks: had_blocks != HadBlocks::Here,
             follow,
             logged: None,
             logged_key_check: None,
@@ -177,17 +172,16 @@ impl Driver {
         self.replica.last_signed().map_or(Ok(()), |position| self.rejoin.last_signed.store(position))
     }
 
-    /// Writes [`HAS_BLOCKS`] once the node has a block. A copy waits, so that a restart does not end its probation.
+    /// Writes [`HAS_BLOCKS`] once the node has a block.
     pub(super) fn record_blocks(&mut self) {
-        if !self.rejoin.must_record_blocks || self.has_no_blocks() || self.replica.is_on_probation() {
+        if self.rejoin.surroundings.had_blocks || self.has_no_blocks() {
             return;
         }
-        self.rejoin.must_record_blocks = false;
-        self.rejoin.surroundings.is_copy = false;
         self.rejoin.surroundings.had_blocks = true;
 
         let file = self.rejoin.dir.join(HAS_BLOCKS);
-        if let Err(error) = has_blocks::write(&self.rejoin.dir) {
+        let text = "This node has had blocks. If its database has none, it does not begin a new chain.\n";
+        if let Err(error) = fs::write(&file, text) {
             tracing::warn!("cannot write {}, so a lost database may go unnoticed: {error}", file.display());
         }
     }

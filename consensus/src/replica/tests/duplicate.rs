@@ -55,6 +55,13 @@ impl TestReplica {
         self.report(1, self.replica.height());
     }
 
+    /// Peer 1 shows the node a precommit of its key.
+    fn show_own_vote(&mut self, height: u64) {
+        let place = (height, 0, VoteKind::Precommit);
+        let vote = Vote::sign(&self.keys[0], &self.network, place, Some(Hash([7; 32])));
+        self.receive(1, Message::Votes(vec![vote]));
+    }
+
     fn may_sign(&self) -> bool {
         self.replica.signing_key().is_some()
     }
@@ -72,6 +79,9 @@ fn a_second_node_never_votes_even_if_it_was_told_that_its_key_is_new() {
         assert!(!node.may_sign(), "the other node's votes may only have been late");
 
         node.fetch_blocks(1, WITH_MY_KEY);
+        if trust_empty {
+            node.show_own_vote(7);
+        }
         assert_eq!(node.replica.duplicate_key(), Some(7));
 
         node.fetch_blocks(SILENT_BLOCKS, WITHOUT_IT);
@@ -186,25 +196,29 @@ fn signatures_from_before_a_revert_are_not_foreign() {
     assert!(node.may_sign());
 }
 
-/// A voting node that starts again in the middle of height 4, from its own folder or from a copy. Peer 4 has no seat.
-fn restarted(is_copy: bool) -> TestReplica {
+/// A voting node that starts again in the middle of height 4.
+fn restarted() -> TestReplica {
     let mut node = empty(0, true);
     node.fetch_blocks(3, WITHOUT_IT);
     node.replica.append_to_wal_and_handle(WalEntry::Start);
 
-    let config = Config { trust_empty: false, ..node.replica.config.clone() };
-    let peers = Vec::from_iter((1..=4).map(|peer| Some(node.id(peer))));
-    let surroundings = Surroundings { peers, has_secret_key: true, is_copy, ..Surroundings::default() };
-    let store = node.replica.store().clone();
-    node.replica = Replica::open_in(surroundings, config, store, NOW, &mut node.out).expect("a valid store");
-
-    for peer in 1..=4 {
-        node.step(Incoming::Connected(node.id(peer)));
-    }
+    node.restart_with_secret_key();
     node
 }
 
 impl TestReplica {
+    fn restart_with_secret_key(&mut self) {
+        let config = Config { trust_empty: false, ..self.replica.config.clone() };
+        let surroundings = self.replica.surroundings.clone();
+        let store = self.replica.store().clone();
+        self.replica =
+            Replica::open_in(surroundings, config, store, self.now, &mut self.out).expect("a valid store");
+
+        for peer in WITHOUT_IT {
+            self.step(Incoming::Connected(self.id(peer)));
+        }
+    }
+
     /// Gives the node every reason to vote at the height in progress, and returns whether it has.
     fn votes_when_prompted(&mut self) -> bool {
         let height = self.replica.height();
@@ -223,36 +237,25 @@ impl TestReplica {
 }
 
 #[test]
-fn a_copy_with_the_whole_log_never_votes_beside_the_original() {
-    assert!(restarted(false).votes_when_prompted());
+fn a_copy_that_is_shown_a_later_vote_stops_voting_without_any_block() {
+    assert!(restarted().votes_when_prompted());
 
-    let mut node = restarted(true);
-    for signers in [WITHOUT_IT, WITHOUT_IT, WITHOUT_IT, WITH_MY_KEY, WITHOUT_IT] {
-        assert!(!node.votes_when_prompted());
-        node.fetch_blocks(1, signers);
-    }
+    let mut node = restarted();
+    node.show_own_vote(70);
+    assert!(!node.votes_when_prompted());
 
-    node.hear_witnesses(&[1, 2, 3], 9);
-    node.fetch_blocks(2, WITH_MY_KEY);
-    assert_eq!(node.replica.duplicate_key(), Some(10));
-}
+    node.fetch_blocks(1, WITH_MY_KEY);
+    node.fetch_blocks(2 * SILENT_BLOCKS, WITHOUT_IT);
+    assert!(!node.votes_when_prompted(), "that silence was before the vote");
 
-#[test]
-fn a_stall_alone_does_not_release_a_copy_that_has_seen_the_original_vote() {
-    for height in [4, 70] {
-        let mut node = restarted(true);
-        let vote = Vote::sign(&node.keys[0], &node.network, (height, 2, VoteKind::Prevote), None);
-        node.receive(1, Message::Vote(vote));
-
-        node.stall();
-        assert!(!node.votes_when_prompted());
-        assert!(node.replica.store().read_wal().contains(&WalEntry::Observing));
-    }
+    node.hear_witnesses(&[1, 2, 3], 71);
+    node.show_own_vote(73);
+    assert_eq!(node.replica.duplicate_key(), Some(73));
 }
 
 #[test]
 fn a_peer_is_shown_the_vote_that_it_cannot_have_cast() {
-    let mut node = restarted(false);
+    let mut node = restarted();
     let last = node.replica.store().block(3).expect("stored");
     node.replica.review_signatures(&last, false);
 
@@ -264,94 +267,47 @@ fn a_peer_is_shown_the_vote_that_it_cannot_have_cast() {
 }
 
 #[test]
-fn silence_long_ago_does_not_release_a_copy() {
-    for second_peer in [900, 5] {
-        let mut node = restarted(true);
-        node.report(1, 900);
-        node.report(2, second_peer);
-
-        node.fetch_blocks(2 * SILENT_BLOCKS, WITHOUT_IT);
-        assert!(!node.votes_when_prompted(), "with the second peer at height {second_peer}");
-    }
-}
-
-#[test]
-fn a_copy_that_turns_out_to_be_far_behind_begins_to_wait_anew() {
-    let mut node = restarted(true);
-    node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
-    node.report(1, 50);
-    node.report(2, 50);
-
-    node.fetch_blocks(47 - node.replica.head().height, WITHOUT_IT);
-    assert!(!node.votes_when_prompted());
-
-    node.fetch_blocks(1, WITHOUT_IT);
-    assert!(node.votes_when_prompted());
-}
-
-impl TestReplica {
-    /// Gets a snapshot from peer 1. It begins with block 200, which these authorities have signed.
-    fn fetch_snapshot(&mut self, signers: [usize; 3]) {
-        let mut server = reopen_empty(TestReplica::new(4, 1), 0, false);
-        server.fetch_blocks(199, WITHOUT_IT);
-        server.fetch_blocks(1, signers);
-        server.step(Incoming::Connected(server.id(0)));
-
-        self.report(1, 201);
-        while self.replica.height() < 201 {
-            let (_, request) = self.sent().pop().expect("a request");
-            server.receive(0, request);
-
-            let (_, response) = server.sent().pop().expect("a response");
-            assert_eq!(self.receive(1, response), Acceptance::Accept);
+fn a_restored_node_needs_no_witness_and_a_restart_changes_nothing() {
+    for (restarts, stalls) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut node = restarted();
+        node.fetch_blocks(2, WITH_MY_KEY);
+        if restarts {
+            node.restart_with_secret_key();
         }
+
+        node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
+        assert!(!node.votes_when_prompted());
+
+        if stalls {
+            node.stall();
+        } else {
+            node.fetch_blocks(1, WITHOUT_IT);
+        }
+        assert!(node.votes_when_prompted(), "restarts: {restarts}, stalls: {stalls}");
     }
 }
 
 #[test]
-fn a_copy_that_skips_many_heights_begins_to_wait_anew() {
-    let mut node = restarted(true);
-    node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
-    node.fetch_snapshot(WITHOUT_IT);
-    node.fetch_blocks(SILENT_BLOCKS - 2, WITHOUT_IT);
-    assert!(!node.votes_when_prompted());
-
-    node.fetch_blocks(1, WITHOUT_IT);
-    assert!(node.votes_when_prompted());
-}
-
-#[test]
-fn a_copy_notices_the_original_in_the_certificate_of_a_snapshot() {
-    let mut node = restarted(true);
-    node.fetch_snapshot(WITH_MY_KEY);
+fn a_restored_node_sees_no_stall_while_an_authority_is_ahead() {
+    let mut node = restarted();
+    node.fetch_blocks(1, WITH_MY_KEY);
+    node.report(2, 9);
 
     node.stall();
     assert!(!node.votes_when_prompted());
-    assert!(node.replica.store().read_wal().contains(&WalEntry::Observing));
 }
 
 #[test]
-fn a_moved_node_votes_once_its_key_has_been_silent() {
-    let mut node = restarted(true);
-    node.fetch_blocks(SILENT_BLOCKS - 1, WITHOUT_IT);
-    assert!(!node.votes_when_prompted());
+fn witnesses_that_were_restored_too_raise_no_alarm() {
+    let mut node = restarted();
+    node.fetch_blocks(1, WITH_MY_KEY);
+    node.hear_witnesses(&[1, 2, 3], 5);
+    node.fetch_blocks(4, WITH_MY_KEY);
 
-    node.fetch_blocks(1, WITHOUT_IT);
-    assert!(node.votes_when_prompted());
-}
+    let answer = Recollection { remembers: false, ..node.replica.recall.latest[&node.id(1)] };
+    node.receive(1, Message::Recollection(answer));
+    node.show_own_vote(8);
 
-#[test]
-fn a_moved_node_believes_in_a_stall_only_if_its_peers_confirm_it() {
-    for (peers_ahead, votes) in [(&[][..], true), (&[2], true), (&[4], true), (&[2, 3], false)] {
-        let mut node = restarted(true);
-        node.report(1, 4);
-        node.now += 2 * SETTLING_MS;
-        assert!(!node.votes_when_prompted(), "the peers may be talking to the original");
-
-        for peer in peers_ahead {
-            node.report(*peer, 9);
-        }
-        node.report(1, 4);
-        assert_eq!(node.votes_when_prompted(), votes, "{peers_ahead:?} are ahead");
-    }
+    assert_eq!(node.replica.duplicate_key(), None);
+    assert!(!node.replica.suspects_duplicate_key());
 }

@@ -219,7 +219,8 @@ impl Observed {
         facts.authorities.clone_from(&head.authorities);
         facts.jail = if facts.has_seat() { None } else { jail_term(replica.store(), &facts.account) };
         facts.key_check = KeyCheck::of(replica);
-        facts.may_vote = replica.guard().is_open();
+        // A restored node has lost no database, and needs no operator. `key_check` reports its short wait.
+        facts.may_vote = replica.guard().is_open() || facts.key_check == Some(KeyCheck::Outdated);
         facts.round = agreement.round();
         facts.prevotes = agreement.votes(facts.round, VoteKind::Prevote).map(|vote| vote.voter).collect();
         facts.mempool = replica.mempool().len() as u64;

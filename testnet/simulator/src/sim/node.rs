@@ -161,7 +161,6 @@ pub(super) struct Node {
     pub(super) is_guest: bool,
     /// Whether the node watches for another one with its key.
     pub(super) has_secret_key: bool,
-    pub(super) starts_as_copy: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
     pub(super) crash_point: CrashPoint,
@@ -223,7 +222,6 @@ impl Node {
             branch: 0,
             is_guest: false,
             has_secret_key: false,
-            starts_as_copy: false,
             restarts: 0,
             crash_point: CrashPoint::default(),
             skew_ms: 0,

@@ -112,9 +112,6 @@ impl Run {
         if storm.seed % 3 == 2 {
             world.treat_keys_as_secret();
         }
-        if storm.seed % 6 == 5 {
-            world.move_folders_before_starts();
-        }
 
         let end = world.now() + storm.duration_ms;
         let timing = storm.timing;
@@ -517,13 +514,6 @@ fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     let world = &mut run.world;
     let began = world.now();
     let patience = MAX_TIMEOUTS * run.timing.max_timeout_ms;
-
-    // A node whose folder was moved holds back its votes for a while. The rounds count from when it takes part.
-    let all_take_part =
-        |world: &World| !nodes.iter().filter_map(|node| world.replica(*node)).any(Replica::is_on_probation);
-    if !all_take_part(world) && !world.run_until(patience, all_take_part)? {
-        return Err(stuck(world, nodes));
-    }
 
     let height = nodes.iter().map(|node| world.height(*node)).max().unwrap_or(0) + 1;
     let from = highest_round(world, nodes, height);

@@ -82,6 +82,16 @@ impl World {
         true
     }
 
+    /// Puts the last copy of a node's whole folder back, so that nothing tells the node how old its disk is. It may
+    /// then sign twice, so it counts as faulty. Returns `false` if there is no copy.
+    #[doc(hidden)]
+    pub fn restore_folder(&mut self, node: usize) -> bool {
+        self.checks.accountability.faulty.insert(self.nodes[node].id);
+        self.nodes[node].last_signed = None;
+        self.nodes[node].never_signed = false;
+        self.restore_backup(node)
+    }
+
     fn replace_disk(&mut self, node: usize, Backup { store, branch }: Backup) {
         self.nodes[node].state = State::Down(store);
         self.nodes[node].branch = branch;
@@ -104,7 +114,6 @@ impl World {
             owners: is_shared.then(|| owners.collect()),
             last_signed: own.last_signed,
             has_secret_key: own.has_secret_key,
-            is_copy: own.has_secret_key && own.starts_as_copy,
         }
     }
 
@@ -112,13 +121,6 @@ impl World {
     pub(crate) fn treat_keys_as_secret(&mut self) {
         for node in &mut self.nodes {
             node.has_secret_key = !self.checks.accountability.faulty.contains(&node.id);
-        }
-    }
-
-    /// From now on, each node starts from a copy of its folder, as after a move to another computer.
-    pub(crate) fn move_folders_before_starts(&mut self) {
-        for node in &mut self.nodes {
-            node.starts_as_copy = true;
         }
     }
 

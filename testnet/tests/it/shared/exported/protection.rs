@@ -66,7 +66,7 @@ fn a_second_node_with_the_same_key_stops_without_voting() {
     let _nodes = [export.start(0), export.start(1)];
     export.wait_for_more_blocks(3);
 
-    // This is the backup that the guide recommends, on another host.
+    // Only the key and the settings are copied to another host.
     let spare = export.dir.join("spare");
     let settings = fs::read_to_string(export.dir.join("n1/node.toml")).expect("the settings");
     fs::create_dir(&spare).expect("a folder");
@@ -94,24 +94,17 @@ fn copied_folders_resume_the_chain_but_a_copy_stops_beside_its_original() {
     }
     let start = |name: &str| {
         let dir = export.dir.join(name);
-        let node = Background::start(&export.home, &["node", "--dir", dir.to_str().expect("UTF-8")]);
-        node.after("its folder was copied or moved");
-        node
+        Background::start(&export.home, &["node", "--dir", dir.to_str().expect("UTF-8")])
     };
 
-    // A restart does not cut the check short.
-    drop(start("moved0"));
-    let first = start("moved0");
-    until("the status says so", || {
-        let answer = export.home.taonet(&["--json", "status", "--rpc", export.node(0, "rpc")]);
-        said(&answer).contains("does not vote yet")
-    });
+    // Version 0.8.0 noted here in which folder the node had run.
+    fs::write(export.dir.join("moved0/has-blocks"), "This node has had blocks.\nfolder 12-34\n")
+        .expect("written");
 
-    let moved = [first, start("moved1")];
-    for node in &moved {
-        node.after("this one takes part again");
-    }
-    export.wait_for_more_blocks(3);
+    let moved = [start("moved0"), start("moved1")];
+    until("the node answers", || !status(&export.home, export.node(0, "rpc")).is_null());
+    export.wait_for_more_blocks(5);
+    assert!(moved.iter().all(|node| !node.said().contains("does not vote")));
 
     let file = export.dir.join("spare/node.toml");
     let settings = fs::read_to_string(&file).expect("the settings");
