@@ -94,6 +94,14 @@ impl Driver {
                 return Err(ApiError::invalid(sentence, "Try again."));
             }
 
+            // `check_resume` leaves this out, because a node may learn of the loss only when its peer has moved.
+            if !self.replica.has_reason_to_resume(branch) {
+                let sentence = "the node knows of no authority that has lost its database";
+                let remedy = "Start the authorities that are not running. If one has lost its database, run \
+                              `taonet net recover` for that one first.";
+                return Err(ApiError::named(Code::PolicyViolation, ErrorName::NothingLost, sentence, remedy));
+            }
+
             Ok(self.replica.store().difference_to_new_branch(branch)?)
         });
 

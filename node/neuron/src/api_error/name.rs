@@ -135,6 +135,7 @@ names! {
     NodesDiffer,
     NodesMissing,
     NotDev,
+    NothingLost,
     OnlyCopy,
     OtherBlock,
     QuorumVotes,

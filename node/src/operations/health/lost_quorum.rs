@@ -54,6 +54,64 @@ impl HealthSnapshot {
         self.has_lost_quorum() || lacks_voters && self.nodes.iter().any(is_recovering)
     }
 
+    /// An authority that has moved to a new branch, if the authorities are now split so that no branch has a quorum.
+    /// That is the state while their operators run `net recover` one after another.
+    pub fn unfinished_recovery(&self) -> Option<&Facts> {
+        let best = self.best()?;
+        let authorities = self.of_this_network().filter(|node| best.authorities.power(&node.account) > 0);
+        let (moved, behind): (Vec<&Facts>, Vec<&Facts>) =
+            authorities.partition(|node| node.shares_chain(best));
+
+        let has_quorum = |nodes: &[&Facts]| {
+            let voters = Vec::from_iter(nodes.iter().filter(|node| node.may_vote).map(|node| node.account));
+            best.authorities.is_quorum(power_of(best, &voters))
+        };
+
+        // A node without a database starts on branch 0, however long ago the others have left it.
+        let is_split = behind.iter().any(|node| node.has_blocks() || !best.has_blocks());
+        if !is_split || has_quorum(&moved) || has_quorum(&behind) {
+            return None;
+        }
+
+        moved.into_iter().filter(|node| node.may_vote).max_by_key(|node| node.height)
+    }
+
+    /// The authorities after the last block of `copy` that neither vote on `branch`, nor have just been `told` to. The
+    /// list is empty if the others are a quorum.
+    pub fn yet_to_move(&self, copy: &Facts, branch: u32, told: &[AccountId]) -> Vec<String> {
+        let has_moved = |account: &AccountId| {
+            told.contains(account)
+                || self.facts(account).is_some_and(|node| node.branch == branch && node.may_vote)
+        };
+        let (moved, others): (Vec<_>, Vec<_>) =
+            copy.authorities.iter().map(|seat| seat.id).partition(has_moved);
+        if copy.authorities.is_quorum(power_of(copy, &moved)) {
+            return Vec::new();
+        }
+
+        let mut names = Vec::from_iter(others.iter().map(|account| self.name(account)));
+        names.sort_by_key(|name| (name.len(), name.clone()));
+        names
+    }
+
+    /// The problem of an unfinished recovery on other computers, if an authority has the right block to join it.
+    pub(super) fn unfinished_recovery_problem(&self) -> Option<Problem> {
+        let first = self.unfinished_recovery()?;
+        let can_join =
+            |node: &Facts| node.has_seat() && node.branch < first.branch && node.hash == first.hash;
+        if self.is_local() || !self.trusted().any(can_join) {
+            return None;
+        }
+
+        let Facts { branch, height, .. } = first;
+        let names = self.yet_to_move(first, *branch, &[]).join(" ");
+        let sentence = format!(
+            "too few authorities have moved to branch {branch} to resume the chain after block {height}"
+        );
+        let remedy = format!("run taonet net recover on the computers of {names}, until a quorum has moved");
+        Some(Problem::passing(ErrorName::Disagreement, sentence, remedy))
+    }
+
     /// Compares the chains of all nodes, guests included.
     pub fn copies(&self) -> Copies<'_> {
         let with_blocks = self.of_this_network().filter(|node| node.has_blocks());
@@ -177,7 +235,7 @@ impl HealthSnapshot {
         if self.is_local() {
             self.command(words)
         } else {
-            format!("run taonet {words} on the computer of the network, or with --rpc for each authority")
+            format!("run taonet {words} on the computer of each authority")
         }
     }
 }

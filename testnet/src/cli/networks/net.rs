@@ -82,7 +82,7 @@ pub(crate) enum Net {
     ///
     /// The nodes continue from the longest chain that any of them has, on a new branch. If a known node does not
     /// answer, or no node has a block, the command asks first; --yes skips the question. For nodes on other computers,
-    /// name the authorities with --rpc.
+    /// name the authorities with --rpc, or run the command on each computer in turn.
     Recover,
 }
 

@@ -7,6 +7,9 @@
 //! `taonet net recover` resumes the chain, and asks first if that might give up blocks. `net restart` and `up` resume
 //! it only if every known node has answered, and the network's own nodes have the longest copy.
 //!
+//! If the authorities have different operators, each runs the command for their own node. The first one begins the
+//! branch, the others join it, and the chain resumes when a quorum is there.
+//!
 //! Read `resume_if_safe` first. It waits for a settled `Survey`, checks that no block would be lost, and calls
 //! `Survey::resume`. The diagnosis comes from `HealthSnapshot` in the node crate. Its `copies()` gives the node with
 //! the longest chain (`longest`, which is `None` if no node has a block), and the known nodes that have not answered
@@ -21,9 +24,10 @@ use crate::{
     screen::Screen,
 };
 use serde::Serialize;
-use std::{fmt, path::Path, time::Duration};
+use std::{collections::VecDeque, fmt, path::Path, time::Duration};
+use taonet_chain::Code;
 use taonet_node::{
-    ApiError, Client,
+    ApiError, Client, ErrorName,
     health::{AskFacts, Facts, HealthSnapshot, Problem, Process},
     last_signed_in,
 };
@@ -49,26 +53,37 @@ pub(crate) struct OwnNode {
 
 /// The block and the new branch from which the chain continues.
 #[derive(Serialize)]
-pub(crate) struct Resumed {
+pub(crate) struct Recovery {
+    /// Whether authorities with a quorum are on the new branch.
+    resumed: bool,
     height: u64,
     hash: String,
     branch: u32,
-    /// The nodes that were told. All others follow them.
+    /// The operator's nodes that are on the new branch.
     nodes: Vec<String>,
+    /// The authorities that have not moved. It is empty once a quorum has, because the rest then follow.
+    waiting_for: Vec<String>,
     /// How many later blocks the nodes of this computer are known to have had.
     lost_blocks: u64,
 }
 
-impl fmt::Display for Resumed {
+impl fmt::Display for Recovery {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Resumed { height, branch, nodes, .. } = self;
+        let Recovery { height, branch, .. } = self;
+        let nodes = self.nodes.join(" ");
+        let loss = match self.lost_blocks {
+            0 => String::new(),
+            1 => "; at least 1 later block is lost".to_owned(),
+            lost => format!("; at least {lost} later blocks are lost"),
+        };
 
-        write!(f, "resumed the chain after block {height}, on branch {branch}: {}", nodes.join(" "))?;
-        match self.lost_blocks {
-            0 => Ok(()),
-            1 => write!(f, "; at least 1 later block is lost"),
-            lost => write!(f, "; at least {lost} later blocks are lost"),
+        if self.resumed {
+            return write!(f, "resumed the chain after block {height}, on branch {branch}: {nodes}{loss}");
         }
+
+        writeln!(f, "moved {nodes} to branch {branch}, after block {height}{loss}")?;
+        writeln!(f, "no block comes until more than two thirds of the voting power have moved")?;
+        write!(f, "next, run `taonet net recover` on the computers of {}", self.waiting_for.join(" "))
     }
 }
 
@@ -110,8 +125,28 @@ impl Survey {
         }
     }
 
-    /// Whether the lost quorum is certain, and the operator's nodes have all the blocks that they can get.
+    /// Whether the chain waits for an operator to begin a recovery, or to join one.
+    pub(crate) fn needs_recovery(&self) -> bool {
+        self.snapshot.waits_for_recovery() || self.recovery_to_join().is_some()
+    }
+
+    /// An authority that waits on a new branch for the operator's nodes.
+    fn recovery_to_join(&self) -> Option<&Facts> {
+        // The nodes of a network on this computer can all move at once, so after a loss they take a fresh branch.
+        let is_local = !self.snapshot.recorded.members.is_empty();
+        if is_local && (self.snapshot.waits_for_recovery() || !self.have_caught_up()) {
+            return None;
+        }
+
+        self.snapshot.unfinished_recovery()
+    }
+
+    /// Whether the need to recover is certain, and the operator's nodes have all the blocks that they can get.
     fn is_settled(&self) -> bool {
+        if self.recovery_to_join().is_some() {
+            return self.have_caught_up();
+        }
+
         let expects_answer = self.snapshot.copies().missing.iter().any(|name| self.may_still_answer(name));
 
         self.snapshot.has_lost_quorum() && !expects_answer && self.have_caught_up()
@@ -170,7 +205,7 @@ impl Survey {
     }
 
     /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
-    pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Resumed, ApiError> {
+    pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Recovery, ApiError> {
         let no_node = || ApiError::not_found("no node answers", "Start the nodes: `taonet net restart all`.");
         let copy = self.furthest().ok_or_else(no_node)?;
         let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
@@ -178,29 +213,93 @@ impl Survey {
         // The nodes overwrite their last positions as soon as they resume.
         let lost_blocks = self.blocks_beyond(copy);
 
-        // The branch must be new to every node. All are asked first, so that a refusal changes nothing.
-        let branches = self.snapshot.nodes.iter().map(|node| node.branch);
-        let mut latest = branches.chain(dir.and_then(last_branch)).max().unwrap_or(0);
-        for node in &nodes {
+        let branch = self.choose_branch(copy, &nodes, dir).await?;
+        if let Some(dir) = dir {
+            store_last_branch(dir, branch)?;
+        }
+        move_to_branch(&nodes, copy, branch).await?;
+
+        let told = Vec::from_iter(nodes.iter().map(|node| node.facts.account));
+        let waiting_for = self.snapshot.yet_to_move(copy, branch, &told);
+        Ok(Recovery {
+            resumed: waiting_for.is_empty(),
+            height: copy.height,
+            hash: copy.hash.to_string(),
+            branch,
+            nodes: told.iter().map(|account| self.snapshot.name(account)).collect(),
+            waiting_for,
+            lost_blocks,
+        })
+    }
+
+    /// Chooses a branch that is new to every node that must move. All are asked first, so a refusal changes nothing.
+    async fn choose_branch(
+        &self,
+        copy: &Facts,
+        nodes: &[&OwnNode],
+        dir: Option<&Path>,
+    ) -> Result<u32, ApiError> {
+        let begun = self.recovery_to_join();
+        if let Some(first) = begun.filter(|first| first.hash != copy.hash) {
+            return Err(self.other_block(copy, first));
+        }
+
+        let mut latest = 0;
+        for node in nodes.iter().filter(|node| begun.is_none_or(|first| !node.votes_on(first.branch))) {
             let known = in_time(&node.facts.name, node.client.check_resume(copy.height, copy.hash)).await;
             latest = latest.max(known.map_err(|error| node.failure(error))?);
         }
 
-        let branch = latest.saturating_add(1);
-        if let Some(dir) = dir {
-            store_last_branch(dir, branch)?;
+        let recorded = dir.and_then(last_branch);
+        if let Some(first) = begun.filter(|first| first.branch > latest && Some(first.branch) >= recorded) {
+            return Ok(first.branch);
         }
 
-        for node in &nodes {
-            node.resume(copy, branch).await?;
-        }
+        let branches = self.snapshot.nodes.iter().map(|node| node.branch).chain(recorded);
+        Ok(branches.fold(latest, u32::max).saturating_add(1))
+    }
 
-        let nodes = nodes.iter().map(|node| self.snapshot.name(&node.facts.account)).collect();
-        Ok(Resumed { height: copy.height, hash: copy.hash.to_string(), branch, nodes, lost_blocks })
+    /// The error for a node whose chain does not end where that of the new branch does.
+    fn other_block(&self, own: &Facts, first: &Facts) -> ApiError {
+        let name = self.snapshot.name(&own.account);
+        let sentence = format!(
+            "{name} cannot move to branch {}, because its chain ends with another block: {}",
+            first.branch,
+            self.snapshot.describe_copies()
+        );
+        let remedy = format!(
+            "Let the other authorities move first. If they are too few, stop {name}, move its folder db aside, and \
+             start it again; that gives up any block after {}.",
+            first.height
+        );
+        ApiError::named(Code::PolicyViolation, ErrorName::OtherBlock, sentence, &remedy)
     }
 }
 
+/// Tells the nodes to move. One that has no link to a lost authority agrees only after a peer has moved, so it is asked
+/// again.
+async fn move_to_branch(nodes: &[&OwnNode], copy: &Facts, branch: u32) -> Result<(), ApiError> {
+    let mut waiting = VecDeque::from_iter(nodes.iter().filter(|node| !node.votes_on(branch)));
+    let mut last_move = Instant::now();
+
+    while let Some(node) = waiting.pop_front() {
+        match node.resume(copy, branch).await {
+            Ok(()) => last_move = Instant::now(),
+            Err(error) if error.is(ErrorName::NothingLost) && last_move.elapsed() < PATIENCE => {
+                waiting.push_back(node);
+                sleep(POLL_INTERVAL).await;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
 impl OwnNode {
+    fn votes_on(&self, branch: u32) -> bool {
+        self.facts.branch == branch && self.facts.may_vote
+    }
+
     async fn resume(&self, copy: &Facts, branch: u32) -> Result<(), ApiError> {
         let name = &self.facts.name;
         let Err(error) = in_time(name, self.client.resume(copy.height, copy.hash, branch)).await else {
@@ -245,9 +344,9 @@ pub(crate) async fn resume_if_safe(
         return Ok(Some(NotResumed { problem: survey.snapshot.lost_quorum_problem(), is_chain_gone }));
     }
 
-    let resumed = survey.resume(Some(&record.dir)).await?;
+    let recovery = survey.resume(Some(&record.dir)).await?;
     screen.line("a quorum had lost its databases, or their last blocks; no node has a longer chain");
-    screen.line(resumed);
+    screen.line(recovery);
     Ok(None)
 }
 

@@ -64,7 +64,7 @@ async fn recover(
     let output = Output::from(global);
     let survey = Survey::when_settled(survey_nodes, &mut output.screen()).await?;
 
-    if survey.furthest().is_some() && !survey.snapshot.waits_for_recovery() {
+    if survey.furthest().is_some() && !survey.needs_recovery() {
         output.result(&json!({ "resumed": false }), || {
             "nothing to recover: the chain is not waiting for an authority that has lost its database\n"
                 .to_owned()
@@ -75,10 +75,8 @@ async fn recover(
         confirm(&survey)?;
     }
 
-    let resumed = survey.resume(dir).await?;
-    let mut value = json!(resumed);
-    value["resumed"] = json!(true);
-    output.result(&value, || format!("{resumed}\n"));
+    let recovery = survey.resume(dir).await?;
+    output.result(&json!(recovery), || format!("{recovery}\n"));
     Ok(())
 }
 
