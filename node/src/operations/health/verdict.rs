@@ -55,7 +55,7 @@ impl HealthSnapshot {
         }
 
         // Who is reachable? After a missed revert, a missing quorum is only a consequence.
-        let missed_revert = self.missed_revert();
+        let missed_revert = self.unfinished_recovery_problem().or_else(|| self.missed_revert());
         let no_quorum = if missed_revert.is_none() { self.no_quorum(best) } else { None };
         let group = self.group_of(best);
         let mut is_halted = missed_revert.is_some();

@@ -2,6 +2,7 @@
 
 mod joining;
 mod protection;
+mod restoring;
 
 use super::{Background, ip, status};
 use crate::home::{Home, TAONET, nodes, number, refused, run, said, text, until};
