@@ -53,7 +53,8 @@ fn a_restored_node_ends_a_stall_while_another_is_off() -> Result<(), Violation> 
 }
 
 #[test]
-fn all_nodes_go_on_from_the_newest_of_their_backups() -> Result<(), Violation> {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_all_nodes_go_on_from_the_newest_of_their_backups() -> Result<(), Violation> {
     for seed in 0..12 {
         let mut random = Random::new(seed);
         let mut world = with_secret_keys(calm(2 + (seed % 6) as u16), seed)?;
