@@ -247,7 +247,13 @@ impl Survey {
         let mut latest = 0;
         for node in nodes.iter().filter(|node| begun.is_none_or(|first| !node.votes_on(first.branch))) {
             let known = in_time(&node.facts.name, node.client.check_resume(copy.height, copy.hash)).await;
-            latest = latest.max(known.map_err(|error| node.failure(error))?);
+            let known = known.map_err(|error| node.failure(error))?;
+
+            // A node without a database follows the first node to its branch, and may be doing so right now.
+            let is_on_begun_branch = begun.is_some_and(|first| first.branch == known);
+            if !(is_on_begun_branch && node.soon_votes_on(known).await) {
+                latest = latest.max(known);
+            }
         }
 
         let recorded = dir.and_then(last_branch);
@@ -298,6 +304,21 @@ async fn move_to_branch(nodes: &[&OwnNode], copy: &Facts, branch: u32) -> Result
 impl OwnNode {
     fn votes_on(&self, branch: u32) -> bool {
         self.facts.branch == branch && self.facts.may_vote
+    }
+
+    /// Waits at most [`PATIENCE`] for the node to vote on `branch`.
+    async fn soon_votes_on(&self, branch: u32) -> bool {
+        let started = Instant::now();
+        let votes = |node: &Facts| node.branch == branch && node.may_vote;
+
+        while started.elapsed() < PATIENCE {
+            let snapshot = in_time(&self.facts.name, self.client.facts(false)).await;
+            if snapshot.is_ok_and(|snapshot| snapshot.nodes.iter().all(votes)) {
+                return true;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        false
     }
 
     async fn resume(&self, copy: &Facts, branch: u32) -> Result<(), ApiError> {
