@@ -78,6 +78,7 @@ fn the_generated_code_is_up_to_date() {
         include_str!("../proto/taonet/v1/node.proto"),
         include_str!("../proto/taonet/v1/links.proto"),
         include_str!("../proto/taonet/v1/calls.proto"),
+        include_str!("../proto/internal.proto"),
     ];
     let hash = hex::encode(Sha256::digest(descriptions.concat()));
     let code = include_str!("../neuron/proto/taonet.v1.rs");

@@ -20,10 +20,8 @@ pub mod history;
 mod light;
 mod pages;
 mod parameters;
-#[doc(hidden)]
-pub mod recovery;
+mod recovery;
 mod signer;
-mod unary;
 
 pub use blocking::{BlockingClient, PastState};
 pub use light::{LightClient, VerifiedValue};

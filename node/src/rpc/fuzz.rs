@@ -93,6 +93,8 @@ fn every_method_that_older_clients_call_still_exists() {
         ),
         ("Development", "GetControl SetProduction Mine MakeCheckpoint ListCheckpoints Revert"),
         ("Links", "GetLinks SetLinks"),
+        ("History", "GetBounds ListEpochs ReadEpochs"),
+        ("Recovery", "Resume"),
     ];
     for (service, names) in published {
         for path in names.split(' ').map(|name| format!("/taonet.v1.{service}/{name}")) {

@@ -26,7 +26,7 @@ mod development;
 mod epochs;
 mod history;
 mod network_check;
-pub(crate) mod recovery;
+mod recovery;
 mod server;
 mod state;
 mod visitors;
@@ -48,7 +48,6 @@ pub(crate) use context::without_driver;
 
 use crate::{
     api_error::{ApiError, ErrorName},
-    client::recovery::RESUME_PATH,
     config::ApiCredentials,
     driver,
     operations::neuron_links::Port,
@@ -143,19 +142,20 @@ pub(crate) fn is_local(listener: &TcpListener) -> bool {
 async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Router {
     use proto::{
         calls_server::CallsServer, chain_server::ChainServer, development_server::DevelopmentServer,
-        links_server::LinksServer, neuron_links_server::NeuronLinksServer,
+        history_server::HistoryServer, links_server::LinksServer, neuron_links_server::NeuronLinksServer,
+        recovery_server::RecoveryServer,
     };
 
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
-    let resume = recovery::route(Arc::clone(&service.context), MAX_REQUEST_BYTES);
-    let epochs = epochs::routes(&service);
     let chain = ChainServer::new(service.clone())
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(MAX_ANSWER_BYTES);
     let mut grpc = tonic::service::Routes::new(chain)
         .add_service(CallsServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(DevelopmentServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
+        .add_service(HistoryServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
+        .add_service(RecoveryServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(NeuronLinksServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(LinksServer::new(service).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(health);
@@ -169,8 +169,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         Err(error) => tracing::warn!("gRPC reflection is not available: {error}"),
     }
 
-    let grpc = grpc.into_axum_router().route(RESUME_PATH, resume).merge(epochs);
-    grpc.layer(map_response(with_detail)).merge(monitoring).route("/", root)
+    grpc.into_axum_router().layer(map_response(with_detail)).merge(monitoring).route("/", root)
 }
 
 /// Converts tonic's own errors to the error format of this API. tonic rejects two kinds of messages before the service

@@ -1,28 +1,11 @@
 //! Tells a node to resume its chain after a lost quorum.
 
 use super::Client;
-use crate::ApiError;
+use crate::{
+    ApiError,
+    proto::{ResumeRequest, recovery_client::RecoveryClient},
+};
 use taonet_chain::Hash;
-
-pub const RESUME_PATH: &str = "/taonet.v1.Recovery/Resume";
-
-/// Without a branch, the node only checks the request.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ResumeRequest {
-    #[prost(string, tag = "1")]
-    pub hash: String,
-    #[prost(uint64, tag = "2")]
-    pub height: u64,
-    #[prost(uint32, optional, tag = "3")]
-    pub branch: Option<u32>,
-}
-
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub struct ResumeReply {
-    /// The latest branch that the node was on, or has signed on.
-    #[prost(uint32, tag = "1")]
-    pub latest_branch: u32,
-}
 
 impl Client {
     /// Checks that the node could resume after this block. Returns the latest branch that the node knows.
@@ -40,7 +23,7 @@ impl Client {
     /// Without a branch, the node only checks the request.
     async fn send_resume(&self, height: u64, hash: Hash, branch: Option<u32>) -> Result<u32, ApiError> {
         let request = ResumeRequest { hash: hash.to_string(), height, branch };
-        let reply: ResumeReply = self.unary(RESUME_PATH, request).await?;
-        Ok(reply.latest_branch)
+        let reply = RecoveryClient::new(self.connection()).resume(self.request(request)).await?;
+        Ok(reply.into_inner().latest_branch)
     }
 }
