@@ -211,7 +211,7 @@ pub(crate) fn check(
     }
 
     // This comes before the fee, so that nobody fetches TAO for a call that would be refused anyway.
-    if settings.dev && calls::is_reserved_for_governance(state, &body.signer, &body.call) {
+    if calls::is_reserved_for_governance(state, &body.signer, &body.call) {
         return Err(InvalidTransaction::DevelopmentRestricted);
     }
 

@@ -88,6 +88,8 @@ pub use extensions::{
 };
 pub use genesis::{DevOptions, Genesis, MainnetOptions, Timing};
 pub use ledger::invariants::violations;
+#[doc(hidden)]
+pub use ledger::network_kind::NetworkKind;
 pub use light::{AuthoritySetChange, CertifiedHeader, LightChain};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, SigningKey, Transaction};
 pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind};

@@ -94,6 +94,8 @@ pub use client::{Client, Signer};
 pub use config::{Config, NodeFile};
 pub use error::Error;
 pub use node::{Handle, run, spawn};
+#[doc(hidden)]
+pub use operations::permissions::Permission;
 pub use operations::telemetry::Progress;
 
 #[doc(hidden)]

@@ -20,6 +20,7 @@ use super::{
     weights::{self, Submission},
 };
 use crate::{
+    NetworkKind,
     call::{BatchMode, Inner},
     extensions::{
         baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
@@ -100,7 +101,7 @@ pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<()
 /// (`Inner`), and in the request of an extrinsic or a contract only root can make one (`Accepts`).
 pub(crate) fn is_reserved_for_governance(state: &dyn StateRead, signer: &AccountId, call: &Call) -> bool {
     call.is_development()
-        && added_params::is_dev_restricted(state)
+        && NetworkKind::of(state) == NetworkKind::Restricted
         && ensure_sudo(state, Origin::key(signer)).is_err()
 }
 

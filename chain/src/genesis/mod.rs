@@ -34,7 +34,7 @@ pub mod runtime;
 pub mod spellings;
 
 use crate::{
-    Error,
+    Error, NetworkKind,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
     encoding::expect_serialized,
@@ -45,7 +45,10 @@ use crate::{
 use borsh::BorshSerialize;
 use serde::{Deserialize, Serialize};
 use std::{io, ops::Range};
-use taonet_subnets::amount::{Alpha, Tao};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    values,
+};
 
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
@@ -359,9 +362,23 @@ impl Genesis {
         self.dev
     }
 
+    /// The kind of network that this genesis starts. Governance can open or restrict it later.
+    #[doc(hidden)]
+    pub fn kind(&self) -> NetworkKind {
+        NetworkKind::at_genesis(self.dev, &self.params)
+    }
+
     /// The slot time and the timeouts of consensus.
     pub fn timing(&self) -> Timing {
         self.timing
+    }
+}
+
+impl NetworkKind {
+    /// The kind of a network whose genesis has this flag `dev` and these parameters.
+    pub fn at_genesis(dev: bool, params: &ParamTexts) -> NetworkKind {
+        let restrict_dev = params.get("restrict_dev").and_then(|text| values::boolean(&text.0).ok());
+        NetworkKind::new(dev, restrict_dev == Some(true))
     }
 }
 

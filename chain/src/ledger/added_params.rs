@@ -69,16 +69,10 @@ pub fn runtime(state: &dyn StateRead) -> &'static Runtime {
     number.map_or(Runtime::FIRST, Runtime::up_to)
 }
 
-/// Whether `restrict_dev` is set.
-#[doc(hidden)]
-pub fn is_dev_restricted(state: &dyn StateRead) -> bool {
-    ADDED_NETWORK_PARAMS.get(state, &ParamId::restrict_dev).is_some()
-}
-
-/// Whether this is a development network without `restrict_dev`, on which everybody is trusted.
+/// Whether the network is open.
 #[doc(hidden)]
 pub fn is_dev_open(state: &dyn StateRead) -> bool {
-    params::settings(state).dev && !is_dev_restricted(state)
+    crate::NetworkKind::of(state).is_open()
 }
 
 /// Whether the network follows a rule of its runtime.

@@ -27,6 +27,7 @@ pub mod identities;
 pub mod invariants;
 pub mod issuance;
 pub mod locks;
+pub(crate) mod network_kind;
 pub mod neurons;
 pub mod params;
 pub mod pools;

@@ -19,8 +19,9 @@
 //! 4. The settings are stored and survive a crash. These rules apply only if the genesis marks the network as a
 //!    development network. Other networks use the system time. A node that was away gets the settings from its peers
 //!    (`settings.rs`).
-//! 5. With `restrict_dev`, blocks come at intervals and nobody mines. The chain may have been moved ahead before, so a
-//!    node still follows a decided block that it would have refused as too early. It does not store that offset.
+//! 5. On a restricted network, blocks come at intervals and nobody mines. The chain may have been moved ahead before,
+//!    so the offset follows a decided block that is more than `max_drift_ms` from the clock. It follows in both
+//!    directions, because it may only have made up for a slow system clock. It is not stored.
 //!
 //! `Replica::start_if_ready` asks `may_start` in every step. `self.now` is the node's clock, with the offset, and
 //! `wall` is always the system time. `Control::clock` and `Control::wall` convert between the two.
@@ -34,14 +35,7 @@ use crate::{
     tendermint::{Input, Step},
     timing::{self, Control, Production, Time},
 };
-use taonet_chain::{
-    AccountId, Vote,
-    keys::DevKey,
-    ledger::{
-        added_params::{is_dev_open, is_dev_restricted},
-        params::settings,
-    },
-};
+use taonet_chain::{AccountId, NetworkKind, Vote, keys::DevKey};
 
 impl<S: Store> Replica<S> {
     /// The developer's settings.
@@ -52,6 +46,10 @@ impl<S: Store> Replica<S> {
     /// The heights that the peers last reported.
     pub fn peer_heights(&self) -> impl Iterator<Item = (NodeId, u64)> {
         self.peers.heights()
+    }
+
+    pub(super) fn network_kind(&self) -> NetworkKind {
+        NetworkKind::of(&self.chain.store)
     }
 
     pub(super) fn advance_clock(&mut self, wall: Time) {
@@ -98,16 +96,27 @@ impl<S: Store> Replica<S> {
     /// Sets the clock forward and stores the new offset. Does nothing unless the controls are open.
     pub(super) fn forward_clock(&mut self, to: Time) {
         let ahead = to.saturating_sub(self.now);
-        if ahead > 0 && is_dev_open(&self.chain.store) {
+        if ahead > 0 && self.network_kind().is_open() {
             self.now = to;
             self.control.forward(ahead);
             self.chain.store.keep_control(&self.control);
         }
     }
 
+    /// Changes the offset without storing it. Only here can the clock go back.
+    pub(super) fn set_offset(&mut self, offset_ms: i64) {
+        let wall = self.control.wall(self.now);
+        self.control.offset_ms = offset_ms;
+        self.now = self.control.clock(wall);
+
+        // Times that were noted with the old clock may now be in the future.
+        self.peers.set_clock_back(self.now);
+        self.current.entered = self.current.entered.min(self.now);
+    }
+
     /// Applies rule 5 to the state after the head.
     pub(super) fn end_controls_if_restricted(&mut self) {
-        if !is_dev_restricted(&self.chain.store) || !settings(&self.chain.store).dev {
+        if self.network_kind() != NetworkKind::Restricted {
             return;
         }
 
@@ -118,9 +127,15 @@ impl<S: Store> Replica<S> {
         }
 
         let decided_at = self.chain.head.timestamp_ms;
-        if !timing::is_timely(&self.config.timing, decided_at, self.now) {
-            self.control.forward(decided_at - self.now);
-            self.now = decided_at;
+        if decided_at.abs_diff(self.now) <= self.config.timing.max_drift_ms {
+            return;
+        }
+
+        // An old block never sets the clock behind the system time. Only an earlier revert can have done that.
+        let mut control = Control { offset_ms: self.chain.store.control().offset_ms.min(0), ..self.control };
+        control.forward(decided_at.saturating_sub(control.clock(self.control.wall(self.now))));
+        if control != self.control {
+            self.set_offset(control.offset_ms);
         }
     }
 
@@ -166,7 +181,7 @@ impl<S: Store> Replica<S> {
 
     /// Checks whether blocks can be mined now.
     pub fn check_mining(&self, keys: &[DevKey]) -> Result<(), Error> {
-        if !is_dev_open(&self.chain.store) {
+        if !self.network_kind().is_open() {
             return Err(Error::NotDevelopment);
         }
 

@@ -24,7 +24,6 @@ use crate::{
     store::Store,
     timing::{Control, Production, Time},
 };
-use taonet_chain::ledger::added_params::is_dev_open;
 
 /// How often a node repeats its settings to its peers.
 const PERIOD_MS: Time = 1_000;
@@ -66,7 +65,7 @@ impl<S: Store> Replica<S> {
 
     /// Sets the mode on a command.
     pub(super) fn set_production(&mut self, production: Production) {
-        if is_dev_open(&self.chain.store) {
+        if self.network_kind().is_open() {
             // A command must count as newer than the last one, even if that came from a node with a faster clock.
             let changed = self.control.wall(self.now).max(self.following.changed.saturating_add(1));
             self.keep_production(production, changed);
@@ -88,7 +87,7 @@ impl<S: Store> Replica<S> {
 
     /// Whether this node has lost its store, and has not got the settings from a peer yet.
     fn lacks_settings(&self) -> bool {
-        !self.following.has_clock && !self.signing.may_sign() && is_dev_open(&self.chain.store)
+        !self.following.has_clock && !self.signing.may_sign() && self.network_kind().is_open()
     }
 
     pub(super) fn own_settings(&self) -> Option<Settings> {
@@ -116,7 +115,7 @@ impl<S: Store> Replica<S> {
 
     /// Adopts a peer's mode if it is newer, and its clock if it is ahead.
     pub(super) fn on_settings(&mut self, from: NodeId, theirs: Settings) -> Acceptance {
-        if !self.listens_to(&from) || !is_dev_open(&self.chain.store) {
+        if !self.listens_to(&from) || !self.network_kind().is_open() {
             return Acceptance::Ignore;
         }
 
@@ -144,17 +143,12 @@ impl<S: Store> Replica<S> {
         Acceptance::Accept
     }
 
-    /// Adopts a peer's offset after this node has lost its store. Only here can the clock go back.
+    /// Adopts a peer's offset after this node has lost its store.
     fn take_clock(&mut self, offset_ms: i64) {
-        let wall = self.control.wall(self.now);
-        self.control.offset_ms = offset_ms;
+        self.set_offset(offset_ms);
         self.chain.store.keep_control(&self.control);
-        self.now = self.control.clock(wall);
         self.follow_chain_clock();
 
-        // Times that were noted with the old clock may now be in the future.
-        self.peers.set_clock_back(self.now);
-        self.current.entered = self.current.entered.min(self.now);
         self.current.is_due = false;
         self.following.has_clock = true;
     }

@@ -21,6 +21,7 @@ use crate::{Error, system::files};
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path};
 use taonet_chain::{Genesis, genesis::runtime::read_toml, text::places::line_at};
+use taonet_consensus::{Link, LinkStatus};
 use taonet_neuron::links::{LinkEntry, entries, link_faults};
 use taonet_p2p::{FaultControl, NodeFaults};
 
@@ -39,6 +40,15 @@ struct LinksFile {
 /// Reads the link faults from a node's directory. Without the file there are none.
 pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
     load_on(dir, genesis.is_dev())
+}
+
+/// Whether `new` differs from `present` only in that faults have ended.
+#[doc(hidden)]
+pub fn only_heals(new: &NodeFaults, present: &NodeFaults) -> bool {
+    new.links.iter().all(|(peer, link)| {
+        let before = present.link(peer);
+        [before, Link { status: LinkStatus::Open, ..before }, Link::default()].contains(link)
+    })
 }
 
 /// Like [`load`], for a caller that knows the kind of network without reading its genesis.

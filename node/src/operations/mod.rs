@@ -5,6 +5,7 @@
 //! | whether a network is healthy, logs and metrics | [`health`], [`telemetry`] |
 //! | what an account has sent, and what was refused | [`calls`], [`refusals`] |
 //! | simulated faults, between nodes and for single neurons | [`links`], [`neuron_links`] |
+//! | which controls each kind of network allows | [`permissions`] |
 //! | a network that other computers may join | [`team`], [`directory`], [`follower`] |
 
 pub(crate) mod calls;
@@ -16,6 +17,7 @@ pub mod health;
 pub mod links;
 #[doc(hidden)]
 pub mod neuron_links;
+pub(crate) mod permissions;
 pub mod refusals;
 #[doc(hidden)]
 pub mod team;

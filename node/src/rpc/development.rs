@@ -2,16 +2,14 @@
 //! and simulated network faults.
 //!
 //! Rules:
-//! 1. These services refuse every request unless the genesis marks the network as a development network.
-//!    With `restrict_dev`, they only answer questions and undo what was set before.
+//! 1. The kind of network decides which requests are allowed (`operations/permissions.rs`).
 //! 2. Before a client mines blocks or makes a checkpoint, it must pause all nodes. A node that is not paused refuses
 //!    the request. Reverting to a checkpoint needs no pause: the revert starts a new *branch* of the chain, on which
 //!    earlier votes are invalid.
 //!
 //! The handlers check a request and pass it on. The *driver*, the loop that runs consensus, changes the mode and mines
 //! (`driver/mining.rs`). A revert goes to `node/branches.rs`, which pauses all reads while the driver carries it out.
-//! Each request affects only this node. A new method must call `check_development` or `check_links`, directly or
-//! through `status`, and `check_unrestricted` if it changes anything. Guests of a shared network can call only the
+//! Each request affects only this node. A new method must call `require`. Guests of a shared network can call only the
 //! methods that `visitors.rs` lists.
 
 use super::{
@@ -22,18 +20,20 @@ use super::{
 use crate::{
     api_error::{ApiError, ErrorName, quoted},
     driver::{ControlStatus, Request},
-    operations::links::{from_proto, to_proto},
+    operations::{
+        links::{self, from_proto, to_proto},
+        permissions::Permission,
+    },
     proto::{
         self, development_server::Development, links_server::Links, mine_request::Until,
         neuron_links_server::NeuronLinks,
     },
     store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
+    system::connections::CLIENT,
 };
-use taonet_chain::{
-    Code,
-    ledger::{added_params::is_dev_restricted, subnets},
-};
+use taonet_chain::{Code, NetworkKind, ledger::subnets};
 use taonet_consensus::{Error, Production};
+use taonet_neuron::system::network_id::NetworkId;
 use tokio::{
     sync::{mpsc, oneshot},
     task::spawn_blocking,
@@ -64,14 +64,13 @@ grpc_service! {
         };
 
         if production != Production::Interval {
-            service.check_unrestricted().await?;
+            service.require(Permission::ControlTime).await?;
         }
         Ok(control(&service.status(Some(production)).await?))
     }
 
     async fn mine(service, request: MineRequest) -> Answers<proto::Mined> {
-        service.check_development()?;
-        service.check_unrestricted().await?;
+        service.require(Permission::ControlTime).await?;
         let permit = service.reader.open_stream()?;
         let until = service.check_goal(request.until).await?;
         let validators = request.validators.iter().map(|hotkey| convert::account(hotkey));
@@ -92,7 +91,7 @@ grpc_service! {
 
     async fn make_checkpoint(service, request: MakeCheckpointRequest) -> proto::Checkpoint {
         let proto::MakeCheckpointRequest { name, replace } = request;
-        service.check_unrestricted().await?;
+        service.require(Permission::ControlTime).await?;
         let status = service.paused_status().await?;
 
         // A checkpoint that is being replaced counts neither for the name nor for the limit.
@@ -109,7 +108,7 @@ grpc_service! {
     }
 
     async fn list_checkpoints(service, _: ListCheckpointsRequest) -> proto::Checkpoints {
-        service.check_development()?;
+        service.require(Permission::RestoreTime).await?;
         let checkpoints = service.context.checkpoints.list().iter().map(checkpoint).collect();
         Ok(proto::Checkpoints { checkpoints })
     }
@@ -121,48 +120,29 @@ grpc_service! {
 }
 
 impl Service {
-    fn check_development(&self) -> Result<(), ApiError> {
-        if self.context.genesis.is_dev() {
-            return Ok(());
-        }
+    /// Fails unless the network allows this now.
+    async fn require(&self, permission: Permission) -> Result<(), ApiError> {
+        let genesis = &self.context.genesis;
 
-        let network = self.context.genesis.id();
-        let sentence = format!("time cannot be controlled on {network}: it is not a development network");
-        Err(ApiError::named(
-            Code::PolicyViolation,
-            ErrorName::Call(taonet_chain::CallError::NotADevelopmentNetwork),
-            sentence,
-            Error::NotDevelopment.remedy(),
-        ))
+        // A read of the state may have to wait, so it is left out if `restrict_dev` makes no difference.
+        let kind = if permission.is_granted(NetworkKind::Restricted) {
+            genesis.kind()
+        } else {
+            self.reader.read(|view| Ok(NetworkKind::of(view))).await?
+        };
+        permission.check(kind, genesis.id())
     }
 
-    /// A request is not signed, so a node cannot tell governance from anybody else.
-    async fn check_unrestricted(&self) -> Result<(), ApiError> {
-        if !self.reader.read(|view| Ok(is_dev_restricted(view))).await? {
-            return Ok(());
-        }
-
-        let network = self.context.genesis.id();
-        let sentence =
-            format!("time, reverts and faults cannot be controlled on {network}: restrict_dev is set");
-        let remedy = "Use another network for this. Governance can also open this one to everybody, with \
-                      `taonet dev set-param restrict_dev false`.";
-        Err(ApiError::named(Code::NotAuthorized, ErrorName::DevelopmentRestricted, sentence, remedy))
-    }
-
-    fn check_links(&self) -> Result<(), ApiError> {
-        if self.context.genesis.is_dev() {
-            return Ok(());
-        }
-
-        let sentence = "link faults exist only on development networks";
-        let remedy = "Start a network with: taonet up --preset dev";
-        Err(ApiError::named(Code::NotAuthorized, ErrorName::NotDev, sentence, remedy))
+    /// Whether this is a node of `taonet up`, and the request comes from its computer. An exported network has no
+    /// owner, and anybody may have left a checkpoint on it while it was open.
+    fn is_asked_by_owner(&self) -> bool {
+        let is_local = CLIENT.try_with(Option::is_none).unwrap_or(false);
+        is_local && NetworkId::among_peers(&self.context.team.dir).is_some()
     }
 
     /// The state of block production, after applying `change` if it is given.
     async fn status(&self, change: Option<Production>) -> Result<ControlStatus, ApiError> {
-        self.check_development()?;
+        self.require(Permission::RestoreTime).await?;
         self.context.ask(|reply| Request::Control { change, reply }).await
     }
 
@@ -196,8 +176,10 @@ impl Service {
     }
 
     async fn revert_to(&self, request: proto::RevertRequest) -> Result<(), ApiError> {
-        self.check_development()?;
-        self.check_unrestricted().await?;
+        let permission =
+            if self.is_asked_by_owner() { Permission::RevertAsOwner } else { Permission::ControlTime };
+        self.require(permission).await?;
+
         let proto::RevertRequest { name, branch, offset_ms, dry_run } = request;
 
         let checkpoints = self.context.checkpoints.clone();
@@ -306,32 +288,34 @@ grpc_service! {
     impl Links for Service;
 
     async fn get_links(service, _: GetLinksRequest) -> proto::LinkConditions {
-        service.check_links()?;
+        service.require(Permission::RemoveFaults).await?;
         Ok(to_proto(&service.context.links.get()))
     }
 
     async fn set_links(service, request: LinkConditions) -> proto::LinkConditions {
-        service.check_links()?;
-        if !request.links.is_empty() {
-            service.check_unrestricted().await?;
+        service.require(Permission::RemoveFaults).await?;
+        let faults = from_proto(&request)?;
+        if !links::only_heals(&faults, &service.context.links.get()) {
+            service.require(Permission::InjectFaults).await?;
         }
 
         let links = &service.context.links;
         let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
-        links.set(from_proto(&request)?).map_err(invalid)?;
+        links.set(faults).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());
         Ok(to_proto(&links.get()))
     }
 }
 
-/// Whether a request sets no fault and opens no port.
+/// Whether a request adds no fault and opens no port.
 fn only_heals(request: &proto::NeuronLinkList, present: &proto::NeuronLinkList) -> bool {
     let ports = |link: &proto::NeuronLink| (link.api_port, link.sdk_port);
 
     request.links.iter().all(|link| {
-        link.faults.iter().all(|faults| *faults == proto::NeuronFaults::default())
-            && link.fail_next() == 0
-            && present.links.iter().any(|open| ports(open) == ports(link))
+        let Some(open) = present.links.iter().find(|open| ports(open) == ports(link)) else { return false };
+        let is_healed = link.faults.iter().all(|faults| *faults == proto::NeuronFaults::default());
+
+        (is_healed || link.faults == open.faults) && link.fail_next() == 0
     })
 }
 
@@ -339,14 +323,14 @@ grpc_service! {
     impl NeuronLinks for Service;
 
     async fn get_neuron_links(service, _: GetNeuronLinksRequest) -> proto::NeuronLinkList {
-        service.check_links()?;
+        service.require(Permission::RemoveFaults).await?;
         Ok(service.context.neuron_links.get())
     }
 
     async fn set_neuron_links(service, request: NeuronLinkList) -> proto::NeuronLinkList {
-        service.check_links()?;
+        service.require(Permission::RemoveFaults).await?;
         if !only_heals(&request, &service.context.neuron_links.get()) {
-            service.check_unrestricted().await?;
+            service.require(Permission::InjectFaults).await?;
         }
 
         service.context.neuron_links.set(request)?;

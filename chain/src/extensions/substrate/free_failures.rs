@@ -18,6 +18,7 @@
 //! 5. Under runtime 495, the pool refuses a transaction that must fail after one that waits already ([`Tag`]).
 
 use crate::{
+    NetworkKind,
     calls::{keys, prelude::*},
     extensions::{for_contracts, proxies, restrictions::is_free, weight_prechecks},
     ledger::{params::Limits, swaps},
@@ -106,7 +107,7 @@ pub(crate) fn may_fail(state: &dyn StateRead, now: u64, transaction: &Transactio
         && !ALWAYS_REFUSED.contains(&error)
         // If subtensor's pool makes all checks of a call, then a failing one never reaches a block there.
         && !is_checked_whole(state, &body.call)
-        && (added_params::is_dev_open(state) || !neurons::registrations(state, &body.signer).is_empty())
+        && (NetworkKind::of(state).is_open() || !neurons::registrations(state, &body.signer).is_empty())
         // A transaction that exceeds the limits by itself could never enter a block.
         && FreeFailures::default().has_room(&settings.limits, transaction)
         && check_call(state, now, &body.signer, &body.call).is_ok()

@@ -57,3 +57,34 @@ fn the_clock_follows_a_chain_that_is_ahead_but_not_a_hasty_proposer() {
     }
     assert_eq!(node.replica.store().control(), Control::default());
 }
+
+#[test]
+fn the_clock_agrees_with_the_chain_again_after_a_slow_system_clock_is_corrected() {
+    for (chain_ahead, error) in [(0, 300_000), (0, 11_000), (DAY_MS, 300_000)] {
+        let mut node = closed();
+        let mut chain_time = NOW + error + chain_ahead;
+        let block = node.block(1, chain_time);
+        decide(&mut node, block);
+
+        let slot_ms = node.genesis.timing().slot_ms;
+        chain_time += slot_ms;
+        node.now = NOW + error + slot_ms;
+        node.step(Incoming::Wake(Timer::Heartbeat));
+        let block = node.block(1, chain_time);
+        decide(&mut node, block);
+
+        assert_eq!(node.replica.now, chain_time);
+        assert_eq!(node.replica.control().clock(node.now), chain_time);
+    }
+}
+
+#[test]
+fn an_old_block_does_not_set_the_clock_behind_the_system_time() {
+    let mut node = closed();
+    node.now = NOW + DAY_MS;
+    node.step(Incoming::Wake(Timer::Heartbeat));
+
+    let block = node.block(1, NOW + node.genesis.timing().slot_ms);
+    decide(&mut node, block);
+    assert_eq!(node.replica.control(), Control::default());
+}

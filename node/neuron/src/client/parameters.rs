@@ -2,10 +2,13 @@
 
 use super::Client;
 use crate::{api_error::ApiError, proto::Parameters};
-use taonet_chain::params::{
-    Param, ParamId, Unit,
-    rules::{Payout, Registration},
-    runtimes::Runtime,
+use taonet_chain::{
+    NetworkKind,
+    params::{
+        Param, ParamId, Unit,
+        rules::{Payout, Registration},
+        runtimes::Runtime,
+    },
 };
 
 const HINT: &str = "Check that the node has the same version as this program.";
@@ -88,15 +91,21 @@ impl Parameters {
 }
 
 impl Client {
-    /// Whether the network is a development network without `restrict_dev`.
+    /// Whether the network is open, restricted or public now.
     ///
     /// # Errors
     /// A request fails.
     #[doc(hidden)]
-    pub async fn is_dev_open(&self) -> Result<bool, ApiError> {
+    pub async fn network_kind(&self) -> Result<NetworkKind, ApiError> {
         let (status, parameters) = tokio::try_join!(self.status(), self.parameters(None))?;
+        let restrict_dev = parameters.optional::<bool>(ParamId::restrict_dev)?;
 
-        Ok(status.dev && parameters.optional::<bool>(ParamId::restrict_dev)? != Some(true))
+        Ok(NetworkKind::new(status.dev, restrict_dev == Some(true)))
+    }
+
+    #[doc(hidden)]
+    pub async fn is_dev_open(&self) -> Result<bool, ApiError> {
+        Ok(self.network_kind().await?.is_open())
     }
 
     /// One parameter of a subnet, or of the network.
