@@ -221,6 +221,12 @@ function buttons() {
   };
 }
 
+/** How the command of a form begins, for the forms that a restricted network may refuse. */
+const CONTROLS = {
+  pause: 'dev blocks', mine: 'dev mine', warp: 'dev warp', partition: 'net partition', set: 'dev set-param',
+  checkpoint: 'dev checkpoint',
+};
+
 function showControls() {
   $('#controls').hidden = $('#trade').hidden = !state.network.dev;
   if (!state.network.dev) return;
@@ -233,6 +239,11 @@ function showControls() {
     setText(button, label);
     button.disabled = !command;
     setCommand(code, command);
+  }
+
+  for (const [id, start] of Object.entries(CONTROLS)) {
+    const part = id === 'set' ? $('#set').closest('details') : $(`#${id}`);
+    part.hidden = !state.network.controls.some(pattern => pattern.startsWith(start));
   }
 }
 

@@ -329,7 +329,7 @@ function svg(tag, attributes, ...children) {
 
 /** The nodes on an ellipse, above their links. A node without an open link is dark, like a stopped one. */
 function showNodes() {
-  const { nodes, links, dev } = state.network;
+  const { nodes, links, dev, controls = [] } = state.network;
   $('#network').hidden = !nodes.length;
   setAttributes($('#nodes'), { viewBox: nodes.length === 1 ? '0 58 300 64' : '0 0 300 180' });
   const place = name => {
@@ -356,11 +356,14 @@ function showNodes() {
     };
   };
   const parts = [...links.map(ofLink), ...nodes.map(ofNode)];
-  let hint = dev ? 'Select a link to cut it, or a node to kill it.' : '';
-  if (dev) parts.forEach(part => part.click = () => act(part.command));
-  setButtons($('#nodes'), parts, part => part.create(), (group, { status, label, note, command }) => {
-    if (dev) label += `. Runs: taonet ${command}`;
-    setAttributes(group, { class: status, role: dev ? 'button' : 'img', 'aria-label': label });
+  const canCut = controls.includes('net link _ _ --cut');
+  const offered = parts.filter(({ command }) => dev && (canCut || !command.endsWith('--cut')));
+  offered.forEach(part => part.click = () => act(part.command));
+
+  let hint = dev ? `Select ${canCut ? 'a link to cut it, or ' : ''}a node to kill it.` : '';
+  setButtons($('#nodes'), parts, part => part.create(), (group, { status, label, note, command, click }) => {
+    if (click) label += `. Runs: taonet ${command}`;
+    setAttributes(group, { class: status, role: click ? 'button' : 'img', 'aria-label': label });
     if (note) setText(group.lastChild, note);
     if (group.matches(':hover, :focus-visible')) hint = label;
   });

@@ -58,6 +58,7 @@ mod key;
 pub mod members;
 pub mod neurons;
 pub mod node;
+mod permissions;
 pub mod plan;
 mod ports;
 pub mod process;
@@ -351,10 +352,6 @@ impl Running {
         let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
         screen.done("nodes", format!("{} started", names.join(" ")));
 
-        // With `restrict_dev`, the nodes have not waited, and take no such commands.
-        let waits_at_genesis =
-            waits_at_genesis && self.nodes[0].client.is_dev_open().await.map_err(node::request_failure)?;
-
         if options.held || waits_at_genesis && self.connects_first() {
             screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
         }
@@ -448,6 +445,7 @@ impl Running {
     /// # Errors
     /// Fails if a running node does not apply the settings.
     pub async fn set_links(&self, faults: &Faults) -> Result<(), ApiError> {
+        faults.check_allowed(&self.record).await?;
         faults.write(&self.record).map_err(|error| system_failure("links.toml", &error))?;
         faults.send(&self.record).await.map(drop)
     }

@@ -363,6 +363,20 @@ describe('the page', () => {
     await shows('#pause', 'Resume');
   });
 
+  it('offers only the controls that a restricted network accepts', async () => {
+    taonet('dev checkpoint open');
+    taonet('dev set-param restrict_dev true');
+    await page.locator('#mine').waitFor({ state: 'hidden' });
+    assert.deepEqual(await page.locator('#controls form > button:visible').allTextContents(),
+      ['Heal links', 'Set', 'Revert']);
+    await shows('#nodes [role=img][aria-label$="n0 to n1: open"]');
+
+    await page.selectOption('#saved', 'open');
+    await press('Revert');
+    await press('Pause');
+    await shows('#pause', 'Resume');
+  });
+
   it('shows what a contract did', async () => {
     const wallet = new ethers.Wallet(ethereum.accounts[0].key);
     const send = async fields => {

@@ -17,6 +17,7 @@
 //! must present. It passes each request of the API to `answer`, which blocks and so runs outside the async tasks.
 
 mod commands;
+mod controls;
 mod explorer;
 mod frame;
 mod question;

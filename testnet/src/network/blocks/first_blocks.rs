@@ -39,7 +39,7 @@ impl Running {
         }
 
         let genesis = self.record.genesis_summary();
-        Ok(genesis.map_err(|error| system_failure("cannot read the genesis", &error))?.is_dev)
+        Ok(genesis.map_err(|error| system_failure("cannot read the genesis", &error))?.kind().is_open())
     }
 
     /// Sets `held` in the settings of all nodes, for their next start.
@@ -64,7 +64,7 @@ impl Running {
     pub(crate) async fn skips_slots(&self, options: &Options) -> Result<bool, ApiError> {
         // The tests of the SDK wait for block 1 of a localnet.
         let is_fast = self.record.slot_ms <= FAST_SLOT_MS && !options.is_localnet() && !options.held;
-        Ok(is_fast && self.nodes[0].client.is_dev_open().await.map_err(request_failure)?)
+        Ok(is_fast && self.nodes[0].client.network_kind().await.map_err(request_failure)?.is_open())
     }
 
     /// Starts all neurons. If they are built in, mines a block as soon as all miners have sent their addresses.

@@ -66,12 +66,15 @@ impl TimeControl {
             return Ok(());
         }
 
-        self.spread_mined_blocks(mode).await.map_err(|error| {
+        // A restricted network cannot be held, and has resumed its blocks already.
+        if let Err(error) = self.spread_mined_blocks(mode).await
+            && !error.is(ErrorName::DevelopmentRestricted)
+        {
             let sentence =
                 format!("blocks stay manual until the nodes have the mined ones: {}", error.sentence);
             let remedy = format!("{} Then run `taonet dev blocks {}`.", error.remedy, mode_name(mode));
-            ApiError::named(Code::PolicyViolation, ErrorName::StillHeld, sentence, &remedy)
-        })?;
+            return Err(ApiError::named(Code::PolicyViolation, ErrorName::StillHeld, sentence, &remedy));
+        }
 
         NetworkDir::at(self.dir()).mined().clear().map_err(unwritable)
     }

@@ -231,7 +231,14 @@ impl TimeControl {
         Held::remove(self.dir())?;
         let _holding = self.will_release(production)?;
 
-        let all = self.produce(production, 0).await?;
+        let all = match self.produce(production, 0).await {
+            // A refusal has changed nothing, so no later command has to finish the change.
+            Err(error) if error.is(ErrorName::DevelopmentRestricted) => {
+                return Held::remove(self.dir()).and(Err(error));
+            }
+            answers => answers?,
+        };
+
         let started = all.iter().map(|control| control.started).max().unwrap_or(0);
         if production == Production::Manual && all.iter().all(|control| control.height < started) {
             // A height that only some nodes have started could neither be decided nor be mined.
@@ -326,7 +333,7 @@ impl TimeControl {
     }
 
     /// Ends a hold: restores a production mode on all nodes that can be reached. If another command holds the network,
-    /// that command does it at its end.
+    /// that command does it at its end. A restricted network has no mode to restore, because it ends a hold itself.
     pub async fn release(&self, before: Production) -> Result<(), ApiError> {
         if Held::by_another(self.dir()) {
             return Ok(());
@@ -335,18 +342,18 @@ impl TimeControl {
         let _turn = self.turn("changing how blocks are made").await?;
         self.prepare_mode(before).await?;
 
-        // Try every node, and collect the names of those that fail.
-        let name_if_failed = |node: Node| async move {
+        // Try every node, and collect the reasons of those that fail.
+        let failure_of = |node: Node| async move {
             let answer = in_time(&node.record.name, node.client.produce(before, 0)).await;
-            Ok(answer.is_err().then_some(node.record.name))
+            let error = answer.err().filter(|error| !error.is(ErrorName::DevelopmentRestricted));
+            Ok(error.map(|error| (node.record.name, error)))
         };
-        let still_held = Vec::from_iter(self.ask_all(name_if_failed).await?.into_iter().flatten());
+        let failures = self.ask_all(failure_of).await?;
+        let (still_held, errors): (Vec<_>, Vec<_>) = failures.into_iter().flatten().unzip();
 
-        if still_held.is_empty() {
-            return Held::remove(self.dir());
-        }
-
-        let sentence = format!("cannot restore the block production mode of {}", still_held.join(", "));
+        let Some(reason) = errors.first() else { return Held::remove(self.dir()) };
+        let sentence =
+            format!("cannot restore the block production mode of {}: {reason}", still_held.join(", "));
         let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
         Err(ApiError::named(Code::Internal, ErrorName::StillHeld, sentence, &remedy))
     }

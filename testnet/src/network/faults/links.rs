@@ -22,7 +22,7 @@ use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io};
 use taonet_chain::AccountId;
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{ApiError, ErrorName, links};
+use taonet_node::{ApiError, ErrorName, Permission, links};
 use taonet_p2p::{NodeFaults, check_link};
 
 /// The faults of all links. Nodes are identified by their index.
@@ -60,7 +60,7 @@ impl Faults {
     /// # Errors
     /// Fails if a file cannot be read.
     pub fn read(record: &NetworkRecord) -> io::Result<Faults> {
-        let is_dev = record.genesis_summary()?.is_dev;
+        let is_dev = record.genesis_summary()?.kind().is_development();
         let accounts = accounts(record)?;
 
         let mut faults = Faults::default();
@@ -72,6 +72,20 @@ impl Faults {
             }
         }
         Ok(faults)
+    }
+
+    /// Fails if the nodes would refuse these settings. Call it before [`Faults::write`], because a node applies the
+    /// stored settings at its next start.
+    pub(crate) async fn check_allowed(&self, record: &NetworkRecord) -> Result<(), ApiError> {
+        let accounts = accounts(record).map_err(|error| system_failure("network.json", &error))?;
+        // New settings may replace a damaged file.
+        let present = Faults::read(record).unwrap_or_default();
+
+        let only_heals = |node| links::only_heals(&self.of(node, &accounts), &present.of(node, &accounts));
+        if (0..record.nodes.len()).all(only_heals) {
+            return Ok(());
+        }
+        record.require(Permission::InjectFaults).await
     }
 
     /// Writes the settings into the nodes' folders.

@@ -26,7 +26,7 @@ use ports::OwnLink;
 use taonet_chain::Code;
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    ApiError, Client, ErrorName, neuron_links,
+    ApiError, Client, ErrorName, Permission, neuron_links,
     proto::{self, NeuronFaults},
 };
 use traffic::Reports;
@@ -137,6 +137,10 @@ pub(crate) async fn change(
 
     change.apply(&mut own.faults, client.status().await.map_err(request_failure)?.height);
     neuron_links::check(&own.faults)?;
+    if own.faults != NeuronFaults::default() || change.fail_next.is_some() {
+        record.require(Permission::InjectFaults).await?;
+    }
+
     own.may_fail |= change.fail_next.is_some();
     own.write(neuron)?;
 
@@ -175,6 +179,10 @@ async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiErro
     match ports::are_possible(record).await {
         Err(error) => error,
         Ok(false) => {
+            if let Err(refusal) = record.require(Permission::InjectFaults).await {
+                return cannot_apply(neuron, &refusal.sentence, &refusal.remedy);
+            }
+
             let why = "only a development network whose nodes listen on 127.0.0.1 without TLS tells its neurons apart";
             cannot_apply(neuron, why, "Start a new network with `taonet up`.")
         }

@@ -5,7 +5,7 @@ use super::{layout::NetworkDir, record::NetworkRecord};
 use serde::{Deserialize, Serialize};
 use std::{fs, io, time::SystemTime};
 use taonet_chain::{
-    Genesis,
+    Genesis, NetworkKind,
     genesis::{DEV_NETUID, ParamTexts},
 };
 use taonet_node::{config::load_genesis, files};
@@ -13,7 +13,7 @@ use taonet_node::{config::load_genesis, files};
 #[derive(Serialize, Deserialize)]
 pub(crate) struct GenesisSummary {
     source: Stamp,
-    pub(crate) is_dev: bool,
+    is_dev: bool,
     pub(crate) forked_netuid: Option<u16>,
     /// Subnet 1 if the genesis has it, and otherwise its first subnet.
     pub(crate) first_netuid: Option<u16>,
@@ -51,6 +51,11 @@ impl GenesisSummary {
             let _ = files::replace(&folder.genesis_summary(), &text);
         }
         Ok(summary)
+    }
+
+    /// The kind that the network had at its start.
+    pub(crate) fn kind(&self) -> NetworkKind {
+        NetworkKind::at_genesis(self.is_dev, &self.params)
     }
 
     fn read(folder: &NetworkDir) -> io::Result<GenesisSummary> {

@@ -3,17 +3,17 @@
 //! Rules:
 //! 1. Each command runs as a new `taonet` process, without a shell. A button therefore has the same effect as typing
 //!    the command.
-//! 2. A command must match a pattern in [`READS`] or [`CHANGES`]. In a pattern, `_` matches any word that is neither an
-//!    option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
+//! 2. A command must match a pattern in [`READS`] or [`controls`]. In a pattern, `_` matches any word that is neither
+//!    an option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
 //!    another node, or a stored key.
-//! 3. The commands in [`CHANGES`] run only on a development network of this computer.
+//! 3. The controls run only on a development network of this computer. If it is restricted, a node may refuse them.
 //! 4. A command may begin with [`AS_JSON`], for a caller that puts the result into its own words.
 //!
 //! `POST /api/command` and `top.rs` call `run`. The command lines are composed elsewhere: in the page's scripts, in
 //! `top.rs` and `frame.rs`, in the marks of `read.rs`, and in the explorer's "Why?" buttons. A line that is changed or
 //! added there needs a pattern here, with the same words in the same order.
 
-use super::read::Live;
+use super::{controls, read::Live};
 use crate::{
     cli::output::{block_on, system},
     network::{process_manager::taonet, record::NetworkRecord},
@@ -53,27 +53,6 @@ const READS: [&str; 17] = [
     "safe-mode show",
     "guard show _",
     "guard show //_",
-];
-
-/// The patterns of the allowed commands that change the network.
-const CHANGES: [&str; 17] = [
-    "dev blocks _",
-    "dev mine _",
-    "dev warp --epochs _ -u _",
-    "dev checkpoint _",
-    "dev revert _",
-    "dev set-param _ _ _",
-    "net partition _",
-    "net heal",
-    "net link _ _ --cut",
-    "net link _ _ --open",
-    "net kill _",
-    "net restart _",
-    "net resume _",
-    "stake add -k //_ -H _ -u _ --amount _",
-    "stake remove -k //_ -H _ -u _ --amount _",
-    "dev impersonate //_ -- add-stake -H _ -u _ --amount _",
-    "dev impersonate //_ -- remove-stake -H _ -u _ --amount _",
 ];
 
 /// A command that runs longer than this gets SIGINT. If the command is still running after twice this time, it is
@@ -171,7 +150,7 @@ fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
         ApiError::named(Code::PolicyViolation, ErrorName::NotAllowed, sentence, "Run it in a shell.")
     };
 
-    if is_in(&CHANGES) {
+    if is_in(&controls::all()) {
         if !is_dev {
             return Err(refusal(
                 "only a development network can be changed from here, and only on its own computer",
@@ -207,7 +186,7 @@ mod tests {
     #[test]
     fn only_the_listed_forms_run_and_changes_only_on_development_networks() {
         let chapter = include_str!("../../../../../docs/spec/page-api.md");
-        for form in READS.iter().chain(&CHANGES) {
+        for form in READS.iter().chain(&controls::all()) {
             let line = form.replace('_', "1");
             assert_eq!((check(&line, true), check(&line, false).is_ok()), (Ok(()), READS.contains(form)));
             assert!(chapter.contains(form), "page-api.md does not list `{form}`");

@@ -15,6 +15,7 @@
 mod local;
 mod remote;
 
+use super::controls;
 use crate::{
     cli::{
         chain::{
@@ -33,7 +34,10 @@ use std::{
     path::PathBuf,
     sync::{Mutex, PoisonError},
 };
-use taonet_chain::{AccountId, Code, Event, Genesis, Receipt, ledger::subnets, query::Price};
+use taonet_chain::{
+    AccountId, Code, Event, Genesis, Keypair, NetworkKind, Receipt, keys::DEV_ACCOUNTS, ledger::subnets,
+    query::Price,
+};
 use taonet_node::{
     ApiError, Client,
     cli::Global,
@@ -83,6 +87,8 @@ enum Place {
 pub(super) struct Network {
     pub(super) id: String,
     pub(super) dev: bool,
+    /// The patterns of the commands that can change the network now.
+    pub(super) controls: Vec<&'static str>,
     /// Whether the network runs on another computer.
     pub(super) remote: bool,
     pub(super) runtime: Option<u16>,
@@ -216,7 +222,7 @@ impl Live {
         Ok(Live {
             global: Global { network: Some(record.id.clone()), ..Global::default() },
             binary,
-            has_controls: record.genesis_summary().is_ok_and(|genesis| genesis.is_dev),
+            has_controls: record.genesis_summary().is_ok_and(|genesis| genesis.kind().is_development()),
             runtime: record.runtime().map(|runtime| runtime.number),
             forked: record.forked_netuid(),
             place: Place::Local(Box::new(Mutex::new(record))),
@@ -247,6 +253,11 @@ impl Live {
             production: mode_name(proto::Production::Interval),
             ..Network::default()
         };
+
+        // If no node answers, offer only what works on every development network, such as restarting a node.
+        if self.has_controls {
+            network.controls = controls::offered(NetworkKind::Restricted, false);
+        }
 
         let client = match self.record() {
             Some(record) => local::read_nodes(&record, &mut network),
@@ -449,6 +460,12 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
     };
 
     let governance = client.ask(Client::governance)?;
+    if network.dev {
+        let default_key = Keypair::from_uri(DEV_ACCOUNTS[0]);
+        let governs = default_key.is_ok_and(|key| key.account().to_string() == governance.account);
+        network.controls = controls::offered(client.ask(Client::network_kind)?, governs);
+    }
+
     network.holders_govern = governance.holders_govern;
     network.proposals = governance.proposals.into_iter().map(proposal).collect();
     network.height = all.height;

@@ -33,7 +33,7 @@ use crate::{
 use clap::{ArgMatches, parser::ValueSource};
 use std::collections::BTreeMap;
 use taonet_consensus::Production as Stored;
-use taonet_node::{cli::Global, files, proto::Production};
+use taonet_node::{Permission, cli::Global, files, proto::Production};
 use taonet_simulator::harness::spec::SDK_SLOT_MS;
 
 /// The options that have an effect only when a network is created.
@@ -326,7 +326,10 @@ impl Up {
 
         // Apply the block production mode of `--blocks`, if it differs.
         if let Some(wanted) = self.production() {
-            // Only a development network can have another mode than `Interval`.
+            if wanted != Production::Interval {
+                network.record.require(Permission::ControlTime).await?;
+            }
+
             let now = Productions::ask(&network.record).await;
             if now.common() != Some(wanted) && (wanted != Production::Interval || now.is_held()) {
                 let control = TimeControl::of(&network.record).await?;

@@ -139,7 +139,7 @@ pub(crate) async fn are_possible(record: &NetworkRecord) -> Result<bool, ApiErro
     }
 
     let client = first_running(record).await?;
-    if !client.is_dev_open().await.map_err(request_failure)? {
+    if !client.network_kind().await.map_err(request_failure)?.is_open() {
         return Ok(false);
     }
 
