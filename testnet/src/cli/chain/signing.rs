@@ -30,7 +30,7 @@ use crate::cli::{
 use clap::Args;
 use std::fs;
 use taonet_chain::{
-    AccountId, Call, CallError, Code,
+    AccountId, Call, CallError, Code, NetworkKind,
     call::stake_flow::{Kind, MoveKind},
     event::EventKind,
     ledger::subnets::{self, ROOT},
@@ -154,8 +154,9 @@ impl Session {
         plan: impl AsyncFnOnce(AccountId) -> Plan,
     ) -> Result<(), ApiError> {
         let status = self.client.status().await?;
+        let kind = self.client.network_kind().await?;
         let key = self.names.signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
-        if status.dev && !signing.dry_run {
+        if kind.is_development() && !signing.dry_run {
             self.names.remember();
         }
 
@@ -168,7 +169,9 @@ impl Session {
         // Checks before anything is sent. `require_trusted` must come after `plan`, because it judges the names that
         // have been resolved so far. A trade needs a limit, because others can move the price after the user saw it.
         self.names.require_trusted(&status)?;
-        let needs_limit = !status.dev && !signing.dry_run;
+        self.names.warn_of_public_keys(kind, &plan.call);
+
+        let needs_limit = kind == NetworkKind::Public && !signing.dry_run;
         if needs_limit && let Some(option) = missing_limit(&plan.call) {
             let sentence = "this trade has no limit, and others can move the price before it is executed";
             let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
@@ -181,7 +184,8 @@ impl Session {
         // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
         // less than a second. Such a registration has no price to show anyway.
         let (actor, inner_call) = proxy_calls::innermost(origin, &call);
-        let sent = if matches!(inner_call, Call::Register { .. }) && status.dev && !signing.dry_run {
+        let sent = if matches!(inner_call, Call::Register { .. }) && kind.is_development() && !signing.dry_run
+        {
             self.submit(&signer, plan, &signing, &status).await
         } else {
             let forecast = self.forecast(&signer, &call).await;
@@ -197,9 +201,7 @@ impl Session {
         let Err(error) = sent else { return Ok(()) };
         let mut error = self.with_advice(error, origin, call).await;
 
-        if error.known_name().is_some_and(ErrorName::is_lack_of_tao)
-            && self.client.is_dev_open().await == Ok(true)
-        {
+        if error.known_name().is_some_and(ErrorName::is_lack_of_tao) && kind.is_open() {
             let payer = self.names.show(if error.is(ErrorName::CannotPayFee) { &origin } else { &actor });
             error.remedy += &format!(" On this network, `taonet dev fund {payer} AMOUNT` creates TAO.");
         }

@@ -16,7 +16,7 @@
 //!    it reloads the names, at most once a second.
 //! 5. Untrusted names are those of subnets (an owner can choose any name), of development keys (their secrets are
 //!    public), and of accounts in a network's files. A command that uses such a name refuses to sign, except on a
-//!    development network.
+//!    development network. On a restricted one, it warns of development keys ([`public_keys`]).
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
 //!    points to, or else from a node of the shared network.
 //! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
@@ -32,6 +32,7 @@
 
 pub(crate) mod address_book;
 mod hex_accounts;
+mod public_keys;
 mod two_accounts;
 
 use super::{
@@ -46,6 +47,7 @@ use address_book::{Known, Name};
 use clap::{Arg, Command};
 use std::{
     any::TypeId,
+    collections::BTreeSet,
     ffi::OsString,
     path::Path,
     sync::{
@@ -81,6 +83,8 @@ struct Shared {
     /// The error for the first untrusted name that the command has used. It is raised only if the command signs on a
     /// network that is not a development network.
     untrusted: OnceLock<ApiError>,
+    /// The accounts of the development keys that the command has resolved.
+    public_keys: Mutex<BTreeSet<AccountId>>,
     /// Whether the command changes nothing.
     only_reads: AtomicBool,
     /// The account whose seed was last used as a key.
@@ -274,6 +278,10 @@ impl Names {
         self.check_case(text.trim());
         if let Some(seed) = config::hex_bytes(text.trim()) {
             self.check_seed(seed)?;
+        }
+
+        if names::is_development(text.trim()) {
+            self.0.public_keys.lock().unwrap_or_else(PoisonError::into_inner).insert(key.account());
         }
         Ok(key)
     }

@@ -48,7 +48,7 @@ impl From<Named<'_>> for Name {
 /// The names that a command has read or learned. If a name occurs several times, only its first entry counts.
 #[derive(Default)]
 pub(super) struct Known {
-    all: Vec<Name>,
+    pub(super) all: Vec<Name>,
     /// The URIs of the keys that the network uses.
     pub(super) in_use: Vec<String>,
     pub(super) read_at: Option<Instant>,
