@@ -259,6 +259,7 @@ fn read(record: &NetworkRecord) -> Result<Faults, CliError> {
 /// Stores the link settings and sends them to the running nodes. Returns a note that lists the nodes that are not
 /// running.
 async fn apply(record: &NetworkRecord, faults: &Faults, output: Output) -> Result<String, CliError> {
+    faults.check_allowed(record).await?;
     if let Some(warning) = will_stop(record, |now| now.with_faults(faults)).await {
         output.warn(warning);
     }
