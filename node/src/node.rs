@@ -336,7 +336,8 @@ fn open_store(config: &NodeConfig, syncs: Syncs, migration: Option<Migration>) -
         RocksStore::open_with(&config.database(), &config.genesis, history, syncs, free_mib, migration)?;
 
     // A held development network makes its first block only on a developer's command.
-    if config.settings.held && config.genesis.is_dev() && store.head().height == config.genesis.height {
+    if config.settings.held && config.genesis.kind().is_open() && store.head().height == config.genesis.height
+    {
         store.keep_control(&Control { production: Production::Manual { horizon: 0 }, ..store.control() });
     }
     Ok(store)

@@ -69,12 +69,6 @@ pub fn runtime(state: &dyn StateRead) -> &'static Runtime {
     number.map_or(Runtime::FIRST, Runtime::up_to)
 }
 
-/// Whether the network is open.
-#[doc(hidden)]
-pub fn is_dev_open(state: &dyn StateRead) -> bool {
-    crate::NetworkKind::of(state).is_open()
-}
-
 /// Whether the network follows a rule of its runtime.
 pub(crate) fn has_rule(state: &dyn StateRead, rule: RuntimeRule) -> bool {
     runtime(state).has_rule(rule, params::revision(state))

@@ -25,7 +25,6 @@
 use super::{Replica, signing::LogPosition};
 use crate::{message::NodeId, store::Store, timing::Time};
 use std::collections::BTreeMap;
-use taonet_chain::ledger::added_params::is_dev_open;
 
 /// How long a node waits before it draws conclusions from where its peers are. The nodes of a network do not start or
 /// revert at the same moment, and one that is merely the last must not give up its chain.
@@ -150,7 +149,7 @@ impl<S: Store> Replica<S> {
 
         // The node may have fetched its blocks from a peer that has missed the revert too. The quorum may then be
         // waiting for both, so one peer must be enough.
-        if is_dev_open(&self.chain.store) {
+        if self.network_kind().is_open() {
             return !settled.is_empty() || self.chain.is_new() && self.trusts(peer);
         }
         let elsewhere = self.peer_branches.peers.keys().filter(|other| !settled.contains(other));

@@ -103,11 +103,6 @@ impl Client {
         Ok(NetworkKind::new(status.dev, restrict_dev == Some(true)))
     }
 
-    #[doc(hidden)]
-    pub async fn is_dev_open(&self) -> Result<bool, ApiError> {
-        Ok(self.network_kind().await?.is_open())
-    }
-
     /// One parameter of a subnet, or of the network.
     ///
     /// # Errors

@@ -40,7 +40,6 @@ use taonet_node::{
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
-use taonet_subnets::values;
 
 /// The parameter that reserves development calls for governance.
 const RESTRICT_DEV: &str = "restrict_dev";
@@ -121,7 +120,7 @@ pub(crate) fn write(
         keys: keyring.write(folder)?,
         nodes: nodes.iter().map(|node| node.write(folder, &nodes)).collect::<io::Result<_>>()?,
         neurons: scripts.iter().map(|script| script.write(folder)).collect::<io::Result<_>>()?,
-        is_open: is_open(&genesis),
+        is_open: genesis.kind().is_open(),
     })
 }
 
@@ -144,11 +143,6 @@ fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
     // The chain's time begins whenever the user starts the nodes.
     genesis.timestamp_ms = 0;
     Ok(genesis)
-}
-
-fn is_open(genesis: &Genesis) -> bool {
-    let is_restricted = genesis.params.get(RESTRICT_DEV).and_then(|text| values::boolean(&text.0).ok());
-    genesis.dev && is_restricted != Some(true)
 }
 
 /// Writes the files of a node with a new key into `dir`.

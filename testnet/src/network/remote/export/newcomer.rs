@@ -61,7 +61,7 @@ pub(crate) fn write(folder: &Path, genesis: &Genesis, bootnodes: &[Address]) -> 
         nodes: vec![node],
         neurons: Vec::new(),
         keys: Vec::new(),
-        is_open: super::is_open(genesis),
+        is_open: genesis.kind().is_open(),
     })
 }
 
