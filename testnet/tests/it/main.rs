@@ -1,5 +1,7 @@
 //! Integration tests: the style of the sources, the dependencies, and whole processes.
 
+#[cfg(target_os = "linux")]
+mod access;
 mod accidents;
 mod answers;
 mod authors;

@@ -2,7 +2,7 @@
 //! page itself.
 
 #[cfg(target_os = "linux")]
-mod remote;
+pub(crate) mod remote;
 
 use crate::home::{Home, TAONET, number, text};
 use rustix::{
@@ -17,13 +17,13 @@ use std::{
     process::Command,
 };
 
-struct Server {
+pub(crate) struct Server {
     address: String,
     token: String,
 }
 
 impl Server {
-    fn of(home: &Home) -> Server {
+    pub(crate) fn of(home: &Home) -> Server {
         Server::at(text(&home.json(&["page", "--json"]), "url"))
     }
 
@@ -32,12 +32,12 @@ impl Server {
         Server { address: address.to_owned(), token: token.to_owned() }
     }
 
-    fn headers(&self) -> String {
+    pub(crate) fn headers(&self) -> String {
         format!("Host: {}\r\nAuthorization: Bearer {}", self.address, self.token)
     }
 
     /// The status and the body of the answer.
-    fn send(&self, line: &str, headers: &str, body: &str) -> (u16, String) {
+    pub(crate) fn send(&self, line: &str, headers: &str, body: &str) -> (u16, String) {
         let (mut stream, mut answer) =
             (TcpStream::connect(&self.address).expect("it listens"), String::new());
         let request = format!("{line} HTTP/1.1\r\n{headers}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
@@ -49,7 +49,7 @@ impl Server {
         )
     }
 
-    fn json(&self, line: &str, body: &str) -> Value {
+    pub(crate) fn json(&self, line: &str, body: &str) -> Value {
         let (status, answer) = self.send(line, &self.headers(), body);
         assert_eq!(status, 200, "{line}: {answer}");
         serde_json::from_str(&answer).expect("JSON")

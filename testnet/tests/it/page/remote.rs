@@ -25,13 +25,13 @@ miners = [{ name = "m1", policy = "nearest" }, { name = "plain", policy = "centr
 "#;
 
 /// `taonet page --rpc`, which runs until this value is dropped.
-struct Watcher {
+pub(crate) struct Watcher {
     child: Child,
-    server: Server,
+    pub(crate) server: Server,
 }
 
 impl Watcher {
-    fn start(home: &Home, rpc: &str) -> Watcher {
+    pub(crate) fn start(home: &Home, rpc: &str) -> Watcher {
         let mut page = Command::new(TAONET);
         page.args(["page", "--rpc", rpc]).env("TAONET_HOME", home.0.path()).stdout(Stdio::piped());
         let mut child = page.spawn().expect("taonet runs");
