@@ -21,13 +21,14 @@ async fn a_running_node_refuses_all_controls_from_the_block_that_restricts_them(
 
     let fund = Call::DevFund { account: account("//Bob"), amount: Tao::whole(1) };
     let ports = NeuronLinkList { links: vec![NeuronLink { name: "m1".into(), ..NeuronLink::default() }] };
+    let slower = NodeFaults { seed: 1, links: [(account("//peer"), Link::delay(80, 10))].into() };
     let refusals = [
         ("make blocks at once", client.produce(Production::Instant, 0).await.map(drop)),
         ("pause", client.produce(Production::Manual, 0).await.map(drop)),
         ("mine", client.mine(Until::Blocks(1), &[]).await.map(drop)),
         ("make a checkpoint", client.checkpoint("now", false).await.map(drop)),
         ("revert", client.revert(Default::default()).await),
-        ("slow a link down", client.set_links(&faults).await),
+        ("slow a link down", client.set_links(&slower).await),
         ("open a port", client.set_neuron_links(ports).await.map(drop)),
         ("mint", client.signer(key("//Bob")).submit(fund.clone()).await.map(drop)),
     ];
