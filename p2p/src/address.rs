@@ -5,8 +5,8 @@
 //!    peer ids can be converted in both directions without a lookup.
 //! 2. `127.0.0.1:4000` and `/ip4/127.0.0.1/tcp/4000` are the same address. TCP is the only transport.
 //! 3. With the suffix `/p2p/PEER` an address is only valid for the node with that key.
-//! 4. A peer may have a host name: `/dns/NAME/tcp/4000`. The name is resolved for every dial, because the host's IP
-//!    address can change. `/dns6` takes only its IPv6 addresses. `/dns4` takes both families, as it always has.
+//! 4. A peer may have a host name: `/dns/NAME/tcp/4000`. `resolver.rs` looks it up. `/dns6` takes only its
+//!    IPv6 addresses. `/dns4` takes both families, as it always has.
 
 use crate::Error;
 use libp2p::{
@@ -60,6 +60,11 @@ impl Host {
         let (Host::Any(name) | Host::V4(name) | Host::V6(name)) = self;
         name
     }
+
+    /// Whether a result of the name's lookup has the right IP family.
+    pub(crate) fn accepts(&self, socket: &SocketAddr) -> bool {
+        socket.is_ipv6() || !matches!(self, Host::V6(_))
+    }
 }
 
 /// The address of a node.
@@ -110,11 +115,8 @@ impl Address {
     pub async fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
         let Some(host) = &self.host else { return Ok(vec![self.socket]) };
 
-        let mut sockets = Vec::from_iter(lookup_host((host.name(), self.socket.port())).await?);
-        if matches!(host, Host::V6(_)) {
-            sockets.retain(SocketAddr::is_ipv6);
-        }
-        Ok(sockets)
+        let sockets = lookup_host((host.name(), self.socket.port())).await?;
+        Ok(sockets.filter(|socket| host.accepts(socket)).collect())
     }
 
     /// The libp2p address, without the suffix `/p2p/PEER`.

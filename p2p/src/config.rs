@@ -137,6 +137,9 @@ pub(crate) const KEEPALIVE: Duration = Duration::from_secs(3);
 /// If two nodes dial each other at once, their connections are opened at most this far apart.
 pub(crate) const SAME_DIAL_TIME: Duration = HANDSHAKE_TIME;
 
+/// How long after its start the lookup of a host name may delay a dial. A waiting dial occupies one of the [`DIALS`].
+pub(crate) const DNS_WAIT: Duration = Duration::from_millis(250);
+
 /// The delay between the dials to the IP addresses of one host name. A dead address must not use up the timeout.
 pub(crate) const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(200);
 

@@ -10,6 +10,8 @@ use std::{
 /// Why there is no connection to a peer, in the order of the steps of a dial.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Cause {
+    #[error("the lookup of its host name has not finished")]
+    SlowLookup,
     #[error("its host name cannot be resolved")]
     UnknownHost,
     #[error("this computer cannot open a connection: {0}")]
@@ -112,7 +114,7 @@ impl Cause {
     /// What to do. A node cannot know which side is wrong, so no hint asks anybody to give up data.
     pub(crate) fn hint(&self) -> &'static str {
         match self {
-            Cause::UnknownHost => "check the name, and this computer's DNS",
+            Cause::SlowLookup | Cause::UnknownHost => "check the name, and this computer's DNS",
             Cause::System(_) => "check its network, its firewall and its limit on open files",
             Cause::NoRoute => "check the address, and this computer's network",
             Cause::NoAnswer => "check the address, that the host is on, and that no firewall blocks the port",

@@ -57,6 +57,7 @@ mod peers;
 mod queue;
 mod reach;
 mod reports;
+mod resolver;
 mod shaped_stream;
 mod swarm_loop;
 mod tcp;

@@ -18,6 +18,7 @@ use crate::{
     queue::event_queue,
     reach::Reach,
     reports::{Reporting, Reports},
+    resolver::Resolver,
     swarm_loop::{Behaviour, Command, SwarmLoop},
     tcp::{Resolved, Tcp},
     transport::{self, Throttle},
@@ -31,9 +32,6 @@ use tokio::{
     runtime,
     sync::{mpsc, oneshot, watch},
 };
-
-/// The number of threads that resolve the host names of peers. Further lookups wait.
-const DNS_THREADS: usize = 2;
 
 /// The configuration for [`spawn`].
 #[derive(Clone, Debug)]
@@ -109,6 +107,15 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
 /// Like [`spawn`], with further settings.
 #[doc(hidden)]
 pub async fn spawn_with(config: Config, extras: Extras, registry: &mut Registry) -> Result<Network, Error> {
+    spawn_with_resolver(config, extras, Resolver::default(), registry).await
+}
+
+pub(crate) async fn spawn_with_resolver(
+    config: Config,
+    extras: Extras,
+    resolver: Resolver,
+    registry: &mut Registry,
+) -> Result<Network, Error> {
     let metrics = Metrics::new(registry);
     let (started, network) = oneshot::channel();
     let failed = |error: io::Error| Error::Setup(format!("its thread cannot start: {error}"));
@@ -116,14 +123,13 @@ pub async fn spawn_with(config: Config, extras: Extras, registry: &mut Registry)
     let body = move || {
         // `_ending` must outlive `runtime`, because the connections close when the runtime shuts down.
         let (_ending, ended) = oneshot::channel();
-        let runtime =
-            runtime::Builder::new_current_thread().max_blocking_threads(DNS_THREADS).enable_all().build();
+        let runtime = runtime::Builder::new_current_thread().enable_all().build();
         let runtime = match runtime {
             Ok(runtime) => runtime,
             Err(error) => return drop(started.send(Err(failed(error)))),
         };
 
-        match runtime.block_on(start(config, extras, metrics, ended)) {
+        match runtime.block_on(start(config, extras, resolver, metrics, ended)) {
             Ok((network, swarm_loop)) => {
                 // If the caller is gone, `network` is dropped, and the loop ends at once.
                 drop(started.send(Ok(network)));
@@ -144,6 +150,7 @@ pub async fn spawn_with(config: Config, extras: Extras, registry: &mut Registry)
 async fn start(
     config: Config,
     extras: Extras,
+    resolver: Resolver,
     metrics: Metrics,
     ended: oneshot::Receiver<()>,
 ) -> Result<(Network, SwarmLoop), Error> {
@@ -160,7 +167,7 @@ async fn start(
     let throttle = Throttle::new(&config.limits);
     let identity = Identity::new(extras.network_id);
     let resolved = Resolved::default();
-    let tcp = Tcp::new(&config.listen, resolved.clone());
+    let tcp = Tcp::new(&config.listen, resolver, resolved.clone());
     let transport =
         transport::build(tcp, &key, identity, &links, Arc::clone(&throttle), config.limits.unread_time)?;
 

@@ -1,4 +1,4 @@
-//! The lowest layer of the transport: listens, resolves host names, and opens TCP connections.
+//! The lowest layer of the transport: listens, and opens TCP connections.
 //!
 //! This module replaces libp2p's TCP transport, for two reasons. libp2p's transport watches the network interfaces,
 //! which adds ten dependencies. It also turns on port reuse, in order to dial from the listening port. With port reuse,
@@ -8,6 +8,7 @@ use crate::{
     Address,
     config::{ACCEPT_PAUSE, HANDSHAKE_TIME, KEEPALIVE, NEXT_ADDRESS_DELAY},
     dial_error::Cause,
+    resolver::Resolver,
     shaped_stream::lock,
 };
 use futures::{
@@ -56,16 +57,17 @@ pub(crate) struct Tcp {
     listeners: SelectAll<BoxStream<'static, TcpEvent>>,
     /// A listener on `::` accepts IPv4 too, except on these ports, which have their own listeners for that.
     ipv4_ports: Vec<u16>,
+    resolver: Resolver,
     resolved: Resolved,
 }
 
 impl Tcp {
     /// The transport of a node that will listen on these addresses.
-    pub(crate) fn new(listen: &[Address], resolved: Resolved) -> Tcp {
+    pub(crate) fn new(listen: &[Address], resolver: Resolver, resolved: Resolved) -> Tcp {
         let ipv4 = listen.iter().map(Address::socket).filter(SocketAddr::is_ipv4);
         let ipv4_ports = ipv4.map(|socket| socket.port()).filter(|port| *port != 0).collect();
 
-        Tcp { listeners: SelectAll::new(), ipv4_ports, resolved }
+        Tcp { listeners: SelectAll::new(), ipv4_ports, resolver, resolved }
     }
 }
 
@@ -91,14 +93,13 @@ impl Transport for Tcp {
     fn dial(&mut self, address: Multiaddr, _: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
         let address =
             Address::from_multiaddr(&address).map_err(|_| TransportError::MultiaddrNotSupported(address))?;
+        let resolver = self.resolver.clone();
         let resolved = self.resolved.clone();
 
         // This passes just before the timeout of the whole handshake, so that the error names the step that hangs.
         let deadline = Instant::now() + HANDSHAKE_TIME;
         let dial = async move {
-            let Ok(Ok(sockets)) = timeout_at(deadline, address.resolve()).await else {
-                return Err(io::Error::from(Cause::UnknownHost));
-            };
+            let sockets = resolver.resolve(&address).await?;
             let stream = timeout_at(deadline, connect(sockets)).await.unwrap_or(Err(Cause::NoAnswer))?;
 
             if address.host.is_some() {

@@ -2,6 +2,7 @@
 //! always a failure.
 
 mod dials;
+mod dns;
 mod hostile;
 mod reach;
 
