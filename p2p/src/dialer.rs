@@ -60,11 +60,18 @@ pub(crate) struct Dialed {
     pub(crate) address: Address,
     pub(crate) peer: Option<PeerId>,
     pub(crate) is_learned: bool,
+    /// Whether a failure makes the address stale, so that no other dial follows soon.
+    pub(crate) is_last_attempt: bool,
 }
 
 impl Target {
     fn dialed(&self) -> Dialed {
-        Dialed { address: self.address.clone(), peer: self.peer, is_learned: self.learned.is_some() }
+        Dialed {
+            address: self.address.clone(),
+            peer: self.peer,
+            is_learned: self.learned.is_some(),
+            is_last_attempt: self.is_out_of_attempts(),
+        }
     }
 
     fn wait(&mut self, now: Instant) {

@@ -1,7 +1,8 @@
 //! Tells the operator which peers this node cannot connect to, and why.
 //!
 //! Rules:
-//! 1. An address is reported when it has failed for [`REPORT_AFTER`], or at once if the cause is certain.
+//! 1. An address is reported when it has failed for [`REPORT_AFTER`], or at once if the cause is certain. A learned
+//!    address is reported at the latest when it becomes stale.
 //! 2. The log has each cause once per address, until the peer has connected again. The health check has the last one.
 //! 3. A learned address is reported only if it is an authority's, because other nodes come and go.
 //! 4. A refused peer that this node does not dial appears only in the log, once per reason.
@@ -96,7 +97,7 @@ impl Failures {
 
         let failing = self.failing.iter_mut().find(|failing| failing.is_about(&target))?;
         failing.target = target;
-        if !cause.is_certain() && now < failing.since + REPORT_AFTER {
+        if !cause.is_certain() && !failing.target.is_last_attempt && now < failing.since + REPORT_AFTER {
             return None;
         }
 
@@ -198,7 +199,12 @@ mod tests {
     use crate::Address;
 
     fn target(port: u16, peer: PeerId, is_learned: bool) -> Dialed {
-        Dialed { address: Address::of_host("127.0.0.1", port), peer: Some(peer), is_learned }
+        Dialed {
+            address: Address::of_host("127.0.0.1", port),
+            peer: Some(peer),
+            is_learned,
+            is_last_attempt: false,
+        }
     }
 
     #[test]

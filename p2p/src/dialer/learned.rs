@@ -27,9 +27,12 @@ pub(super) struct Learned {
 }
 
 impl Target {
+    pub(super) fn is_out_of_attempts(&self) -> bool {
+        self.learned.is_some_and(|learned| learned.attempts >= LEARNED_ATTEMPTS)
+    }
+
     pub(super) fn is_stale(&self) -> bool {
-        let has_failed = self.learned.is_some_and(|learned| learned.attempts >= LEARNED_ATTEMPTS);
-        has_failed && matches!(self.state, State::Waiting(_))
+        self.is_out_of_attempts() && matches!(self.state, State::Waiting(_))
     }
 
     fn is_confirmed(&self) -> bool {

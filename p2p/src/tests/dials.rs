@@ -1,7 +1,7 @@
 //! Dials that fail, and connections that a restarted peer has left behind.
 
 use super::{NETWORK, Node, any_port, config, start, vote, within};
-use crate::{Address, Config, Event, Extras, Limits, spawn_with};
+use crate::{Address, Command, Config, Event, Extras, Limits, spawn_with};
 use prometheus_client::registry::Registry;
 use taonet_chain::Hash;
 use taonet_consensus::Acceptance;
@@ -70,6 +70,21 @@ async fn each_failure_is_reported_with_its_address_and_cause() {
 }
 
 #[tokio::test]
+async fn a_learned_address_is_reported_although_it_is_dropped_within_a_second() {
+    let (listener, address) = listener().await;
+    tokio::spawn(async move { while listener.accept().await.is_ok() {} });
+
+    // Without a bootnode, the address is never learned a second time.
+    let authority = config(2).key.account();
+    let mut node = start(config(1)).await;
+    node.tell(Command::Authorities(vec![authority])).await;
+    node.tell(Command::Learn(address.of_node(authority))).await;
+
+    let failures = within(node.network.failures.wait_for(|failures| !failures.is_empty())).await;
+    assert_eq!(failures.expect("the network runs")[0].node, Some(authority));
+}
+
+#[tokio::test]
 async fn a_peer_that_restarts_before_its_old_connection_ends_can_broadcast_again() {
     let mut staying = start(config(1)).await;
     let (proxy, address) = listener().await;
@@ -89,7 +104,7 @@ async fn a_peer_that_restarts_before_its_old_connection_ends_can_broadcast_again
     let mut ticks = tokio::time::interval(crate::config::FIRST_HEARTBEAT);
     within(async {
         while back.network.peers.borrow().is_empty() {
-            staying.tell(crate::Command::Send { to: back.id, message: vote(1) }).await;
+            staying.tell(Command::Send { to: back.id, message: vote(1) }).await;
             ticks.tick().await;
         }
     })
