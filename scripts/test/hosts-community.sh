@@ -76,6 +76,8 @@ refused BadOrigin authorities set --authority my-node/key -k me
 at $owner dev fund "$me" 1 -k net/keys/sudo
 
 say "the bootnode dies, and loses its seat"
+# With the exported limit, that would take more than five minutes.
+at $owner hparams set max_missed_slots 10 -k net/keys/sudo
 n0=$(address $owner net/n0/key)
 switch_off $owner
 shows '^0$' power "$n0"

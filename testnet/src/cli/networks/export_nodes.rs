@@ -17,7 +17,7 @@ use crate::{
 use clap::Args;
 use std::{
     fs, io,
-    net::{Ipv4Addr, SocketAddr},
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
     path::{Path, PathBuf},
     process::ExitCode,
 };
@@ -88,6 +88,10 @@ pub(super) fn host(text: &str) -> Result<String, &'static str> {
 
 /// Like [`host`], with one spelling for each host, because the nodes of one host need different ports.
 fn peer_host(text: &str) -> Result<String, &'static str> {
+    if text.trim_matches(['[', ']']).parse::<Ipv6Addr>().is_ok() {
+        return Err("exported nodes listen only on IPv4; use an IPv4 address, or a name that has one");
+    }
+
     let host = host(text)?.to_ascii_lowercase();
     let is_numeric = host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     if is_numeric && host.parse::<Ipv4Addr>().ok().is_none_or(|ip| ip.is_unspecified()) {

@@ -14,7 +14,7 @@
 //! 3. A node knows that it is new from `never-signed`, which its first start removes. With `trust_empty`, it would also
 //!    vote at once after it has lost its database.
 //! 4. Everything is checked before the first file is written, and no file is ever replaced.
-//! 5. On several hosts, each node announces its address, so that a newcomer (`newcomer.rs`) finds all through any one.
+//! 5. Each node announces its address, so that a newcomer (`newcomer.rs`) finds all through any one.
 //!    The key `bootnodes` is left to the user, whose scripts add it.
 
 mod keyring;
@@ -44,8 +44,11 @@ use taonet_simulator::harness::NetworkSpec;
 /// The parameter that reserves development calls for governance.
 const RESTRICT_DEV: &str = "restrict_dev";
 
-/// An elected authority of an exported network loses its seat after it has missed this many of its slots in a row.
-pub(crate) const MAX_MISSED_SLOTS: u32 = 10;
+/// An elected authority of an exported network may be away for about this long, or longer, before it loses its seat.
+const TOLERATED_ABSENCE_MS: u64 = 5 * 60_000;
+
+/// However slow the blocks are, it loses its seat only after it has missed this many of its slots in a row.
+const MIN_MISSED_SLOTS: u64 = 10;
 
 /// From this block time on, a network has mainnet's timeouts, which leave time for slow links.
 const SLOW_BLOCKS_MS: u64 = 1_000;
@@ -124,21 +127,33 @@ pub(crate) fn write(
     })
 }
 
+fn timing(slot_ms: u64) -> Timing {
+    let timeouts = if slot_ms < SLOW_BLOCKS_MS { Timing::DEV } else { Timing::MAINNET };
+    Timing { slot_ms, ..timeouts }
+}
+
+/// The value of the parameter `max_missed_slots` that suits this block time.
+pub(crate) fn max_missed_slots(slot_ms: u64) -> u64 {
+    // Only an authority with less than a third of the power can be jailed, so on average at most every third slot is
+    // its own. In each of those, the others also wait for its proposal.
+    let between_misses_ms = slot_ms.saturating_mul(3).saturating_add(timing(slot_ms).propose_ms);
+    TOLERATED_ABSENCE_MS.div_ceil(between_misses_ms).max(MIN_MISSED_SLOTS)
+}
+
 /// The genesis of a description, still with its public keys.
 fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
     let mut genesis = setup.genesis().map_err(invalid)?;
     add_new_settings(&mut genesis);
 
+    let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
+    genesis.timing = timing(slot_ms);
+
     // The network file has the last word on both parameters.
     genesis.params.entry(RESTRICT_DEV.to_owned()).or_insert(true.into());
     if genesis.consensus == ConsensusMode::Stake {
         // Stake stays when its node is gone, so elections alone would never unseat an absent authority.
-        genesis.params.entry("max_missed_slots".to_owned()).or_insert(MAX_MISSED_SLOTS.into());
+        genesis.params.entry("max_missed_slots".to_owned()).or_insert(max_missed_slots(slot_ms).into());
     }
-
-    let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
-    let timeouts = if slot_ms < SLOW_BLOCKS_MS { Timing::DEV } else { Timing::MAINNET };
-    genesis.timing = Timing { slot_ms, ..timeouts };
 
     // The chain's time begins whenever the user starts the nodes.
     genesis.timestamp_ms = 0;
@@ -186,9 +201,7 @@ impl PlannedNode<'_> {
         settings.p2p.listen = vec![Address::tcp((listen_ip, P2P_PORT + self.port_offset).into()).to_string()];
         settings.p2p.peers = others.map(PlannedNode::peer_address).collect();
         settings.rpc.address = self.rpc_address();
-        if loopback(self.host).is_none() {
-            settings.p2p.external_address = Some(self.address().to_string());
-        }
+        settings.p2p.external_address = Some(self.address().to_string());
 
         let dir = folder.join(&self.name);
         fs::create_dir(&dir)?;

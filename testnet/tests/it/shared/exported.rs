@@ -163,7 +163,7 @@ fn other_hosts_are_open_to_peers_but_not_to_clients() {
 fn an_export_is_protected_unless_its_network_file_says_otherwise() {
     let open = "network = { consensus = 'stake', params = { restrict_dev = false, max_missed_slots = 0 } }";
     for (file, is_restricted, max_missed_slots) in
-        [(None, "true", None), (Some(NETWORK), "true", Some("10")), (Some(open), "false", Some("0"))]
+        [(None, "true", None), (Some(NETWORK), "true", Some("500")), (Some(open), "false", Some("0"))]
     {
         let params = Export::new(file, "").config(0).genesis.params;
         assert_eq!(params["restrict_dev"].0, is_restricted);

@@ -5,7 +5,7 @@ use crate::{
     cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table},
     network::{
         health::node_requests::{in_order, in_time},
-        remote::export::MAX_MISSED_SLOTS,
+        remote::export::max_missed_slots,
     },
 };
 use serde_json::json;
@@ -27,11 +27,12 @@ pub(super) fn show(global: &Global) -> CommandResult {
 
     let has_absentee = verdict.problems.iter().any(|problem| problem.name == ErrorName::AuthorityAbsent);
     if has_absentee
-        && global.rpc.iter().find_map(|address| reelects_absentees(global, address).ok()) == Some(true)
+        && let Some(limit) =
+            global.rpc.iter().find_map(|address| suggested_limit(global, address).ok()).flatten()
     {
         verdict.notes.push(format!(
             "an absent authority is elected again and again, because max_missed_slots is 0. Governance can unseat it \
-             with `taonet hparams set max_missed_slots {MAX_MISSED_SLOTS}`"
+             with `taonet hparams set max_missed_slots {limit}`"
         ));
     }
 
@@ -64,15 +65,16 @@ pub(super) fn show(global: &Global) -> CommandResult {
     Ok(failure_if(!verdict.is_healthy()))
 }
 
-/// Whether the network elects its authorities, and lets them miss any number of slots.
-fn reelects_absentees(global: &Global, address: &str) -> Result<bool, ApiError> {
+/// A value for `max_missed_slots`, if the network elects its authorities and lets them miss any number of slots.
+fn suggested_limit(global: &Global, address: &str) -> Result<Option<u64>, ApiError> {
     let client = BlockingClient::connect(address, &global.access)?;
-    let state = client.state_after(client.ask(Client::status)?.height);
+    let status = client.ask(Client::status)?;
+    let state = client.state_after(status.height);
 
     let reelects = authorities::era(&state).next_mode == ConsensusMode::Stake
         && params::network(&state).max_missed_slots == 0;
     state.finish()?;
-    Ok(reelects)
+    Ok(reelects.then(|| max_missed_slots(status.slot_ms)))
 }
 
 /// Asks one node about itself and its peers.

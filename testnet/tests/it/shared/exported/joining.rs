@@ -1,7 +1,7 @@
 //! Newcomers to an exported network. `scripts/test/hosts-community.sh` has one on a host of its own.
 
 use super::{Background, Export, NETWORK, ip, own_hosts, status, write_file};
-use crate::home::{Home, refused, run, said, text, until};
+use crate::home::{Home, number, refused, run, said, text, until};
 use serde_json::Value;
 use std::{fs, net::TcpListener};
 use taonet_node::config::NodeConfig;
@@ -44,6 +44,61 @@ fn a_newcomer_on_the_same_computer_takes_no_port_of_another_node() {
     let _third = TcpListener::bind((ip(203), 9852)).expect("a free port");
 
     assert_eq!(export.add("late", export.node(0, "p2p"))["rpc"], format!("http://{}:9853", ip(203)));
+}
+
+#[test]
+fn a_newcomer_on_the_same_computer_finds_all_authorities_and_outlives_its_bootnode() {
+    let export = Export::new(None, &format!("--blocks 200ms {}", own_hosts(171, 4)));
+    let [_n0, _n1, bootnode, _n3] = [0, 1, 2, 3].map(|index| export.start(index));
+    until("the bootnode has its peers", || status(&export.home, export.node(2, "rpc"))["peers"] == 3);
+
+    let node = export.add("late", export.node(2, "p2p"));
+    let _late = Background::start(&export.home, &["node", "--dir", text(&node, "dir")]);
+    let newcomer = || status(&export.home, text(&node, "rpc"));
+    until("the newcomer finds all", || newcomer()["peers"] == 4);
+
+    drop(bootnode);
+    let goal = number(&status(&export.home, export.node(0, "rpc")), "height") + 3;
+    until("the newcomer still follows", || number(&newcomer(), "height") >= goal);
+}
+
+#[test]
+fn faster_blocks_allow_more_missed_slots() {
+    for (blocks, limit) in [("1ms", "991"), ("250ms", "286"), ("1s", "50"), ("12s", "10"), ("3600s", "10")] {
+        let export = Export::new(None, &format!("--consensus stake --blocks {blocks}"));
+        assert_eq!(export.config(0).genesis.params["max_missed_slots"].0, limit, "{blocks}");
+    }
+}
+
+#[test]
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_an_authority_that_starts_a_minute_late_keeps_its_seat() {
+    // n0 has just under a third of the power, so it misses slots as fast as an authority can.
+    let export = Export::new(None, &format!("--consensus stake --blocks 20ms {}", own_hosts(172, 3)));
+    let _nodes = [export.start(1), export.start(2)];
+    let head = |field| number(&status(&export.home, export.node(1, "rpc")), field);
+    until("the chain begins", || head("height") > 0);
+
+    let start_ms = head("timestamp_ms");
+    until("the chain is a minute old", || head("timestamp_ms") > start_ms + 60_000);
+
+    let standing = || {
+        let list = export.run(1, "authorities list");
+        let mut accounts = list["accounts"].as_array().expect("accounts").iter();
+        accounts.find(|row| row["account"] == export.node(0, "account")).expect("n0").clone()
+    };
+    let _late = export.start(0);
+    until("n0 proposes a block", || standing()["missed_slots"] == 0);
+    assert!(number(&standing(), "power") > 0, "{}", standing());
+}
+
+#[test]
+fn a_host_needs_ipv4() {
+    let home = Home::new();
+    let dir = home.0.path().join("net");
+    for host in ["2001:db8::1", "[::1]"] {
+        refused(&home, &format!("export nodes {} --hosts {host}", dir.display()), "listen only on IPv4");
+    }
 }
 
 #[test]
@@ -90,6 +145,11 @@ fn exhaustive_a_node_with_one_peer_knows_which_candidates_and_authorities_have_n
     let file = "network = { consensus = 'stake', slot_ms = 100, params = { max_missed_slots = 0 } }";
     let export = Export::new(Some(file), &own_hosts(204, 3));
 
+    // n2 does not announce itself, so the newcomer cannot find it.
+    let file = export.dir.join("n2/node.toml");
+    let settings = fs::read_to_string(&file).expect("the settings");
+    fs::write(file, settings.replace("external_address", "# external_address")).expect("written");
+
     // n0 has less than a third of the power, and never starts.
     let _nodes = [export.start(1), export.start(2)];
     let node = export.add("late", export.node(1, "p2p"));
@@ -113,7 +173,7 @@ fn exhaustive_a_node_with_one_peer_knows_which_candidates_and_authorities_have_n
     assert_eq!(status(rpc)["peers"], 1);
 
     until("status names the parameter", || {
-        said(&export.output(rpc, "status")).contains("hparams set max_missed_slots")
+        said(&export.output(rpc, "status")).contains("hparams set max_missed_slots 500`")
     });
     send("hparams set max_missed_slots 1");
     until("n0 loses its seat", || said(&export.output(rpc, "authorities list")).contains("jailed"));
