@@ -445,8 +445,11 @@ async fn join_peers(
         limits: taonet_p2p::Limits::default(),
         link_faults: links::load(&config.dir, &config.genesis)?,
     };
-    let extras =
-        taonet_p2p::Extras { discovery, network_id: NetworkId::among_peers(&config.dir).map(|id| id.0) };
+    let extras = taonet_p2p::Extras {
+        discovery,
+        network_id: NetworkId::among_peers(&config.dir).map(|id| id.0),
+        version: None,
+    };
     Ok(taonet_p2p::spawn_with(settings, extras, registry).await?)
 }
 

@@ -3,6 +3,8 @@
 //! A node lists its capabilities as words in its agent version. An older node would count an unknown request or message
 //! as malformed, so a peer is sent only those whose capability it has listed.
 
+use crate::Version;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Capability {
     /// The announcements of `reach.rs`.
@@ -17,8 +19,8 @@ const WORDS: [(Capability, &str); 3] =
     [(Capability::Reach, "reach"), (Capability::Report, "report"), (Capability::Healing, "healing")];
 
 /// The agent version of this node.
-pub(crate) fn agent_version() -> String {
-    format!("taonet/{} {}", env!("CARGO_PKG_VERSION"), WORDS.map(|(_, word)| word).join(" "))
+pub(crate) fn agent_version(version: Version) -> String {
+    format!("taonet/{version} {}", WORDS.map(|(_, word)| word).join(" "))
 }
 
 impl Capability {

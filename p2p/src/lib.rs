@@ -62,6 +62,7 @@ mod shaped_stream;
 mod swarm_loop;
 mod tcp;
 mod transport;
+mod version;
 
 // A dependency only for its features; the workspace's Cargo.toml says why.
 use either as _;
@@ -80,6 +81,8 @@ pub use queue::{Event, Events, GossipId};
 #[doc(hidden)]
 pub use reports::{NoAnswer, Reports};
 pub use swarm_loop::Command;
+#[doc(hidden)]
+pub use version::Version;
 
 // A node shapes the connections of neurons in the same way.
 #[doc(hidden)]

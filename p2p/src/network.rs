@@ -4,7 +4,7 @@
 //! each other without waking another thread.
 
 use crate::{
-    Address, DialFailure, Discovery, Error, Events, FaultControl, Limits, NodeFaults,
+    Address, DialFailure, Discovery, Error, Events, FaultControl, Limits, NodeFaults, Version,
     address::keypair,
     codec::Names,
     config::{COMMAND_QUEUE, IDLE_TIME},
@@ -23,9 +23,14 @@ use crate::{
     tcp::{Resolved, Tcp},
     transport::{self, Throttle},
 };
-use libp2p::{Swarm, core::upgrade::Version, swarm};
+use libp2p::{Swarm, core::upgrade, swarm};
 use prometheus_client::registry::Registry;
-use std::{collections::HashMap, io, sync::Arc, thread};
+use std::{
+    collections::{BTreeMap, HashMap},
+    io,
+    sync::Arc,
+    thread,
+};
 use taonet_chain::{Hash, Keypair};
 use taonet_consensus::NodeId;
 use tokio::{
@@ -58,6 +63,8 @@ pub struct Extras {
     pub network_id: Option<Hash>,
     /// Where to look for more peers.
     pub discovery: Discovery,
+    /// The version to tell peers instead of the real one, so that a test can mock a node of another release.
+    pub version: Option<Version>,
 }
 
 /// A running network. It ends when `events` or all senders of `commands` are dropped.
@@ -84,6 +91,9 @@ pub struct Network {
     /// The addresses to which this node cannot connect.
     #[doc(hidden)]
     pub failures: watch::Receiver<Vec<DialFailure>>,
+    /// The versions of the connected peers, and of the authorities when they were last connected.
+    #[doc(hidden)]
+    pub versions: watch::Receiver<BTreeMap<NodeId, Version>>,
     /// The sender is dropped when the network has stopped and its ports are free.
     pub(crate) ended: oneshot::Receiver<()>,
 }
@@ -157,12 +167,13 @@ async fn start(
     let key = keypair(&config.key)?;
     let names = Names::of(&config.network)?;
     let links = FaultControl::new(config.link_faults)?;
-    let behaviour = Behaviour::new(&key, &names, &config.limits, &extras.discovery)?;
+    let version = extras.version.unwrap_or(Version::OWN);
+    let behaviour = Behaviour::new(&key, &names, &config.limits, &extras.discovery, version)?;
 
     // Each direct message opens a stream. `V1Lazy` sends the message without waiting until the protocol is confirmed.
     let swarm_config = swarm::Config::with_tokio_executor()
         .with_idle_connection_timeout(IDLE_TIME)
-        .with_substream_upgrade_protocol_override(Version::V1Lazy);
+        .with_substream_upgrade_protocol_override(upgrade::Version::V1Lazy);
 
     let throttle = Throttle::new(&config.limits);
     let identity = Identity::new(extras.network_id);
@@ -188,6 +199,7 @@ async fn start(
         dialer: Dialer::default(),
         connections: Connections::default(),
         failures: Failures::default(),
+        versions: watch::Sender::default(),
         resolved,
         remote_addresses: HashMap::new(),
         reach: Reach::default(),
@@ -207,9 +219,22 @@ async fn start(
     swarm_loop.start_discovery(extras.discovery);
     let learned = swarm_loop.dialer.watch_confirmed();
     let failures = swarm_loop.failures.watch();
+    let versions = swarm_loop.versions.subscribe();
 
     Ok((
-        Network { commands, events, peers, listening, links, reports, configured, learned, failures, ended },
+        Network {
+            commands,
+            events,
+            peers,
+            listening,
+            links,
+            reports,
+            configured,
+            learned,
+            failures,
+            versions,
+            ended,
+        },
         swarm_loop,
     ))
 }

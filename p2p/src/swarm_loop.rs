@@ -23,7 +23,7 @@
 //! only keep records, on which this loop acts.
 
 use crate::{
-    Address, Discovery, Error, Limits, NodeFaults,
+    Address, Discovery, Error, Limits, NodeFaults, Version,
     address::{node_id, peer_id},
     admission::Admission,
     batch::Batch,
@@ -60,7 +60,12 @@ use libp2p::{
     request_response::{self, OutboundRequestId},
     swarm::{ConnectionError, ConnectionId, DialError, NetworkBehaviour, SwarmEvent},
 };
-use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashMap},
+    io, mem,
+    net::TcpListener,
+    sync::Arc,
+};
 use taonet_chain::Transaction;
 use taonet_consensus::{
     Acceptance, Lane, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, message::Recollection,
@@ -124,10 +129,11 @@ impl Behaviour {
         names: &Names,
         limits: &Limits,
         discovery: &Discovery,
+        version: Version,
     ) -> Result<Behaviour, Error> {
         let discovers = !discovery.bootnodes.is_empty();
         let identify = identify::Config::new(names.network.clone(), key.public())
-            .with_agent_version(capability::agent_version())
+            .with_agent_version(capability::agent_version(version))
             .with_hide_listen_addrs(!discovers || discovery.external_address.is_some())
             .with_cache_size(0);
         Ok(Behaviour {
@@ -174,6 +180,7 @@ pub(crate) struct SwarmLoop {
     pub(crate) dialer: Dialer,
     pub(crate) connections: Connections,
     pub(crate) failures: Failures,
+    pub(crate) versions: watch::Sender<BTreeMap<NodeId, Version>>,
     pub(crate) resolved: Resolved,
     /// The other end of the newest connection to each peer.
     pub(crate) remote_addresses: HashMap<PeerId, Address>,
@@ -262,7 +269,10 @@ impl SwarmLoop {
                 let peers = nodes.iter().filter_map(peer_id).collect();
                 self.throttle.set_authorities(&peers);
                 self.failures.set_authorities(&peers);
-                self.swarm.behaviour_mut().admission.authorities = peers;
+                let previous = mem::replace(&mut self.swarm.behaviour_mut().admission.authorities, peers);
+                for peer in &previous {
+                    self.forget_version(peer);
+                }
             }
             Command::Branch(branch) => self.begin_branch(branch),
             Command::Dial(address) => self.add_target(address),
@@ -541,6 +551,7 @@ impl SwarmLoop {
         self.dialer.disconnected(peer, Instant::now());
         self.bodies.forget_peer(&peer);
         self.reach.forget(&peer);
+        self.forget_version(&peer);
         self.remote_addresses.remove(&peer);
         self.swarm.behaviour_mut().kademlia.inner.remove_peer(&peer);
         if let Some(node) = self.peers.closed(&peer) {
@@ -580,10 +591,28 @@ impl SwarmLoop {
                 }
                 self.on_identified(peer_id, &info.protocol_version);
                 if self.peers.is_welcome(&peer_id) {
+                    self.set_version(&peer_id, Version::named_in(&info.agent_version));
                     self.add_to_routing_table(peer_id, info);
                 }
             }
             (Ok(()), _) => {}
+        }
+    }
+
+    fn set_version(&self, peer: &PeerId, version: Option<Version>) {
+        let Some(node) = node_id(peer) else { return };
+        self.versions.send_modify(|versions| {
+            match version {
+                Some(version) => versions.insert(node, version),
+                None => versions.remove(&node),
+            };
+        });
+    }
+
+    /// Forgets the version of a peer that has left. That of an authority is kept, because it may be why the peer left.
+    fn forget_version(&self, peer: &PeerId) {
+        if !self.swarm.is_connected(peer) && !self.swarm.behaviour().admission.authorities.contains(peer) {
+            self.set_version(peer, None);
         }
     }
 

@@ -16,6 +16,7 @@ mod request;
 mod snapshot;
 mod tail;
 mod verdict;
+mod versions;
 
 pub(crate) mod jail;
 pub(crate) mod key_check;
@@ -41,6 +42,9 @@ pub(crate) const FACTS_PATHS: [&str; 2] = ["/health/own-facts", "/health/all-fac
 
 /// The path of [`facts::ExtraFacts`].
 const EXTRA_FACTS_PATH: &str = "/health/extra-facts";
+
+/// The path of [`HealthSnapshot::versions`].
+const VERSIONS_PATH: &str = "/health/versions";
 
 /// A marker file in a node's folder. It exists if the node's last run ended because its database is unusable.
 const NEEDS_SYNC: &str = "needs-sync";

@@ -47,8 +47,14 @@ impl Hostile {
     async fn changed(n: u8, victim: &Node, change: impl FnOnce(&mut Behaviour)) -> Hostile {
         let key = keypair(&Keypair::from_seed([n; 32])).unwrap();
         let names = Names::of(&NETWORK).unwrap();
-        let mut behaviour =
-            Behaviour::new(&key, &names, &Limits::default(), &crate::Discovery::default()).unwrap();
+        let mut behaviour = Behaviour::new(
+            &key,
+            &names,
+            &Limits::default(),
+            &crate::Discovery::default(),
+            crate::Version::OWN,
+        )
+        .unwrap();
         behaviour.gossip =
             Gossip::new(&names, gossip::config(&names).max_transmit_size(HOSTILE_FRAME)).unwrap();
         behaviour.direct = direct(&names, Frames::unlimited());

@@ -132,6 +132,7 @@ impl Health {
             } else if let Ok(answer) = answer {
                 clients.push(answer.client);
                 snapshot.nodes.extend(answer.facts);
+                snapshot.add_version(&answer.status);
                 statuses.push(Some(answer.status));
             } else {
                 snapshot.silent.extend(node.authority.parse::<AccountId>());

@@ -14,7 +14,7 @@
 //! `verdict.rs` judges them. A *follower* is a peer that is not an authority.
 
 use super::{
-    EXTRA_FACTS_PATH, FACTS_PATHS,
+    EXTRA_FACTS_PATH, FACTS_PATHS, VERSIONS_PATH,
     facts::{ExtraFacts, Facts},
     observer::Observer,
     problem::Verdict,
@@ -35,7 +35,7 @@ use futures::future::{BoxFuture, FutureExt, join_all};
 use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
 use taonet_chain::{AccountId, encoding::to_borsh};
 use taonet_consensus::LinkStatus;
-use taonet_p2p::{DialFailure, FaultControl, Network, Reports};
+use taonet_p2p::{DialFailure, FaultControl, Network, Reports, Version};
 use tokio::{
     sync::{Mutex, watch},
     time::{Instant, sleep, sleep_until, timeout, timeout_at},
@@ -70,10 +70,18 @@ struct FactSources {
     /// The nodes at the addresses in the settings; `None` for one that has never been reached.
     configured: watch::Receiver<Vec<Option<AccountId>>>,
     dial_failures: watch::Receiver<Vec<DialFailure>>,
+    peer_versions: watch::Receiver<BTreeMap<AccountId, Version>>,
     links: FaultControl,
 }
 
 impl FactSources {
+    /// The versions of this node and its peers.
+    fn versions(&self) -> BTreeMap<AccountId, Version> {
+        let mut versions = self.peer_versions.borrow().clone();
+        versions.extend(self.observer.facts().map(|own| (own.account, Version::OWN)));
+        versions
+    }
+
     fn facts(&self) -> Option<Facts> {
         let links = self.links.get().links.into_iter();
         let closed =
@@ -167,6 +175,7 @@ impl Monitor {
             peers: network.peers.clone(),
             configured: network.configured.clone(),
             dial_failures: network.failures.clone(),
+            peer_versions: network.versions.clone(),
             links: network.links.clone(),
         };
 
@@ -199,6 +208,7 @@ impl Monitor {
             let began = Instant::now();
             let mut snapshot = self.ask_peers(&mut last).await;
             snapshot.names = authority_names(&snapshot, &last.snapshot);
+            snapshot.versions = self.own.versions();
             snapshot.note_unheard(self.own.observer.unheard_authorities());
 
             let mut claimed_heights = self.own.observer.claimed_heights();
@@ -348,12 +358,16 @@ impl Monitor {
             to_borsh(&ExtraFacts { dial_failures, key_check })
         };
 
+        let monitor = Arc::clone(self);
+        let versions = move || async move { to_borsh(&monitor.own.versions()) };
+
         Router::new()
             .route("/health", get(health))
             .route("/metrics", get(metrics))
             .route(FACTS_PATHS[0], get(own_facts))
             .route(FACTS_PATHS[1], get(all_facts))
             .route(EXTRA_FACTS_PATH, get(extra_facts))
+            .route(VERSIONS_PATH, get(versions))
     }
 }
 

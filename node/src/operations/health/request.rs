@@ -1,7 +1,7 @@
 //! Asks a node for the facts that a health check needs.
 
 use super::{
-    EXTRA_FACTS_PATH, FACTS_PATHS,
+    EXTRA_FACTS_PATH, FACTS_PATHS, VERSIONS_PATH,
     facts::{ExtraFacts, Facts},
     jail,
     snapshot::HealthSnapshot,
@@ -30,6 +30,13 @@ impl AskFacts for Client {
                 own.dial_failures = extra.dial_failures;
                 own.key_check = extra.key_check;
             }
+            if of_peers {
+                match self.get(VERSIONS_PATH).await.and_then(|bytes| borsh::from_slice(&bytes).ok()) {
+                    Some(versions) => snapshot.versions = versions,
+                    // Releases up to 0.8.0 tell only their own version.
+                    None => snapshot.add_version(&self.status().await?),
+                }
+            }
             jail::add_terms(self, &mut snapshot.nodes).await;
             return Ok(snapshot);
         }
@@ -37,8 +44,11 @@ impl AskFacts for Client {
         // Fall back to the status. If the node is down or needs a token, this request returns the right error.
         let status = self.status().await?;
         let control = if status.dev { self.control().await? } else { Control::default() };
+
+        let mut snapshot = HealthSnapshot::default();
+        snapshot.add_version(&status);
         let facts = Facts::of_status(status, &control);
         let facts = facts.ok_or_else(|| other_version("the node's status cannot be read"))?;
-        Ok(HealthSnapshot { nodes: vec![facts], ..HealthSnapshot::default() })
+        Ok(HealthSnapshot { nodes: vec![facts], ..snapshot })
     }
 }

@@ -22,6 +22,7 @@ use std::{
     path::PathBuf,
 };
 use taonet_chain::{AccountId, text::quoted};
+use taonet_p2p::Version;
 
 /// A node whose name is longer, or has other characters than letters, digits and these, is shown by its account.
 const NAME_LENGTH: usize = 64;
@@ -47,6 +48,9 @@ pub struct HealthSnapshot {
     /// The nodes that were asked directly, if there were several.
     #[borsh(skip)]
     pub asked: Vec<AccountId>,
+    /// The last known version of each node. It is served separately, so that earlier releases can decode the rest.
+    #[borsh(skip)]
+    pub versions: BTreeMap<AccountId, Version>,
     /// Empty unless the network was started on this computer.
     #[borsh(skip)]
     pub recorded: Recorded,
@@ -133,7 +137,15 @@ impl HealthSnapshot {
 
     /// Merges another node's snapshot into this one. Facts that are already here are kept.
     pub fn add(&mut self, other: HealthSnapshot) {
-        self.asked.extend(other.nodes.first().map(|node| node.account));
+        let asked = other.nodes.first().map(|node| node.account);
+        self.asked.extend(asked);
+
+        // A node knows its own version better than its peers do.
+        for (account, version) in other.versions {
+            if asked == Some(account) || !self.versions.contains_key(&account) {
+                self.versions.insert(account, version);
+            }
+        }
 
         for node in other.nodes {
             if let Some(known) = self.nodes.iter_mut().find(|known| known.account == node.account) {

@@ -28,6 +28,7 @@ impl HealthSnapshot {
     /// Judges the network.
     pub fn verdict(&self) -> Verdict {
         let mut verdict = Verdict { notes: self.notes_about_dials(), ..Verdict::default() };
+        verdict.notes.extend(self.note_about_versions());
         for node in &self.nodes {
             verdict.notes.extend(node.key_check.map(|check| check.describe(&self.name(&node.account))));
         }

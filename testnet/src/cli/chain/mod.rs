@@ -10,6 +10,7 @@ pub(crate) mod explain;
 pub(crate) mod history;
 pub(crate) mod market_note;
 mod missing_arguments;
+mod old_nodes;
 mod proof;
 pub(crate) mod proxy_calls;
 pub(crate) mod queries;

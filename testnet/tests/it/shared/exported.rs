@@ -3,6 +3,7 @@
 mod joining;
 mod protection;
 mod restoring;
+mod versions;
 
 use super::{Background, ip, status};
 use crate::home::{Home, TAONET, nodes, number, refused, run, said, text, until};
