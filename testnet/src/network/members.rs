@@ -14,6 +14,7 @@
 //! 4. No node is removed before another one has all its blocks.
 
 pub(crate) mod deregistration;
+pub(crate) mod elections;
 mod loopback;
 mod neurons;
 mod nodes;
@@ -36,6 +37,7 @@ use super::{
         turn::Turn,
     },
 };
+use elections::OnWait;
 use std::{
     sync::{Arc, Weak},
     time::Duration,
@@ -69,9 +71,8 @@ impl Members<'_> {
         Members { record }
     }
 
-    async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        let turn = self.record.take_turn("removing nodes or neurons").await?;
-
+    /// Checks that these members exist, and that another node has their blocks.
+    async fn check_removal(&self, names: &[&str]) -> Result<(), ApiError> {
         if let Some(name) = names.iter().find(|name| self.record.member_names().all(|known| known != **name))
         {
             let known: Vec<&str> = self.record.member_names().collect();
@@ -85,9 +86,18 @@ impl Members<'_> {
             return Err(ApiError::invalid("a network needs a node", remedy));
         }
 
+        self.record.keep_chain_without(names).await
+    }
+
+    async fn remove(&mut self, names: &[&str], on_wait: OnWait<'_>) -> Result<(), ApiError> {
+        let turn = self.record.take_turn("removing nodes or neurons").await?;
+
         // Save the blocks and give up the seats first, so that nothing is deleted if that fails.
-        self.record.keep_chain_without(names).await?;
-        self.dismiss_nodes(names, &turn).await?;
+        self.check_removal(names).await?;
+        let turn = self.dismiss_nodes(names, turn, on_wait).await?;
+
+        // Other commands may have changed the network before the election.
+        self.check_removal(names).await?;
 
         for name in names {
             if let Some(index) = self.record.neurons.iter().position(|neuron| neuron.name == *name) {
@@ -132,7 +142,17 @@ impl NetworkRecord {
     /// # Errors
     /// Fails if the chain refuses the change, or makes no blocks.
     pub async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
-        Members::of(self).set_authority(name, wanted).await
+        self.set_authority_with(name, wanted, &drop).await
+    }
+
+    /// Like [`NetworkRecord::set_authority`], and calls `on_wait` before it waits for an election.
+    pub(crate) async fn set_authority_with(
+        &mut self,
+        name: &str,
+        wanted: bool,
+        on_wait: OnWait<'_>,
+    ) -> Result<(), ApiError> {
+        Box::pin(Members::of(self).set_authority(name, wanted, on_wait)).await
     }
 
     /// Registers a miner or a validator, starts it, and waits until it works.
@@ -149,7 +169,12 @@ impl NetworkRecord {
     /// Fails before anything changes if a name is unknown, or no node or too few authorities would remain. Fails before
     /// anything is deleted if an authority cannot leave its seat.
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        Members::of(self).remove(names).await
+        self.remove_with(names, &drop).await
+    }
+
+    /// Like [`NetworkRecord::remove`], and calls `on_wait` before it waits for an election.
+    pub(crate) async fn remove_with(&mut self, names: &[&str], on_wait: OnWait<'_>) -> Result<(), ApiError> {
+        Box::pin(Members::of(self).remove(names, on_wait)).await
     }
 
     /// Reads the record again if another command has added or removed a node or a neuron. Returns whether one has.

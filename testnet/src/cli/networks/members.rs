@@ -6,13 +6,13 @@
 
 use super::{stall_reports::naming_paused_nodes, status::why_no_blocks, up::listen};
 use crate::{
-    cli::output::{CliError, Output, rounded},
+    cli::output::{CliError, Output, duration, rounded},
     network::{
         health::{
             Health,
             forecast::{will_depend, will_stop},
         },
-        members::{AddedNeuron, NewNeuron},
+        members::{AddedNeuron, NewNeuron, elections::Election},
         record::NetworkRecord,
         time::Productions,
     },
@@ -20,7 +20,8 @@ use crate::{
 };
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
-use std::{net::SocketAddrV4, path::PathBuf, pin::pin, time::Duration};
+use std::{net::SocketAddrV4, path::PathBuf, pin::pin, sync::Mutex, time::Duration};
+use taonet_node::connections::locked;
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 
@@ -97,16 +98,17 @@ impl Members {
 impl Add {
     /// Adds a node, and makes it an authority if that was asked for.
     async fn node(&self, record: &mut NetworkRecord, output: Output) -> Result<(), CliError> {
-        let mut screen = output.screen();
+        let screen = Mutex::new(output.screen());
         let added = record.add_node(self.name.as_deref());
         let node =
-            with_progress(&mut screen, " starting the node, and waiting until it follows the chain", added)
+            with_progress(&screen, " starting the node, and waiting until it follows the chain", added)
                 .await?;
         let name = &node.name;
 
         if self.authority {
             output.note(format!("{name} follows the chain; waiting until it is an authority"));
-            record.set_authority(name, true).await.map_err(|mut error| {
+            let on_wait = |election| announce(&screen, &election);
+            record.set_authority_with(name, true, &on_wait).await.map_err(|mut error| {
                 error.sentence += &format!("; {name} is running, but is not an authority");
                 error
             })?;
@@ -153,13 +155,23 @@ impl Add {
     }
 }
 
+fn announce(screen: &Mutex<Screen>, election: &Election) {
+    let mut screen = locked(screen);
+    let time = duration(election.time_left.as_secs_f64().ceil());
+    screen.line(format!("waiting for the election in block {}, in about {time}", election.block));
+
+    if let Some(command) = &election.warp {
+        screen.line(format!("to skip the wait, run {command} in another terminal"));
+    }
+}
+
 /// Shows what a command is doing while `work` runs. Without a terminal, only long work prints a line.
-async fn with_progress<T>(screen: &mut Screen, what: &str, work: impl Future<Output = T>) -> T {
+async fn with_progress<T>(screen: &Mutex<Screen>, what: &str, work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     loop {
-        screen.long_progress(what);
+        locked(screen).long_progress(what);
         if let Ok(done) = timeout(Duration::from_secs(1), &mut work).await {
-            screen.end_status();
+            locked(screen).end_status();
             return done;
         }
     }
@@ -198,7 +210,7 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
     };
     let before = endpoint(record);
 
-    let mut screen = output.screen();
+    let screen = Mutex::new(output.screen());
 
     // Warn if the removal stops the chain, or makes it depend on guest nodes. In the second case, also make a
     // checkpoint to go back to.
@@ -212,9 +224,9 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
 
     let shared_address = record.sharing().visitors_addresses().first().copied();
     let removed = with_progress(
-        &mut screen,
+        &screen,
         " removing; an elected authority leaves at the end of its era",
-        record.remove(&names),
+        record.remove_with(&names, &|election| announce(&screen, &election)),
     )
     .await;
     // The address may be closed even if a later step has failed.

@@ -14,11 +14,15 @@
 //! 2. Its key is the development key of its number, with which blocks can be mined. A node with the name of a vacant
 //!    seat takes that seat.
 //! 3. In authority mode, governance appoints or dismisses it. In stake mode it stakes as much as the weakest authority
-//!    and becomes a candidate, or it withdraws; the change happens at the end of an era.
+//!    and becomes a candidate, or it withdraws; the change happens at the end of an era (`elections.rs`).
 //! 4. A node runs before it becomes an authority, and stops after it has ceased to be one.
 //! 5. If the node with the endpoint for the SDK is removed, another node takes the endpoint over.
 
-use super::{Chain, Members, signing_key};
+use super::{
+    Chain, Members,
+    elections::{OnWait, STAKE, is_elected, is_eligible, keeps_seat, standing_of},
+    signing_key,
+};
 use crate::network::{
     faults::links::Faults,
     health::Health,
@@ -35,16 +39,14 @@ use crate::network::{
         turn::Turn,
     },
 };
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner, params::ParamId};
 use taonet_node::{
     ApiError,
-    proto::{Authorities, Production, Standing},
+    proto::{Authorities, Standing},
     store::Saved,
 };
 use taonet_subnets::amount::Tao;
-
-const STAKE: &str = "stake";
 
 impl Members<'_> {
     pub(super) async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
@@ -168,21 +170,33 @@ impl Members<'_> {
         Ok(parted.into_iter().map(|index| nodes[index].name.clone()).collect())
     }
 
-    pub(super) async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
+    pub(super) async fn set_authority(
+        &mut self,
+        name: &str,
+        wanted: bool,
+        on_wait: OnWait<'_>,
+    ) -> Result<(), ApiError> {
         let turn = self.record.take_turn("changing the authorities").await?;
-        let node = self.record.nodes.iter().find(|node| node.name == name);
+        let node = self.record.nodes.iter().find(|node| node.name == name).cloned();
         let node =
             node.ok_or_else(|| ApiError::not_found(format!("no node {name}"), "See `taonet status`."))?;
-        Chain::in_turn(self.record, &turn).await?.set_authority(node, wanted).await
+
+        Chain::in_turn(self.record, &turn).await?.request_change(&node, wanted).await?;
+        self.wait_for_seats(&[node], wanted, turn, on_wait).await.map(drop)
     }
 
     /// Takes their seats from the nodes among `names`. This is the step of a removal that the chain may refuse, so it
-    /// comes before anything is deleted.
-    pub(super) async fn dismiss_nodes(&self, names: &[&str], turn: &Arc<Turn>) -> Result<(), ApiError> {
+    /// comes before anything is deleted. Returns a turn, which may be a new one.
+    pub(super) async fn dismiss_nodes(
+        &mut self,
+        names: &[&str],
+        turn: Arc<Turn>,
+        on_wait: OnWait<'_>,
+    ) -> Result<Arc<Turn>, ApiError> {
         let leaving =
             Vec::from_iter(self.record.nodes.iter().filter(|node| names.contains(&node.name.as_str())));
         if leaving.is_empty() {
-            return Ok(());
+            return Ok(turn);
         }
         self.record.rebuild_deleted_nodes().map_err(unwritable)?;
 
@@ -191,12 +205,14 @@ impl Members<'_> {
             self.record.sharing().check_address()?;
         }
 
-        let chain = Chain::in_turn(self.record, turn).await?;
+        let chain = Chain::in_turn(self.record, &turn).await?;
         chain.check_leaving(&leaving, &chain.client.authorities().await?).await?;
-        for node in leaving {
-            chain.set_authority(node, false).await?;
+        for node in &leaving {
+            chain.request_change(node, false).await?;
         }
-        Ok(())
+
+        let leaving = Vec::from_iter(leaving.into_iter().cloned());
+        self.wait_for_seats(&leaving, false, turn, on_wait).await
     }
 
     /// Stops and deletes a node that has no seat any more.
@@ -268,15 +284,10 @@ impl Members<'_> {
 }
 
 impl Chain {
-    /// Gives a node a seat or takes it away, by election or by appointment, and waits until that has happened.
-    async fn set_authority(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
+    /// Sends the transactions that give a node a seat or take it away, by election or by appointment.
+    async fn request_change(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
         let now = self.client.authorities().await?;
-        let own = now
-            .accounts
-            .iter()
-            .find(|standing| standing.account == node.authority)
-            .cloned()
-            .unwrap_or_default();
+        let own = standing_of(node, &now);
         if !wanted {
             self.check_leaving(&[node], &now).await?;
         }
@@ -288,7 +299,8 @@ impl Chain {
                 let others = now
                     .accounts
                     .iter()
-                    .filter(|standing| standing.power > 0 && standing.account != node.authority);
+                    .filter(|standing| standing.account != node.authority)
+                    .filter(|standing| keeps_seat(standing, &now) || is_eligible(standing));
                 self.check_seats(true, others.count()).await?;
             }
             self.set_candidate(node, wanted, &now, &own).await?;
@@ -303,16 +315,16 @@ impl Chain {
             let authorities = new_appointments(&now, node, wanted)?;
             self.govern(Call::SetAuthorities { authorities }).await?;
         }
-
-        self.wait_for_seat(node, wanted).await
+        Ok(())
     }
 
     /// Checks that enough authorities remain without these nodes.
     async fn check_leaving(&self, nodes: &[&NodeRecord], now: &Authorities) -> Result<(), ApiError> {
         let node_of = |standing: &Standing| nodes.iter().find(|node| node.authority == standing.account);
         let seats = || now.accounts.iter().filter(|standing| standing.power > 0);
-        let remaining = seats().filter(|standing| node_of(standing).is_none()).count();
-        if remaining == 0 {
+        let remaining =
+            seats().filter(|standing| node_of(standing).is_none() && keeps_seat(standing, now)).count();
+        if remaining == 0 && seats().any(|standing| node_of(standing).is_some()) {
             let mut names = Vec::from_iter(seats().filter_map(node_of).map(|node| node.name.as_str()));
             names.sort_unstable();
             let what = if names.len() == 1 { "is the last authority" } else { "are the last authorities" };
@@ -393,46 +405,15 @@ impl Chain {
         };
         self.send(alice, vec![call]).await
     }
-
-    /// Waits until a node is an authority, or is none. A candidate that joins late is elected after the next era.
-    async fn wait_for_seat(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
-        for eras in 0.. {
-            let now = self.client.authorities().await?;
-            if now.accounts.iter().any(|standing| standing.account == node.authority && standing.power > 0)
-                == wanted
-            {
-                break;
-            }
-
-            if eras == 2 {
-                let remedy = "`taonet authorities list` shows the candidates, and who is jailed.".into();
-                return Err(ApiError {
-                    remedy,
-                    ..failure(&node.name, "two elections have not changed its seat")
-                });
-            }
-
-            // The authorities change at the end of the era.
-            let last = now.last_block.max(now.height + 1);
-            if self.production().await? == Production::Interval {
-                let limit =
-                    node::TIMEOUT + Duration::from_millis(2 * (last - now.height) * self.record.slot_ms);
-                self.wait(limit, self.client.wait_for_height(last)).await?;
-            } else {
-                self.mine(last - now.height).await?;
-            }
-        }
-        Ok(())
-    }
 }
 
 /// The list of appointed authorities, with `node` if `wanted` is set and otherwise without it.
 fn new_appointments(now: &Authorities, node: &NodeRecord, wanted: bool) -> Result<Vec<Authority>, ApiError> {
     let others = || now.accounts.iter().filter(|other| other.account != node.authority);
 
-    // If nobody else is appointed, appoint the others that have seats now.
+    // If nobody else is appointed, appoint the others that keep their seats.
     let has_other_appointed = others().any(|other| other.appointed);
-    let kept = others().filter(|other| other.appointed || (!has_other_appointed && other.power > 0));
+    let kept = others().filter(|other| other.appointed || (!has_other_appointed && keeps_seat(other, now)));
 
     let mut list = Vec::new();
     for other in kept {
@@ -446,11 +427,6 @@ fn new_appointments(now: &Authorities, node: &NodeRecord, wanted: bool) -> Resul
         list.push(Authority { id: parse(&node.authority)?, power: least_power });
     }
     Ok(list)
-}
-
-/// Whether stake elects the authorities, now or from the next era on.
-fn is_elected(authorities: &Authorities) -> bool {
-    authorities.mode == STAKE || authorities.next_mode == STAKE
 }
 
 fn parse(account: &str) -> Result<AccountId, ApiError> {

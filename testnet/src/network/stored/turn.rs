@@ -4,7 +4,7 @@
 //! 1. A turn is a lock on a file. The operating system releases it when its command ends or is killed. The folder's
 //!    own lock is for nodes that migrate their databases, which they may do during a turn.
 //! 2. A command that has to wait says for whom. It waits without a limit, because mining can take hours.
-//! 3. No command keeps its turn while it waits for a user's program, which may need a turn itself.
+//! 3. No command keeps its turn while it waits for an election, or for a user's program, which may need a turn itself.
 //! 4. `kill`, `pause` and `resume` simulate accidents, so they take no turn. Neither do `save` and the queries, which
 //!    change nothing.
 
