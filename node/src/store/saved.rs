@@ -125,6 +125,8 @@ impl Saved {
     #[doc(hidden)]
     pub fn copy_database(from: &Path, to: &Path, may_have_signed: bool) -> Result<u64, Error> {
         let head = head_of(&open_source(from)?)?;
+        verify_checksums(from)?;
+
         let lock = Lock::take(to)?;
         link_files(from, to).map_err(|error| Error::storage(to, error))?;
 
@@ -302,6 +304,22 @@ fn head_of(database: &Database) -> Result<Head, Error> {
         }
         None => Err(database.corrupt(Column::Meta, "the last block is missing")),
     }
+}
+
+/// Reads a whole database. RocksDB verifies only what it reads, so linking its files would pass damage on unnoticed.
+fn verify_checksums(dir: &Path) -> Result<(), Error> {
+    let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
+    let database = open_to_read(dir, Column::all(), lock)?;
+
+    for column in Column::all().filter(|column| database.has(*column)) {
+        let mut entries = database.db.raw_iterator_cf(database.column(column)?);
+        entries.seek_to_first();
+        while entries.valid() {
+            entries.next();
+        }
+        entries.status().map_err(|error| database.failed(&error))?;
+    }
+    Ok(())
 }
 
 /// Gives the new folder `to` the files of a database. RocksDB's tables never change, so they are linked if possible.

@@ -1,5 +1,6 @@
 //! What operators do to a network: commands at the same time, and commands that could split, stop or lose the chain.
 
+mod copies;
 mod elections;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod storm;

@@ -116,7 +116,7 @@ impl Members<'_> {
     /// Creates a node's folder with a copy of a running node's chain, starts the node, and waits until it has synced.
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
         let source = self.record.source(|node| NodeState::of(node.process) == NodeState::Running).await?;
-        let archive = source.settings().map_err(unwritable)?.storage.archive;
+        let archive = self.record.has_only_archives();
         let new = folders::write(&self.record.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
         new.inherit_credentials(&self.record.nodes).map_err(unwritable)?;

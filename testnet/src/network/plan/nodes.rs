@@ -111,8 +111,15 @@ impl NodeRecord {
 }
 
 impl NetworkRecord {
+    /// Whether a new node is an archive. It is if all others are, as after `taonet up --archive`.
+    pub(crate) fn has_only_archives(&self) -> bool {
+        // The folder of a stopped node may be gone.
+        let settings = Vec::from_iter(self.nodes.iter().filter_map(|node| node.settings().ok()));
+        !settings.is_empty() && settings.iter().all(|settings| settings.storage.archive)
+    }
+
     /// Writes the folders of stopped nodes again if they were deleted. Such a node then recovers like one that has lost
-    /// its database. It gets its settings and checkpoints from a node that still has its folder.
+    /// its database. It gets its checkpoints from a node that still has its folder.
     pub(crate) fn rebuild_deleted_nodes(&self) -> io::Result<()> {
         let kept = Vec::from_iter(self.nodes.iter().filter(|node| node.dir.exists()).cloned());
 
@@ -123,7 +130,7 @@ impl NetworkRecord {
                     self.id
                 ))
             })?;
-            let archive = model.settings()?.storage.archive;
+            let archive = self.has_only_archives();
             let all = self.nodes.iter().map(PlannedNode::of).collect::<io::Result<Vec<_>>>()?;
             PlannedNode::of(node)?.write(&self.dir, &Options { archive, ..Options::default() }, &all)?;
             node.folder().never_signed().clear()?;

@@ -67,8 +67,33 @@ impl NetworkRecord {
         let _lock = lock.map_err(unwritable)?;
 
         let copied = copy_database(&node.folder().database(), &copy);
-        let result = copied.map_err(unwritable).and_then(|()| Ok(read(&copy)?));
+        let result = copied
+            .map_err(unwritable)
+            .and_then(|()| read(&copy).map_err(|error| self.error_of_original(node, error)));
         remove_folder(&copy).map_err(unwritable).and(result)
+    }
+
+    /// Makes an error about the temporary copy name the node and its own database.
+    fn error_of_original(&self, node: &NodeRecord, error: taonet_node::Error) -> ApiError {
+        let name = &node.name;
+        let copy = self.folder().database_copy().display().to_string();
+        let original = node.folder().database().display().to_string();
+
+        let is_corrupt = matches!(error, taonet_node::Error::Corrupt { .. });
+        let cause = error.to_string().replace(&copy, &original);
+        let mut error = ApiError::from(error);
+        error.sentence = format!("failed to copy the chain of {name}: {cause}");
+
+        if is_corrupt && self.nodes.len() == 1 {
+            error.remedy =
+                "No other node has the chain. Restore the network from a backup or a state file.".into();
+        } else if is_corrupt {
+            error.remedy = format!(
+                "Run `taonet net kill {name}`, move {original} aside, and run `taonet net restart {name}`. The node \
+                 then syncs from the others."
+            );
+        }
+        error
     }
 
     /// Waits until a node that stays has all blocks of those that leave. Fails if none gets them.

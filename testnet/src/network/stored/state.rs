@@ -17,7 +17,7 @@ use super::{
     layout::NetworkDir,
     named_networks::Named,
     ownership,
-    record::{AccountRecord, Home, NetworkRecord, NeuronRecord, SCHEMA},
+    record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
     seats::Vacancy,
     syncs,
 };
@@ -68,6 +68,7 @@ struct Description {
     writer: String,
     preset: String,
     genesis: String,
+    /// Whether all nodes are archives.
     archive: bool,
     nodes: Vec<SavedNode>,
     neurons: Vec<SavedNeuron>,
@@ -80,6 +81,8 @@ struct SavedNode {
     name: String,
     uri: String,
     has_endpoint: bool,
+    #[serde(default)]
+    archive: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -188,7 +191,7 @@ impl NetworkRecord {
         // If a command holds the network during the copy, save the mode that it will restore instead of manual blocks.
         let source = self.source(|_| true).await?;
         let held = Held::read(&self.dir);
-        let mut saved = self.read_chain(&source, Saved::of_database)?;
+        let (mut saved, missing_history) = self.read_for_file(&source).await?;
         match held.or_else(|| Held::read(&self.dir)).map(|held| held.mode) {
             Some(proto::Production::Interval) => saved.control.production = Production::Interval,
             Some(proto::Production::Instant) => saved.control.production = Production::Instant,
@@ -198,7 +201,8 @@ impl NetworkRecord {
 
         let mut nodes = Vec::new();
         for node in &self.nodes {
-            let key = load_key(&node.dir.join(node.settings().map_err(unwritable)?.key))?;
+            let settings = node.settings().map_err(unwritable)?;
+            let key = load_key(&node.dir.join(settings.key))?;
             if key::account(&node.uri).ok() != Some(key.account()) {
                 let sentence =
                     format!("{} has a key of your own, and a state file holds no such secret", node.name);
@@ -212,6 +216,7 @@ impl NetworkRecord {
                 name: node.name.clone(),
                 uri: node.uri.clone(),
                 has_endpoint: node.substrate.is_some(),
+                archive: settings.storage.archive,
             });
         }
 
@@ -219,7 +224,7 @@ impl NetworkRecord {
             writer: env!("CARGO_PKG_VERSION").to_owned(),
             preset: self.preset.clone(),
             genesis: fs::read_to_string(self.folder().genesis()).map_err(unwritable)?,
-            archive: source.settings().map_err(unwritable)?.storage.archive,
+            archive: self.has_only_archives(),
             nodes,
             neurons: self.neurons.iter().map(SavedNeuron::of).collect::<Result<_, _>>()?,
             accounts: self.accounts.clone(),
@@ -230,8 +235,28 @@ impl NetworkRecord {
         let height = saved.head.height;
         let state_root = saved.head.state_root.to_string();
         let dependence = self.dependence(&saved.head.authorities);
-        let missing_history = self.missing_history(&source).await;
         Ok(Written { bytes: saved.write(file)?, height, state_root, dependence, missing_history })
+    }
+
+    /// Reads the chain of `source`, and says which history it lacks. An archive can outgrow a state file. If one cannot
+    /// be read, this takes the chain of a pruning node that has come as far.
+    async fn read_for_file(&self, source: &NodeRecord) -> Result<(Saved, Option<String>), ApiError> {
+        let is_archive = |node: &NodeRecord| node.settings().is_ok_and(|settings| settings.storage.archive);
+        let place = source.place().await;
+        let error = match self.read_chain(source, Saved::of_database) {
+            Ok(saved) => return Ok((saved, self.missing_history(source).await)),
+            Err(error) => error,
+        };
+
+        if is_archive(source)
+            && let Ok(other) = self.source(|node| !is_archive(node)).await
+            && other.place().await >= place
+        {
+            let warning =
+                format!("this file has only the history that {} keeps; {}", other.name, error.sentence);
+            return Ok((self.read_chain(&other, Saved::of_database)?, Some(warning)));
+        }
+        Err(error)
     }
 
     /// Fails if too many seats of a chain are vacant for a quorum.
@@ -318,7 +343,7 @@ impl StateFile {
         let mut nodes = Vec::new();
         let mut sdk_port = options.sdk_port;
         for saved_node in &description.nodes {
-            let archive = description.archive || options.archive;
+            let archive = saved_node.archive || description.archive || options.archive;
 
             // Endpoints get consecutive ports, unless the port is 0, which means any free one.
             let port = saved_node.has_endpoint.then_some(sdk_port);
