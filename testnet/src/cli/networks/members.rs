@@ -20,8 +20,13 @@ use crate::{
 };
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
-use std::{net::SocketAddrV4, path::PathBuf, pin::pin, sync::Mutex, time::Duration};
-use taonet_node::connections::locked;
+use std::{
+    net::SocketAddrV4,
+    path::PathBuf,
+    pin::pin,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 
@@ -153,6 +158,11 @@ impl Add {
         output.result(&value, || describe(&added, record));
         Ok(())
     }
+}
+
+/// The progress and the notes about elections share one screen, so that a note replaces the status line.
+fn locked(screen: &Mutex<Screen>) -> MutexGuard<'_, Screen> {
+    screen.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn announce(screen: &Mutex<Screen>, election: &Election) {

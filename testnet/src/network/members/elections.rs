@@ -89,7 +89,7 @@ impl Chain {
         Ok(Some(Health::of(&self.record).await.snapshot.command(&format!("dev warp --blocks {blocks}"))))
     }
 
-    /// Waits until the era or the candidacy of `node` changes, blocks stop coming by the clock, or this connection fails.
+    /// Waits until the era or the candidacy of `node` changes, blocks stop coming by the clock, or a request fails.
     async fn wait_for_change(
         &self,
         node: &NodeRecord,
