@@ -205,7 +205,7 @@ impl Members<'_> {
         if blames_program {
             error.remedy = "correct the program and add it again; if it sends nothing, use --no-wait".into();
         }
-        self.remove(&[&new.name]).await?;
+        self.record.remove(&[&new.name]).await?;
         Err(error)
     }
 
