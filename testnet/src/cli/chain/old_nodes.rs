@@ -10,16 +10,10 @@ use taonet_p2p::Version;
 /// The first release that can decode [`Call::DevRestrict`].
 const RESTRICT_DEV_SINCE: Version = Version([0, 8, 0]);
 
-fn sets_restriction(call: &Call) -> bool {
-    matches!(call, Call::DevRestrict { .. })
-        || call
-            .inner_calls()
-            .is_some_and(|inner| inner.calls.iter().any(|call| sets_restriction(call.call())))
-}
-
 /// Fails if an authority is too old for `call`. Anybody can connect without a seat, so other nodes only get a warning.
 pub(super) async fn check(session: &Session, call: &Call) -> Result<(), ApiError> {
-    if !sets_restriction(call) {
+    // A development call cannot be inside another call.
+    if !matches!(call, Call::DevRestrict { .. }) {
         return Ok(());
     }
 

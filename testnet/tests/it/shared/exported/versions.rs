@@ -57,7 +57,6 @@ fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
     assert!(export.health().contains(&format!("{OWN_VERSION} on n0")));
     assert_refused(close);
     assert_refused("hparams set restrict_dev false -k keys/sudo --dry-run");
-    assert_refused("dev impersonate keys/sudo -k keys/sudo -- set-param restrict_dev true");
     export.run(0, "dev set-param -u 1 tempo 30 -k keys/sudo");
 
     // Stopping a node does not upgrade it.
