@@ -57,7 +57,7 @@ fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
     assert!(export.health().contains(&format!("{OWN_VERSION} on n0")));
     assert_refused(close);
     assert_refused("hparams set restrict_dev false -k keys/sudo --dry-run");
-    export.run(0, "dev set-param -u 1 tempo 30 -k keys/sudo");
+    export.run(0, "dev set-param era_length 30 -k keys/sudo");
 
     // Stopping a node does not upgrade it.
     drop(old);
