@@ -30,7 +30,8 @@ fn warp_to(home: &Home, block: u64) {
 }
 
 #[test]
-fn a_warp_ends_the_wait_of_a_late_candidate_and_a_revert_cancels_it() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_warp_ends_the_wait_of_a_late_candidate_and_a_revert_cancels_it() {
     let home = network_with_long_eras(1);
     run(&home, "dev checkpoint before");
     let undone = waiting(&home, "net add early --authority", 2_000);
@@ -52,7 +53,8 @@ fn a_warp_ends_the_wait_of_a_late_candidate_and_a_revert_cancels_it() {
 }
 
 #[test]
-fn a_waiting_removal_respects_what_other_commands_do() {
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_waiting_removal_respects_what_other_commands_do() {
     let home = network_with_long_eras(3);
     let removing = waiting(&home, "net remove n1 n2", 2_000);
     run(&home, "net add extra");
