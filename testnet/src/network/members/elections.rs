@@ -83,7 +83,7 @@ impl Members<'_> {
 
 impl Chain {
     async fn warp_command(&self, blocks: u64) -> Result<Option<String>, ApiError> {
-        if !self.client.is_dev_open().await? {
+        if !self.client.network_kind().await?.is_open() {
             return Ok(None);
         }
         Ok(Some(Health::of(&self.record).await.snapshot.command(&format!("dev warp --blocks {blocks}"))))

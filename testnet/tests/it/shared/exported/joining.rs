@@ -50,15 +50,15 @@ fn a_newcomer_on_the_same_computer_takes_no_port_of_another_node() {
 fn a_newcomer_on_the_same_computer_finds_all_authorities_and_outlives_its_bootnode() {
     let export = Export::new(None, &format!("--blocks 200ms {}", own_hosts(171, 4)));
     let [_n0, _n1, bootnode, _n3] = [0, 1, 2, 3].map(|index| export.start(index));
-    until("the bootnode has its peers", || status(&export.home, export.node(2, "rpc"))["peers"] == 3);
+    until("the bootnode has its peers", || status(export.node(2, "rpc"))["peers"] == 3);
 
     let node = export.add("late", export.node(2, "p2p"));
     let _late = Background::start(&export.home, &["node", "--dir", text(&node, "dir")]);
-    let newcomer = || status(&export.home, text(&node, "rpc"));
+    let newcomer = || status(text(&node, "rpc"));
     until("the newcomer finds all", || newcomer()["peers"] == 4);
 
     drop(bootnode);
-    let goal = number(&status(&export.home, export.node(0, "rpc")), "height") + 3;
+    let goal = number(&status(export.node(0, "rpc")), "height") + 3;
     until("the newcomer still follows", || number(&newcomer(), "height") >= goal);
 }
 
@@ -76,7 +76,7 @@ fn exhaustive_an_authority_that_starts_a_minute_late_keeps_its_seat() {
     // n0 has just under a third of the power, so it misses slots as fast as an authority can.
     let export = Export::new(None, &format!("--consensus stake --blocks 20ms {}", own_hosts(172, 3)));
     let _nodes = [export.start(1), export.start(2)];
-    let head = |field| number(&status(&export.home, export.node(1, "rpc")), field);
+    let head = |field| number(&status(export.node(1, "rpc")), field);
     until("the chain begins", || head("height") > 0);
 
     let start_ms = head("timestamp_ms");

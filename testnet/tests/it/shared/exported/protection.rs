@@ -102,7 +102,7 @@ fn copied_folders_resume_the_chain_but_a_copy_stops_beside_its_original() {
         .expect("written");
 
     let moved = [start("moved0"), start("moved1")];
-    until("the node answers", || !status(&export.home, export.node(0, "rpc")).is_null());
+    until("the node answers", || !status(export.node(0, "rpc")).is_null());
     export.wait_for_more_blocks(5);
     assert!(moved.iter().all(|node| !node.said().contains("does not vote")));
 

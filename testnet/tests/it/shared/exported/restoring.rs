@@ -39,7 +39,7 @@ impl Hosts {
     }
 
     fn height(&self, node: usize) -> u64 {
-        number(&status(&self.export.home, self.export.node(node, "rpc")), "height")
+        number(&status(self.export.node(node, "rpc")), "height")
     }
 
     /// Waits until every running node has five blocks that none has now.
@@ -156,7 +156,7 @@ fn exhaustive_a_restored_node_with_a_single_peer_votes_again() {
 
     hosts.stop(&[2]);
     hosts.wait_for_blocks();
-    assert_eq!(status(&hosts.export.home, hosts.export.node(3, "rpc"))["peers"], 1);
+    assert_eq!(status(hosts.export.node(3, "rpc"))["peers"], 1);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn exhaustive_operators_recover_one_after_another_in_any_order() {
         // A restart makes the last node forget who had lost a database.
         hosts.stop(&[last]);
         hosts.start(&[last]);
-        until("it connects", || status(&hosts.export.home, hosts.export.node(last, "rpc"))["peers"] == 2);
+        until("it connects", || status(hosts.export.node(last, "rpc"))["peers"] == 2);
 
         let resumed = hosts.export.run(last, "net recover");
         assert_eq!((&resumed["resumed"], &resumed["branch"]), (&json!(true), &json!(branch)));

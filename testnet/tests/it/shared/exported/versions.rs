@@ -61,7 +61,7 @@ fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
 
     // Stopping a node does not upgrade it.
     drop(old);
-    until("it is gone", || status(&export.home, rpc)["peers"] == 0);
+    until("it is gone", || status(rpc)["peers"] == 0);
     assert_refused(close);
 
     // As text, this version would sort before the old one.
@@ -71,7 +71,7 @@ fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
     assert!(output.status.success() && said(&output).contains("will stop following"), "{}", said(&output));
 
     drop([newer, follower]);
-    until("they are gone", || status(&export.home, rpc)["peers"] == 0);
+    until("they are gone", || status(rpc)["peers"] == 0);
     let _upgraded = export.start(1);
     until("all versions are the same", || !export.health().contains("different versions"));
 }
