@@ -57,7 +57,7 @@ mod old_names;
 /// The messages of the API. `node/proto/generate` generates them.
 #[doc(hidden)]
 pub mod proto {
-    #![allow(missing_docs, unreachable_pub, clippy::all)]
+    #![allow(missing_docs, unreachable_pub, clippy::all, clippy::too_many_lines)]
     include!("../proto/taonet.v1.rs");
 
     #[doc(hidden)]

@@ -25,6 +25,7 @@ fn frozen_and_too_soon(state: &mut Overlay<'_>, name: &str) {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "one table")]
 fn errors() {
     check_errors(
         5,

@@ -100,7 +100,7 @@ impl Bare {
     /// Adds stake without buying it.
     fn with_stake(&mut self, netuid: u16, hotkey: &str, coldkey: &str, amount: u64) -> &mut Bare {
         self.change(|state| {
-            stakes::increase(state, netuid, &account(hotkey), &account(coldkey), Alpha::new(amount))
+            stakes::increase(state, netuid, &account(hotkey), &account(coldkey), Alpha::new(amount));
         });
         self
     }

@@ -55,7 +55,7 @@ fn busy(runtime: u32) -> Bare {
             Some(timelocks::Dropped { committed: 0, block: 1, error: TimelockExpired }),
         );
         subnets::update(state, netuid, |subnet| {
-            subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(7))
+            subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(7));
         });
         claims::credit(state, netuid, &hotkey, Alpha::whole(7));
     });

@@ -164,7 +164,7 @@ fn a_coldkey_has_collateral_for_at_most_32_hotkeys() {
 
     network(495, "").limit([31, 32], ColdkeyCollateralPositionsFull, |chain, others| {
         chain.fill(0..others, |state, &hotkey| {
-            collateral::put(state, Position { coldkey, hotkey, netuid: 1 }, &entry)
+            collateral::put(state, Position { coldkey, hotkey, netuid: 1 }, &entry);
         });
         chain.call("//Two", &Call::SetMinCollateral { netuid: 1, hotkey: account("//m1"), min_locked })
     });

@@ -20,7 +20,7 @@ fn add_collateral(netuid: u16) -> Call {
 fn a_payment_of_nothing() {
     let mut chain = network(425, "network_min_lock=0 min_stake=0");
     chain.change(|state| {
-        subnets::set_creation(state, &subnets::Creation { last_block: 0, last_lock: Tao::ZERO })
+        subnets::set_creation(state, &subnets::Creation { last_block: 0, last_lock: Tao::ZERO });
     });
     chain.fails("//Eve", Call::RegisterNetwork { hotkey: account("//new") }, InsufficientBalance);
 
