@@ -319,6 +319,12 @@ fn neurons_work(stored: &Stored) {
     assert!((0..30).any(sets_weights), "the validator sets no weights");
 }
 
+#[test]
+fn the_blocks_of_the_newest_release_execute_to_their_headers() {
+    let stored = Stored::of(TESTED.last().expect("a release"));
+    assert_eq!(stored.replay(), stored.height());
+}
+
 /// `taonet explain` and nodes that catch up execute stored blocks again. Format 2 is exempt: its rules are gone.
 #[test]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]

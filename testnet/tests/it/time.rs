@@ -162,8 +162,7 @@ fn a_transaction_makes_a_block_and_nothing_else_does() {
 }
 
 #[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_instant_blocks_with_a_receipt_survive_the_killing_of_all_nodes() {
+fn instant_blocks_with_a_receipt_survive_the_killing_of_all_nodes() {
     let home = Home::new();
     home.json(&["--json", "up", "-d", "--bare", "--blocks", "instant", "--nodes", "4"]);
     for round in 1..=2 {

@@ -164,7 +164,8 @@ fn a_wrong_key_gets_a_hint() {
 }
 
 #[test]
-fn a_drill_names_its_links_before_the_programs_start_and_keeps_nothing() {
+#[ignore = "exhaustive, because it needs Git: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_drill_names_its_links_before_the_programs_start_and_keeps_nothing() {
     let user = User::new();
     let judge = "validators = [{ name = 'v', stake = 10000, sdk = false, command = 'true' }]";
     user.write("subnet.toml", &format!("isolate = true{NETWORK}{judge}"));

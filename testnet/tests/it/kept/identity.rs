@@ -46,8 +46,7 @@ fn exhaustive_a_stopped_network_does_not_reach_the_one_that_has_its_ports_after_
 }
 
 #[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_a_stopped_network_does_not_reach_its_copy() {
+fn a_stopped_network_does_not_reach_its_copy() {
     let home = Home::new();
     run(&home, "up -d --name monday --nodes 2 --bare --blocks manual --no-sync --sdk-port 0");
     run(&home, "dev checkpoint ready");

@@ -75,8 +75,7 @@ fn an_old_rocksdb_leads_to_a_cpp_compiler_and_not_in_a_circle() {
 }
 
 #[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_a_compiled_rocksdb_and_that_of_homebrew_are_found() {
+fn a_compiled_rocksdb_and_that_of_homebrew_are_found() {
     let manifest = include_str!("../../../../node/librocksdb-sys/Cargo.toml");
     let version = manifest.lines().find_map(|line| line.strip_prefix("version = ")).expect("a version");
     let compiled = format!(
@@ -84,8 +83,8 @@ fn exhaustive_a_compiled_rocksdb_and_that_of_homebrew_are_found() {
          ar crs $to/librocksdb.a all.o"
     );
     // Homebrew's libraries know their own place too.
-    let homebrew = "to=$PWD/brew/opt/rocksdb/lib; mkdir -p $to
-                    echo \"$WORKING\" | cc -shared -x c - -Wl,-soname,$to/librocksdb.so -o $to/librocksdb.so";
+    let homebrew = r#"mkdir -p brew/opt/rocksdb/lib; to="$PWD/brew/opt/rocksdb/lib/librocksdb.so"
+                      echo "$WORKING" | cc -shared -x c - -Wl,-soname,"$to" -o "$to""#;
     for line in [&compiled, homebrew] {
         let system = System::new();
         system.sh(line);

@@ -125,7 +125,8 @@ fn the_files_stay_if_the_trash_cannot_be_used() {
 }
 
 #[test]
-fn a_linked_checkpoint_is_named_at_each_start_and_once_it_has_changed() {
+#[ignore = "exhaustive, because it needs Git: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_linked_checkpoint_is_named_at_each_start_and_once_it_has_changed() {
     let user = User::new();
     user.write(".gitignore", "*.pt");
     for name in ["base.pt", "last.pt"] {
