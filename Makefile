@@ -12,7 +12,7 @@
 #                  WHAT=NAME measures one thing: instant python audit contracts page load history instructions
 # make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows apple
 # make fmt         format the Rust code
-# make setup       only install what the build needs
+# make setup       only install what the build needs; make setup-tests adds what the tests need
 # make build       the program that compiles quickly, as target/release/taonet
 # make optimized   the program that runs quickly, as target/optimized/taonet
 # make wheel       the static program as a wheel and as an archive, in target/dist

@@ -41,9 +41,13 @@ install_packages() {
     # An installation that was interrupted has to be finished first. That fails while automatic updates hold dpkg's
     # lock, for which only apt-get can wait.
     $root dpkg --configure -a >&2 || say "if another installation is running, apt-get waits up to five minutes"
-    $root apt-get update -qq >&2 || true
-    $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-        -o DPkg::Lock::Timeout=300 "$@" >&2 || true
+    # `apt-get update` cannot wait for its own lock, so the first attempt may have outdated lists.
+    for _ in 1 2; do
+        $root apt-get update -qq >&2 || true
+        $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+            -o DPkg::Lock::Timeout=300 "$@" >&2 && return 0
+    done
+    say "apt-get failed to install: $*"
 }
 
 install_rocksdb() {
@@ -59,7 +63,7 @@ install_rocksdb() {
 compile_rocksdb() {
     sed '1d; /^Install it/,$d; s/^ */setup: RocksDB, /' "$scratch/why" >&2
     if [ -z "${ROCKSDB_FROM_SOURCE:-}" ]; then
-        say "on these systems, installing RocksDB is much quicker than compiling it:"
+        say "on these systems, it is much quicker to press Ctrl-C, install RocksDB, and run this again:"
         sed '1,/^Install it/d; /make setup/d' "$scratch/why" >&2
     fi
     c++ --version >/dev/null 2>&1 || install_packages g++
