@@ -11,7 +11,8 @@ mod rejoin;
 mod reverts;
 mod sparse;
 
-/// The in-memory network; the crate `taonet-simulator` compiles the same files.
+/// The in-memory network of `taonet-simulator`. As a dependency it would be unoptimized, which makes these tests a
+/// third slower, and they could not reach its private parts.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]
 pub mod sim;
 
