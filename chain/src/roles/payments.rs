@@ -228,3 +228,34 @@ impl Seller {
         Some(Call::CollectPayment { payer, netuid, voucher: Box::new(voucher), limit })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{account, dev_state, key};
+
+    #[test]
+    fn a_miner_has_at_most_4_096_payers() {
+        let state = dev_state();
+        let pay = |seller: &mut Seller, payer| {
+            let channel = Channel { payer: account(payer), payee: account("//m1"), netuid: 1 };
+            let view = ChannelView { balance: Tao::whole(1), ..ChannelView::read(&state, 1, 0, channel) };
+            let (price, last) = seller.offer(&view);
+            seller.accept(&view, view.pay(&key(payer), last.as_ref(), price, b"question"), b"question")
+        };
+
+        let mut seller = Seller::new(None);
+        assert_eq!(pay(&mut seller, "//Bob"), Ok(()));
+
+        let voucher = seller.vouchers[&account("//Bob")].voucher;
+        for number in 1..4_095u16 {
+            let mut payer = [0; 32];
+            payer[..2].copy_from_slice(&number.to_be_bytes());
+            seller.vouchers.insert(AccountId(payer), LastPayment { voucher, since: 1 });
+        }
+
+        assert_eq!(pay(&mut seller, "//Charlie"), Ok(()));
+        assert_eq!(pay(&mut seller, "//Eve"), Err("this miner has too many customers; ask another one"));
+        assert_eq!(pay(&mut seller, "//Bob"), Ok(()));
+    }
+}

@@ -5,15 +5,18 @@
 
 mod basket_amounts;
 mod blocks_and_fees;
+mod dissolution;
 mod effects;
 mod elections;
 mod extrinsics;
 mod hotkeys;
+mod lists;
 mod miners;
 mod owners;
 mod pending;
 mod rare_errors;
 mod staking;
+mod tolerances;
 mod votes;
 
 use super::{dissolve::stranger, properties::Bare, *};

@@ -1,7 +1,12 @@
 //! What the mempool admits, what a fee may be, and what fits a block.
 
 use super::*;
-use crate::{extensions::swaps::tests::announce, fees, ledger::guards};
+use crate::{
+    calls::{entries::count_dividends, prelude::CostMeter},
+    extensions::{baskets::count_sales, root_seats, swaps::tests::announce},
+    fees,
+    ledger::{baskets::ESCROW, guards},
+};
 
 fn body_of(chain: &Bare, signer: &str, call: Call) -> Body {
     let genesis = params::settings(&chain.state).genesis;
@@ -212,7 +217,7 @@ fn the_entries_that_a_call_pays_for() {
 #[test]
 fn a_meter_is_over_only_above_its_limit() {
     let results = [3, 4].map(|entries| {
-        let mut meter = crate::calls::prelude::CostMeter::new(21);
+        let mut meter = CostMeter::new(21);
         meter.add(0, 0..9);
         meter.add(7, 0..entries);
         (meter.total(), meter.is_over(), meter.entries)
@@ -266,4 +271,43 @@ fn a_dissolution_pays_for_the_entries_of_its_subnet() {
         });
         assert_eq!(after - before, 16, "{call:?}");
     }
+}
+
+fn cost_of(count: impl FnOnce(&mut CostMeter)) -> u64 {
+    let mut meter = CostMeter::new(u64::MAX);
+    count(&mut meter);
+    meter.total().expect("no limit")
+}
+
+#[test]
+fn a_dissolution_pays_for_the_sales_of_at_most_128_baskets() {
+    let costs = network(495, "").each([127, 128, 129], |chain, baskets| {
+        chain.fill(0..baskets, |state, hotkey| stakes::increase(state, 1, hotkey, &ESCROW, Alpha::whole(1)));
+        cost_of(|meter| count_sales(&chain.state, 1, meter))
+    });
+    assert_eq!(costs, [127 * 150, 128 * 150, 128 * 150]);
+}
+
+#[test]
+fn the_fixed_cost_of_a_seat_on_root_covers_12_subnets() {
+    let costs = network(495, "").each([12, 13], |chain, count| {
+        let subnet = subnets::subnet(&chain.state, 1).expect("the subnet exists");
+        for netuid in 3..count {
+            chain.change(|state| subnets::put_subnet(state, netuid, &subnet));
+        }
+        cost_of(|meter| root_seats::count(&chain.state, meter))
+    });
+    assert_eq!(costs, [0, 100]);
+}
+
+#[test]
+fn a_call_reads_256_dividends_of_all_its_hotkeys_at_no_extra_cost() {
+    let hotkeys = ["//val-b", "//val-c"].map(account);
+    let costs = network(425, "").each([256, 257], |chain, count| {
+        for (netuid, hotkey) in (1..=count).zip(hotkeys.iter().cycle()) {
+            chain.change(|state| claims::credit(state, netuid, hotkey, Alpha::whole(7)));
+        }
+        cost_of(|meter| count_dividends(&chain.state, hotkeys.to_vec(), meter))
+    });
+    assert_eq!(costs, [0, 2]);
 }

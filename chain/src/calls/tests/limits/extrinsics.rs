@@ -4,11 +4,11 @@ use super::*;
 use crate::{
     Error, ProxyType,
     drand::Due,
-    extrinsic::SPEC_VERSION,
+    extrinsic::{SPEC_VERSION, request::Request, types::Data},
     hooks,
     testing::{change, extrinsic},
 };
-use parity_scale_codec::{Compact, Encode};
+use parity_scale_codec::{Compact, Decode, Encode};
 
 #[test]
 fn free_failures_take_at_most_an_eighth_of_a_block() {
@@ -152,4 +152,24 @@ fn an_extrinsic_may_be_born_in_the_head_but_not_after_it() {
 
     born.birth = 1;
     assert!(born.contradicts(&chain.head));
+}
+
+#[test]
+fn a_field_of_more_than_128_bytes_is_encoded_as_big_raw() {
+    for (field, encoded) in [
+        (Data::Raw(vec![7; 128]), (129u8, [7u8; 128]).encode()),
+        (Data::Raw(vec![7; 129]), (136u8, vec![7u8; 129]).encode()),
+        (Data::BigRaw(vec![7; 128]), (136u8, vec![7u8; 128]).encode()),
+    ] {
+        assert_eq!(field.encode(), encoded);
+        assert_eq!(Data::decode(&mut &encoded[..]), Ok(field));
+    }
+}
+
+#[test]
+fn a_request_nests_at_most_8_levels_deep() {
+    let sudo = [12u8, 0];
+    let transfer = ([5u8, 3, 0], account("//Eve"), Compact(UNIT)).encode();
+    let decodes = |levels| Request::decode(&[sudo.repeat(levels), transfer.clone()].concat(), None).is_some();
+    assert_eq!([8, 9].map(decodes), [true, false]);
 }

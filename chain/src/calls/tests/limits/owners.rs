@@ -55,25 +55,6 @@ fn only_a_subnet_from_before_the_start_block_gets_its_lock_back() {
 }
 
 #[test]
-fn a_slow_dissolution_removes_1_000_watermarks_in_each_block() {
-    let hotkey = account("//val-b");
-    let mut chain = network(425, "");
-
-    // New root stake gets a watermark on each subnet that has paid dividends to its hotkey.
-    chain.change(|state| claims::credit(state, 1, &hotkey, Alpha::whole(7)));
-    chain.fill(0..2_001, |state, coldkey| claims::root_stake_added(state, &hotkey, coldkey, Tao::whole(1)));
-
-    chain.with_limits(|limits| limits.block_cost = 100);
-    chain.ok("//Alice", Call::DissolveNetwork { netuid: 1 });
-
-    for left in [1_001, 1, 0] {
-        chain.next_block();
-        assert_eq!(claims::all_claimed(&chain.state).len(), left);
-        assert_eq!(subnets::exists(&chain.state, 1), left > 0);
-    }
-}
-
-#[test]
 fn an_epoch_is_triggered_only_before_the_freeze_window() {
     let mut chain = network(425, "tempo=50 admin_freeze_window=10");
     chain.with_subnet(|subnet| subnet.clock.last_epoch_block = 3);

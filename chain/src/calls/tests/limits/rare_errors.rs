@@ -4,7 +4,7 @@ use super::*;
 use crate::{extensions::swaps::tests::announce, ledger::baskets};
 use taonet_subnets::{
     fixed::I96F32,
-    pool::Pool,
+    pool::{Pool, QuoteWeight},
     share_pool::{SafeFloat, SharePool},
 };
 
@@ -149,4 +149,20 @@ fn calls_that_the_subnet_has_turned_off() {
     let mut chain = network_under(Revision::FIRST, 495, "subtoken_enabled=0");
     chain.with_stake(1, "//m5", "//Eve", UNIT).fails("//Eve", add_collateral(1), SubtokenDisabled);
     chain.fails("//val-a", Call::BatchRevealWeights { netuid: 1, reveals: Vec::new() }, CommitRevealDisabled);
+}
+
+#[test]
+fn staking_cannot_take_all_alpha_out_of_a_pool() {
+    // The pool keeps (100 / (100 + tao))^99 of its alpha. Below 10^-18, that part is rounded to zero.
+    let pool = Pool {
+        quote_weight: QuoteWeight::MAX,
+        initialised: true,
+        ..Pool::new(Tao::whole(100), Alpha::whole(4_000))
+    };
+    let mut chain = network(425, "");
+    chain.with_subnet(|subnet| subnet.pool = pool);
+
+    chain.limit([52, 53], InsufficientLiquidity, |chain, tao| {
+        chain.call("//Bob", &stake_to_val_b(1, tao * UNIT))
+    });
 }

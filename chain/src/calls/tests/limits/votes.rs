@@ -122,3 +122,18 @@ fn between_equal_voices_a_coldkey_swap_keeps_that_of_the_new_coldkey() {
     chain.change(|state| proposals::swap_coldkey(state, &account("//Ferdie"), &account("//One")));
     assert_eq!(proposals::proposal(&chain.state, 1).map(|proposal| proposal.votes(true)), Some(Tao::ZERO));
 }
+
+#[test]
+fn a_preview_lists_at_most_200_events_and_200_balances() {
+    let fund = |number| {
+        Inner::new(Call::ForceSetBalance { who: stranger(number), amount: Tao::whole(1) })
+            .expect("an ordinary call")
+    };
+
+    let sizes = governed().each([200, 201], |chain, count| {
+        let preview = crate::query::preview(&chain.state, 20, &Vec::from_iter((0..count).map(fund)));
+        assert_eq!(preview.failure, None);
+        (preview.events.len(), preview.changes.len(), preview.omitted)
+    });
+    assert_eq!(sizes, [(200, 200, 0), (200, 200, 2)]);
+}

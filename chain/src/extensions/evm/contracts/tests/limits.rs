@@ -160,3 +160,40 @@ fn the_addresses_of_eip_55_have_valid_checksums() {
         assert!(Address::from_hex(&text.replacen('c', "C", 1).replacen('F', "f", 1)).is_none(), "{text}");
     }
 }
+
+#[test]
+fn a_block_covers_only_the_gas_that_earlier_messages_have_left() {
+    let chain = latest_chain();
+    let settings = params::settings(&chain.state);
+    let with_gas = |gas_limit| {
+        let message = Message {
+            chain_id: 1337,
+            to: Some(ME),
+            max_fee: wei(Tao::new(10)),
+            gas_limit,
+            ..Message::default()
+        };
+        let bytes = contracts::sign([7; 32], 0, message).expect("a secret key");
+        contracts::decode(chain.genesis(), &settings.limits, &bytes).expect("a transaction")
+    };
+
+    let first = with_gas(50_000);
+    let mut state = Overlay::new(&chain.state);
+    accounts::set_balance(&mut state, &first.body.signer, Tao::whole(1)).expect("below the cap");
+
+    let mut budget = hooks::Budget::new(&settings);
+    let ran =
+        hooks::run(&mut state, (crate::calls::tests::block(1), 0), &mut budget, &first, Tao::new(500_000));
+    assert_eq!(ran.expect("it is valid").map(|ran| ran.result), Some(Ok(())));
+
+    let left = settings.execution_gas() - 21_000;
+    assert_eq!([left, left + 1].map(|gas| budget.covers(&with_gas(gas))), [true, false]);
+}
+
+#[test]
+fn the_reason_of_a_revert_is_cut_to_256_characters() {
+    for length in [256u16, 257] {
+        let data = [&keccak(b"Error(string)").0[..4], &n(32), &n(length), &[b'x'; 288]].concat();
+        assert_eq!(abi::reason(&data), Some("x".repeat(256)));
+    }
+}
