@@ -6357,6 +6357,7 @@ pub struct ResumeReply {
     pub latest_branch: u32,
 }
 /// Generated client implementations.
+#[doc(hidden)]
 pub mod history_client {
     #![allow(
         unused_variables,
@@ -6523,6 +6524,7 @@ pub mod history_client {
     }
 }
 /// Generated server implementations.
+#[doc(hidden)]
 pub mod history_server {
     #![allow(
         unused_variables,
@@ -6802,6 +6804,7 @@ pub mod history_server {
     }
 }
 /// Generated client implementations.
+#[doc(hidden)]
 pub mod recovery_client {
     #![allow(
         unused_variables,
@@ -6918,6 +6921,7 @@ pub mod recovery_client {
     }
 }
 /// Generated server implementations.
+#[doc(hidden)]
 pub mod recovery_server {
     #![allow(
         unused_variables,

@@ -47,7 +47,13 @@ fn main() -> Result<(), Box<dyn Error>> {
         hash.update(fs::read(folder.join(description))?);
     }
 
-    let code = fs::read_to_string(written.join("taonet.v1.rs"))?;
+    // tonic can add an attribute only to the modules of all services in a package.
+    let mut code = fs::read_to_string(written.join("taonet.v1.rs"))?;
+    for module in ["history_client", "history_server", "recovery_client", "recovery_server"] {
+        let declaration = format!("pub mod {module} ");
+        code = code.replace(&declaration, &format!("#[doc(hidden)]\n{declaration}"));
+    }
+
     fs::write(
         folder.join("../neuron/proto/taonet.v1.rs"),
         format!("{HEADER} {:x}\n{code}", hash.finalize()),
