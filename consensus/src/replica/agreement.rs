@@ -359,4 +359,15 @@ impl<S: Store> Replica<S> {
         }
         self.use_early_messages();
     }
+
+    /// Begins the height in progress again as an observer. The network has decided it long ago.
+    pub(super) fn leave_height(&mut self) {
+        self.current = CurrentHeight::new(self.chain.agreement(None), self.now);
+        for entry in self.signing.initial_log(self.me) {
+            self.append_to_wal_and_handle(entry);
+        }
+
+        self.must_sync = true;
+        self.await_start();
+    }
 }

@@ -18,7 +18,7 @@
 //! `note_own_vote` and `note_received_vote` collect the votes of a height, and `review_signatures` judges them just
 //! before its block is committed.
 
-use super::{Replica, agreement::CurrentHeight, signing::SigningState, surroundings::SETTLING_MS};
+use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
 use crate::{
     message::{Message, NodeId},
     store::Store,
@@ -141,17 +141,6 @@ impl<S: Store> Replica<S> {
         {
             self.suspect_duplicate(vote.height, earlier);
         }
-    }
-
-    /// Begins the height in progress again as an observer. The network has decided it long ago.
-    fn leave_height(&mut self) {
-        self.current = CurrentHeight::new(self.chain.agreement(None), self.now);
-        for entry in self.signing.initial_log(self.me) {
-            self.append_to_wal_and_handle(entry);
-        }
-
-        self.must_sync = true;
-        self.await_start();
     }
 
     /// Notes a foreign precommit at `height`. It is a proof if enough witnesses were below `unreached`.
