@@ -28,7 +28,7 @@ ARGS ?=
 .PHONY: up test check dev-build dev-test bench lint fmt setup build optimized wheel image book figures help localnet-files
 
 up: build
-	@"$(TARGET)/release/taonet" up $(or $(ARGS),--preset demo)
+	@$(TARGET)/release/taonet up $(or $(ARGS),--preset demo)
 
 test: test-$(or $(SUITE),main)
 bench: bench-$(or $(WHAT),main)

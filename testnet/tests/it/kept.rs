@@ -219,11 +219,12 @@ fn the_first_state_file_opens_and_a_damaged_one_does_not() {
     for (fixture, says) in
         [("state-path.taonet", "invalid name `../m`"), ("state-newer.taonet", "a newer version")]
     {
-        refused(&home, &format!("up -d --state {}", FIXTURE.replace("state-1.taonet", fixture)), says);
+        fs::copy(FIXTURE.replace("state-1.taonet", fixture), &file).expect("copied");
+        refused(&home, &format!("up -d --state {file}"), says);
     }
     assert_eq!(run(&home, "ls"), json!([]));
 
-    run(&home, &format!("up -d --state {FIXTURE}"));
+    home.json(&["--json", "up", "-d", "--state", FIXTURE]);
     assert_eq!(head(&home), (HEIGHT, ROOT.to_owned()));
     assert_eq!(run(&home, "wallet balance //zoe")["balance"], 7_000_000_000_u64);
     assert_eq!(column(&status(&home), "neurons", "state"), json!(["running", "running", "no program"]));

@@ -178,9 +178,13 @@ fn old_blocks_are_neither_explained_nor_proven_nor_sent_to_peers() {
 
 /// Runs a command, and returns the nodes whose migrations it has announced.
 fn announced(stored: &Stored, line: &str) -> Vec<String> {
-    let output = stored.home.taonet(&Vec::from_iter(line.split(' ')));
+    announced_by(stored, &Vec::from_iter(line.split(' ')))
+}
+
+fn announced_by(stored: &Stored, words: &[&str]) -> Vec<String> {
+    let output = stored.home.taonet(words);
     let talk = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{line}: {talk}");
+    assert!(output.status.success(), "{words:?}: {talk}");
 
     let warnings = talk.lines().filter(|line| line.ends_with("which cannot open it afterwards"));
     warnings.filter_map(|line| line.split(' ').nth(1)).map(str::to_owned).collect()
@@ -194,7 +198,10 @@ fn a_migration_is_announced_once_by_the_command_that_causes_it() {
 
     let setup = super::folder("0.6.0").join("network.toml");
     stored.run("down --keep grown");
-    assert_eq!(announced(&stored, &format!("up -d --name grown --setup {}", setup.display())), ["n0"]);
+    assert_eq!(
+        announced_by(&stored, &["up", "-d", "--name", "grown", "--setup", &setup.to_string_lossy()]),
+        ["n0"]
+    );
     stored.run("down grown");
 
     // A state file stays as it is, so there is nothing to warn of.
