@@ -230,6 +230,8 @@ impl<S: Store> Replica<S> {
                     self.await_start();
                 }
             }
+            // The replica never sets this timer. In the log, it could be mistaken for the marker of `signing.rs`.
+            Timer::Timeout { step: Step::Waiting, .. } => {}
             // A step of Tendermint has taken too long. If the proposal turns up after all, later timeouts get longer.
             Timer::Timeout { height, round, step } if height == self.height() => {
                 let agreement = &self.current.agreement;

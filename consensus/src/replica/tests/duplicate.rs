@@ -311,3 +311,11 @@ fn witnesses_that_were_restored_too_raise_no_alarm() {
     assert_eq!(node.replica.duplicate_key(), None);
     assert!(!node.replica.suspects_duplicate_key());
 }
+
+#[test]
+fn no_timer_makes_a_node_outdated() {
+    let mut node = TestReplica::started(4, 0);
+    node.step(Incoming::Wake(Timer::Timeout { height: 1, round: u32::MAX, step: Step::Waiting }));
+
+    assert!(node.replica.guard().is_open());
+}
