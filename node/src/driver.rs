@@ -290,6 +290,10 @@ impl Driver {
         stop: &mut oneshot::Receiver<()>,
     ) -> Result<(), Error> {
         while self.reverting.is_none() {
+            if self.has_fast_clock() {
+                self.prepare_to_reset_clock();
+                break;
+            }
             self.observe();
 
             // First a timer that is due. If there is none, mine a block if a client has asked for that.

@@ -4,7 +4,9 @@
 //! the same time server. Suppose that the clock is set back by an hour. If the nodes followed it, all timers would fire
 //! an hour late, and the network would stop for that hour.
 //!
-//! So the node's clock never goes back. Instead it runs 10% slower until the computer's clock has caught up.
+//! So the node's clock does not go back, but runs 10% slower until the computer's clock has caught up. The exception is
+//! a clock that was fast on this computer alone. The chain then agrees with the corrected time, and the other nodes
+//! would reject this node's blocks, so the driver starts over with a new clock.
 
 use std::{
     collections::{BTreeMap, btree_map::OccupiedEntry},
@@ -39,6 +41,13 @@ impl Clock {
     pub(super) fn now(&mut self) -> Time {
         let now = self.advance(wall(), Instant::now());
         Time::try_from(now.as_millis()).unwrap_or(Time::MAX)
+    }
+
+    /// By how many milliseconds this clock is ahead of the computer's, if that has been set back.
+    pub(super) fn lead(&self) -> Option<Time> {
+        let lead = self.is_ahead.then(|| self.last_reading.saturating_sub(wall()))?;
+
+        Time::try_from(lead.as_millis()).ok()
     }
 
     /// Returns the computer's time `wall`, unless that would advance the clock by less than 90% of the time passed.

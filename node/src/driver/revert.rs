@@ -1,5 +1,5 @@
 //! Moves the driver to another branch: to a checkpoint, to block 0, or to its own last block. The database and all
-//! connections stay open; only the replica is made anew.
+//! connections stay open; only the replica is made anew. The same steps, on the same branch, set the clock back.
 //!
 //! The requests come from `node/branches.rs`, which pauses the reads of clients until it has the reply, and then
 //! tells the servers. A move has two steps:
@@ -9,14 +9,14 @@
 //!
 //! A `Difference` is valid only until the store is next written to, so the replica must not take a step in between.
 
-use super::{Driver, Origin, Timers, open_replica};
+use super::{Clock, Driver, Origin, Timers, open_replica};
 use crate::{
     api_error::{ApiError, ErrorName},
     error::Error,
     store::{Difference, Revert},
 };
 use taonet_chain::{BlockId, Code, Genesis, Transaction};
-use taonet_consensus::{Incoming, Outgoing, Surroundings};
+use taonet_consensus::{Incoming, Outgoing, Store, Surroundings};
 use taonet_p2p::{Command, Event};
 use tokio::sync::oneshot;
 
@@ -25,7 +25,8 @@ pub(super) struct Reverting {
     branch: u32,
     /// The mempool on the new branch.
     transactions: Vec<Transaction>,
-    difference: Difference,
+    /// `None` if only the clock changes.
+    difference: Option<Difference>,
     /// Tells the caller that the node has moved.
     confirm: Box<dyn FnOnce()>,
 }
@@ -109,6 +110,31 @@ impl Driver {
         self.prepare(difference, branch, waiting, reply);
     }
 
+    /// Whether the computer's clock was set back, and the last block agrees with it instead of with the node's clock.
+    pub(super) fn has_fast_clock(&mut self) -> bool {
+        let Some(lead) = self.clock.lead() else { return false };
+        let now = self.replica.control().clock(self.clock.now());
+        let agrees =
+            |time| self.replica.head().timestamp_ms.abs_diff(time) <= self.config.timing.max_drift_ms;
+
+        self.mining.is_none() && agrees(now.saturating_sub(lead)) && !agrees(now)
+    }
+
+    /// Prepares to adopt the computer's time. That takes a new replica, because a replica's time never goes back.
+    pub(super) fn prepare_to_reset_clock(&mut self) {
+        self.flush();
+        self.clock = Clock::new();
+
+        self.reverting = Some(Reverting {
+            branch: self.config.network.branch,
+            transactions: self.replica.mempool().transactions().cloned().collect(),
+            difference: None,
+            confirm: Box::new(|| {
+                tracing::info!("reset the node's clock, because the chain agrees with the computer's")
+            }),
+        });
+    }
+
     /// Schedules the move, or replies with the error. Sending the reply fails only if the client has disconnected.
     fn prepare<E: 'static>(
         &mut self,
@@ -120,7 +146,8 @@ impl Driver {
         match difference {
             Ok(difference) => {
                 let confirm = Box::new(|| drop(reply.send(Ok(()))));
-                self.reverting = Some(Reverting { branch, transactions, difference, confirm });
+                self.reverting =
+                    Some(Reverting { branch, transactions, difference: Some(difference), confirm });
             }
             Err(error) => drop(reply.send(Err(error))),
         }
@@ -132,7 +159,10 @@ impl Driver {
         self.send_batch().await;
 
         let mut store = self.replica.into_store();
-        store.revert(difference);
+        match difference {
+            Some(difference) => store.revert(difference),
+            None => store.sync_wal(),
+        }
 
         // From now on only the log says whether the node may vote.
         self.config.network.branch = branch;

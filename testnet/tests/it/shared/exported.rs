@@ -1,5 +1,7 @@
 //! `taonet export nodes`, whose networks run as real processes, and elected authorities in a network file.
 
+#[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
+mod clocks;
 mod joining;
 mod protection;
 mod restoring;
