@@ -211,6 +211,18 @@ impl HealthSnapshot {
             return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
         }
 
+        // Nor is a recovery that became needless halfway, because an absent authority has returned.
+        let has_gone_on = |account: &AccountId| {
+            self.facts(account).is_some_and(|node| node.may_vote && node.height > best.height)
+        };
+        let gone_on = Vec::from_iter(others.iter().copied().filter(has_gone_on));
+        if !self.is_local() && best.authorities.is_quorum(power_of(best, &gone_on)) {
+            let names = self.names_of(&reverted);
+            let sentence =
+                format!("{names} moved to branch {}, but a quorum continues on the old one", best.branch);
+            return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
+        }
+
         let problem = self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &others);
         Some(self.leave_choice_open(problem, &reverted, best))
     }

@@ -48,7 +48,7 @@ fn a_newcomer_on_the_same_computer_takes_no_port_of_another_node() {
 
 #[test]
 fn a_newcomer_on_the_same_computer_finds_all_authorities_and_outlives_its_bootnode() {
-    let export = Export::new(None, &format!("--blocks 200ms {}", own_hosts(171, 4)));
+    let export = Export::new(None, &format!("--blocks 200ms {}", own_hosts(177, 4)));
     let [_n0, _n1, bootnode, _n3] = [0, 1, 2, 3].map(|index| export.start(index));
     until("the bootnode has its peers", || status(export.node(2, "rpc"))["peers"] == 3);
 
@@ -74,7 +74,7 @@ fn faster_blocks_allow_more_missed_slots() {
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_an_authority_that_starts_a_minute_late_keeps_its_seat() {
     // n0 has just under a third of the power, so it misses slots as fast as an authority can.
-    let export = Export::new(None, &format!("--consensus stake --blocks 20ms {}", own_hosts(172, 3)));
+    let export = Export::new(None, &format!("--consensus stake --blocks 20ms {}", own_hosts(178, 3)));
     let _nodes = [export.start(1), export.start(2)];
     let head = |field| number(&status(export.node(1, "rpc")), field);
     until("the chain begins", || head("height") > 0);

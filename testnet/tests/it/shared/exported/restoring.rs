@@ -208,6 +208,27 @@ fn exhaustive_one_command_also_moves_a_node_without_a_link_to_the_lost_one() {
 }
 
 #[test]
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_node_returns_from_a_recovery_that_the_others_did_not_join() {
+    let mut hosts = Hosts::new(181);
+    hosts.start(&[0, 1, 2]);
+    hosts.wait_for_blocks();
+    hosts.lose_databases(&[2]);
+    hosts.export.run(2, "net recover");
+
+    hosts.start(&[3]);
+    until("the status blames n2", || hosts.export.health().contains("n2 moved to branch 1"));
+
+    hosts.lose_databases(&[2]);
+    until("n2 votes again", || {
+        let facts = with_client(hosts.export.node(2, "rpc"), async |client| client.facts(false).await);
+        facts.is_ok_and(|facts| facts.nodes[0].may_vote)
+    });
+    hosts.stop(&[3]);
+    hosts.wait_for_blocks();
+}
+
+#[test]
 fn a_node_refuses_a_new_branch_if_authorities_are_only_stopped() {
     let mut hosts = Hosts::new(176);
     hosts.start(&[0, 1, 2]);

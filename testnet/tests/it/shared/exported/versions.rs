@@ -38,7 +38,7 @@ fn mock_peer(export: &Export, key: &Keypair, version: &str) -> Runtime {
 #[test]
 fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
     let file = "network = { slot_ms = 100, params = { restrict_dev = false } }";
-    let export = Export::new(Some(file), &own_hosts(173, 2));
+    let export = Export::new(Some(file), &own_hosts(179, 2));
     let mut genesis = export.config(0).genesis;
     genesis.authorities[0].power = 100;
     fs::write(export.dir.join("genesis.toml"), genesis.to_toml()).expect("written");
