@@ -190,6 +190,14 @@ impl HealthSnapshot {
             return None;
         }
 
+        // A new node begins on branch 0, and has no database to move aside.
+        let is_new = |account| self.facts(account).is_some_and(|node| !node.has_blocks());
+        if !self.is_local() && best.has_blocks() && others.iter().all(is_new) {
+            let sentence = format!("waiting for {} to join branch {}", self.names_of(&others), best.branch);
+            let remedy = "wait: a node without blocks follows its peers after about ten seconds".to_owned();
+            return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
+        }
+
         let sentence = format!("{} missed a revert", self.names_of(&others));
 
         // Repeating the revert loses nothing while no block has followed the checkpoint.
@@ -220,7 +228,11 @@ impl HealthSnapshot {
             let names = self.names_of(&reverted);
             let sentence =
                 format!("{names} moved to branch {}, but a quorum continues on the old one", best.branch);
-            return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
+
+            // With a `last-signed` from the later branch, every start would count as the loss of a database.
+            let remedy =
+                format!("stop {names}, move the folder db and the file last-signed aside, and start again");
+            return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
 
         let problem = self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &others);

@@ -219,12 +219,18 @@ fn exhaustive_a_node_returns_from_a_recovery_that_the_others_did_not_join() {
     hosts.start(&[3]);
     until("the status blames n2", || hosts.export.health().contains("n2 moved to branch 1"));
 
+    hosts.stop(&[2]);
+    fs::remove_file(hosts.export.dir.join("n2/last-signed")).expect("removed");
     hosts.lose_databases(&[2]);
     until("n2 votes again", || {
         let facts = with_client(hosts.export.node(2, "rpc"), async |client| client.facts(false).await);
         facts.is_ok_and(|facts| facts.nodes[0].may_vote)
     });
     hosts.stop(&[3]);
+    hosts.wait_for_blocks();
+
+    hosts.stop(&[2]);
+    hosts.start(&[2]);
     hosts.wait_for_blocks();
 }
 
