@@ -42,7 +42,7 @@ pub const BASELINE_LABEL: &str = "baseline";
 /// 96 % right answers from a miner with 98 %.
 pub const MAX_QUESTIONS: usize = 64;
 
-/// The maximum number of guesses in a belief. The limit ensures that a full answer fits into one HTTP body.
+/// The maximum number of guesses in a miner's belief. The limit ensures that a full answer fits into one HTTP body.
 const MAX_GUESSES: usize = 16;
 
 /// [`Belief::product`] adds this to every share before it multiplies. Otherwise a share of 0 in one belief would
@@ -93,17 +93,21 @@ impl Belief {
     /// Creates a belief whose shares are proportional to the weights. If a guess occurs several times, its weights are
     /// added.
     pub fn new<'g>(weights: impl IntoIterator<Item = (&'g str, u64)>) -> Belief {
+        Belief::with_limit(weights, MAX_GUESSES)
+    }
+
+    fn with_limit<'g>(weights: impl IntoIterator<Item = (&'g str, u64)>, max_guesses: usize) -> Belief {
         let mut sums = BTreeMap::<&str, u128>::new();
         for (guess, weight) in weights.into_iter().filter(|(_, weight)| *weight > 0) {
             *sums.entry(guess).or_default() += u128::from(weight);
         }
-        Belief::normalized(sums.into_iter().collect())
+        Belief::normalized(sums.into_iter().collect(), max_guesses)
     }
 
     /// Keeps the heaviest guesses, and scales their weights so that they sum to [`WHOLE`].
-    fn normalized(mut weights: Vec<(&str, u128)>) -> Belief {
+    fn normalized(mut weights: Vec<(&str, u128)>, max_guesses: usize) -> Belief {
         weights.sort_by_key(|(_, weight)| Reverse(*weight));
-        weights.truncate(MAX_GUESSES);
+        weights.truncate(max_guesses);
 
         let mut total: u128 = weights.iter().map(|(_, weight)| weight).sum();
         let mut shares = BTreeMap::new();
@@ -147,11 +151,13 @@ impl Belief {
         (wrong.sum::<u64>() + (WHOLE - self.share(truth)).pow(2)) / WHOLE
     }
 
-    /// The weighted mean. Use it to combine the beliefs of miners that saw the same input.
+    /// The weighted mean. Use it to combine the beliefs of miners that saw the same input. It keeps all their
+    /// guesses, because dropping some would inflate the shares of the others.
     pub fn mean<'b>(beliefs: impl IntoIterator<Item = (&'b Belief, u32)>) -> Belief {
-        Belief::new(beliefs.into_iter().flat_map(|(belief, weight)| {
+        let weights = beliefs.into_iter().flat_map(|(belief, weight)| {
             belief.shares().map(move |(guess, share)| (guess, share * u64::from(weight)))
-        }))
+        });
+        Belief::with_limit(weights, usize::MAX)
     }
 
     /// The normalized product of the shares. Use it to combine the beliefs of miners that saw different inputs, such as
