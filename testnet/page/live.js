@@ -75,8 +75,8 @@ async function trade(command) {
   const { fields } = json.events.findLast(event => ['StakeAdded', 'StakeRemoved'].includes(event.name));
   const [size, cost] = [fields.alpha_out ?? fields.alpha_in, fields.tao_in ?? fields.tao_out].map(units => units / 1e9);
   const pause = state.network.production === 'interval' ? '' : ' The shares change only as more blocks are produced.';
-  say(`${trader} ${'tao_in' in fields ? 'bought' : 'sold'} ${number(size)}\u00a0α of subnet ${netuid} ${name} for `
-    + `${number(cost)}\u00a0τ in block ${number(json.height)}, at ${tao(cost / size)} each.${pause}`, '');
+  say(`${trader} ${'tao_in' in fields ? 'bought' : 'sold'} ${alpha(size)} of subnet ${netuid} ${name} for `
+    + `${tao(cost)} in block ${number(json.height)}, at ${alphaPrice(cost / size)} each.${pause}`, '');
 }
 
 function follow() {
@@ -183,12 +183,12 @@ async function readPast(wanted) {
 
 function showParameter() {
   const name = $('#parameter').value || 'kappa';
-  const { doc, shown: { value, min, max } } = parameters.find(parameter => parameter.name === name);
+  const { doc, shown: { value, range } } = parameters.find(parameter => parameter.name === name);
   setOptions($('#parameter'), parameters.map(parameter => [parameter.name, parameter.name]));
   $('#parameter').value = name;
   if (loaded.parameter !== `${name} ${value}`) $('#value').value = value;
   loaded.parameter = `${name} ${value}`;
-  setText($('#parameter-doc'), `${doc} From ${min} to ${max}; now ${value}.`.replace(/ (?=[%ατ])/g, '\u00a0'));
+  setText($('#parameter-doc'), `${doc} Allowed: ${range}; now ${value}.`.replace(/ (?=[%ατ])/g, '\u00a0'));
   render();
 }
 
@@ -314,7 +314,7 @@ PANELS.governance = {
       row('Safe mode', until ? `until block ${number(until)}` : 'off', 'safe-mode show'),
       ...proposals.map(({ number: index, status, calls, ayes, nays }) => ({
         ...row(`Proposal ${index}`, status, `governance show ${index}`),
-        note: `${calls.join(', ')}: ${number(Math.round(ayes))}\u00a0τ for, ${number(Math.round(nays))}\u00a0τ against`,
+        note: `${calls.join(', ')}: ${tao(ayes)} for, ${tao(nays)} against`,
       })),
     ];
   },

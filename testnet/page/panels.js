@@ -234,14 +234,15 @@ const PANELS = {
   },
   subnets: {
     title: 'Emission by subnet', plot: bars,
-    hint: 'New TAO per block, by default split by moving average price.',
+    hint: 'New TAO per block, by default split by moving price. Under runtime 495, the emission gate then shifts '
+      + 'TAO from cheaper subnets to more expensive ones.',
     remark: () => source.run ? aboutShares() : '',
     needs: () => [state.network, state.netuid],
     data() {
       const total = sum(state.network.subnets.map(subnet => subnet.emission));
       return state.network.subnets.map(({ netuid, name, price, moving_price: moving, emission }) => ({
         name: `${netuid} ${name}`, text: tao(emission), share: emission / total,
-        note: `price ${tao(price)}${moving === undefined ? '' : `, average ${tao(moving)}`}`,
+        note: `price ${alphaPrice(price)}${moving === undefined ? '' : `, moving ${alphaPrice(moving)}`}`,
         isCurrent: netuid === state.netuid, click: () => chooseSubnet(netuid),
       }));
     },
@@ -259,7 +260,7 @@ const PANELS = {
   incentive: overEpochs('Incentive', 'Each miner’s share of miner emissions.', 'incentive', isMiner),
   consensus: overEpochs('Consensus', 'For each miner, the highest weight that enough stake supports.',
     'consensus', isMiner),
-  emission_by_uid: overEpochs('Emission by neuron', 'Alpha paid to each neuron per epoch.', 'emission', () => true),
+  emission_by_uid: overEpochs('Emission by neuron', 'Alpha assigned to each neuron per epoch.', 'emission', () => true),
 };
 
 const USUAL_PANELS = ['miners', 'weights', 'subnets', 'alpha_price', 'earnings', 'payments', 'validators',
@@ -310,7 +311,7 @@ function showHeader() {
   setText($('#title'), id ?? '');
   setText($('#height'), id || height ? number(height) : '–');
   setText($('#runtime'), String(state.network.runtime ?? '–'));
-  setText($('#price'), subnet ? tao(subnet.price) : '–');
+  setText($('#price'), subnet ? alphaPrice(subnet.price) : '–');
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
   if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;
   const [min, max] = state.range ?? [state.epochs[0]?.block ?? 0, state.blocks.at(-1)?.height ?? height];

@@ -12,9 +12,18 @@ const largest = values => values.reduce((a, b) => Math.max(a, b), -Infinity);
 const smallest = values => values.reduce((a, b) => Math.min(a, b), Infinity);
 const number = new Intl.NumberFormat('en', { maximumFractionDigits: 4 }).format;
 const precise = new Intl.NumberFormat('en', { maximumSignificantDigits: 9 }).format;
-const percent = share => `${(share * 100).toFixed(1)}\u00a0%`;
-const alpha = amount => `${amount.toFixed(4)}\u00a0α`;
-const tao = amount => `${amount.toFixed(4)}\u00a0τ`;
+
+// These follow the rules of figures.rs in the simulator, so that a number looks the same here as in a terminal.
+const withDecimals = (minimumFractionDigits, maximumFractionDigits = minimumFractionDigits) =>
+  new Intl.NumberFormat('en', { minimumFractionDigits, maximumFractionDigits }).format;
+const fourDecimals = withDecimals(4);
+const sixDecimals = withDecimals(6);
+const allDecimals = withDecimals(4, 9);
+const rounded = amount => amount < .0001 ? allDecimals(amount) : fourDecimals(amount);
+const percent = share => `${(share * 100).toFixed(2)}\u00a0%`;
+const alpha = amount => `${rounded(amount)}\u00a0α`;
+const tao = amount => `${rounded(amount)}\u00a0τ`;
+const alphaPrice = price => `${price > 0 && price < .01 ? sixDecimals(price) : fourDecimals(price)}\u00a0τ`;
 
 const COLOURS = 8;
 const colourOf = index => `series-${index % COLOURS}`;
@@ -360,8 +369,8 @@ function paintCells(pen, cells, highest, box) {
     if (width < em * 2.6 || height < em * 1.3) return;
     const [middle, centre] = [x + width / 2, y + height / 2];
     const hasRoom = width > em * 5.5 && height > em * 3;
-    const texts = [value ? value.toFixed(hasRoom ? 3 : 2) : '0'];
-    if (hasRoom && isClipped) texts.push(`→ ${kept.toFixed(3)}`);
+    const texts = [value ? value.toFixed(hasRoom ? 4 : 2) : '0'];
+    if (hasRoom && isClipped) texts.push(`→ ${kept.toFixed(4)}`);
     const [side, half] = [pen.measure(texts) / 2 + 2, texts.length * em * .65];
     const isOnStripes = isClipped && solid < width / 2 + side;
     if (isOnStripes) pen.use('card').fillRect(middle - side, centre - half, 2 * side, 2 * half);

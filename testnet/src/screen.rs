@@ -87,13 +87,13 @@ pub struct Screen {
 }
 
 impl Screen {
-    /// Creates a screen. A `quiet` screen prints nothing.
+    /// Creates a screen. A `quiet` screen prints nothing, and neither does any screen of a command with `--quiet`.
     pub fn new(quiet: bool) -> Screen {
         let terminal = stderr().is_terminal();
         let color = terminal && wants_color();
         Screen {
             started: Instant::now(),
-            quiet,
+            quiet: quiet || layout::is_quiet(),
             terminal,
             color,
             status: false,

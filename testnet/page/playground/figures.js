@@ -74,7 +74,7 @@ function medians(parent, title) {
       const left = index * (width + gap);
       pen.use('well').fillRect(left, top, width, bottom - top);
       pen.text(`miner ${name}`, left + width / 2, em * .9, 'center', 'text');
-      pen.text(`median ${percent(consensus).replace('.0', '')}`, left + width / 2, em * 2.3, 'center');
+      pen.text(`median ${percent(consensus).replace('.00', '')}`, left + width / 2, em * 2.3, 'center');
 
       // Each vote is a bar as wide as the validator's share of the stake, and as high as its weight. The part that
       // consensus clips is striped.

@@ -5,14 +5,14 @@
 // testnet/src/cli/offline/playground. A function's name is also the view's name in the URL, in the server's path and in
 // `data-view` of index.html. The fourth view is in blocks.js.
 
-/* global $, alpha, blocks, clamp, curves, largest, medians, number, percent, precise, setText, stacks, sum, tao */
+/* global $, alpha, alphaPrice, blocks, clamp, curves, fourDecimals, largest, medians, number, percent, precise */
+/* global rounded, setText, stacks, sum, tao */
 /* exported VIEWS */
 
 // The colours by participant, subnet or trade. A slider gets the colour of its name's first part.
 const COLOUR = { ann: 'series-4', ben: 'series-5', eve: 'series-3', pal: 'series-3' };
 Object.assign(COLOUR, { a: COLOUR.ann, b: COLOUR.ben, c: COLOUR.eve, buy: 'good', sell: 'series-0' });
-const twoPlaces = new Intl.NumberFormat('en', { minimumFractionDigits: 2, maximumFractionDigits: 2 }).format;
-const amount = (value, unit) => `${twoPlaces(value)}\u00a0${unit}`;
+const amount = (value, unit) => `${rounded(value)}\u00a0${unit}`;
 
 function yuma() {
   const [validators, miners] = [['ann', 'ben', 'eve'], ['good', 'fair', 'pal']];
@@ -42,13 +42,22 @@ function yuma() {
     });
     showPaid([
       ...miners.map((name, miner) => paid(name, 'incentive', incentive[miner])).filter(isShown),
-      ...validators.map((name, row) => paid(name, `dividends, vtrust ${twoPlaces(vtrust[row])}`, dividends[row])),
+      ...validators.map((name, row) => paid(name, `dividends, vtrust ${fourDecimals(vtrust[row])}`, dividends[row])),
       paid('owner', 'of the subnet', owner),
     ]);
 
-    $('#verdict').classList.toggle('failed', wins);
-    setText($('#verdict'), `The cabal ${wins ? 'wins' : 'loses'}: with ${percent(cabal.stake)} of the stake, `
+    // As lesson 4 shows, a cabal that earns more than its share of the stake has not lost.
+    const isEven = percent(cabal.pay) === percent(cabal.stake);
+    const grows = !wins && !isEven && cabal.pay > cabal.stake;
+    let verdict = 'loses';
+    if (wins) verdict = 'wins';
+    else if (grows) verdict = 'grows';
+    else if (isEven) verdict = 'breaks even';
+
+    $('#verdict').classList.toggle('failed', wins || grows);
+    setText($('#verdict'), `The cabal ${verdict}: with ${percent(cabal.stake)} of the stake, `
       + `it gets ${percent(cabal.pay)} of miner and validator rewards.`
+      + (grows ? ' Rewards become stake, so its share rises.' : '')
       + (sum(incentive) ? '' : ' No weight has enough support, so validators are rewarded by stake alone.'));
 
     const overEpochs = (top, value) => ({
@@ -94,20 +103,20 @@ function dtao() {
       annotate: (pen, area) => paintTrades(pen, area, start, trades),
     });
 
-    const prices = trades.map(trade => tao(trade.pool.price)).join(', then to ');
-    setText($('#moved'), `One alpha costs ${tao(start.price)}. `
+    const prices = trades.map(trade => alphaPrice(trade.pool.price)).join(', then to ');
+    setText($('#moved'), `One alpha costs ${alphaPrice(start.price)}. `
       + (prices ? `You move the price to ${prices}.` : 'Buy or sell to move the price.'));
 
     showSlippage(trades.flatMap(({ name, colour, paid, gives, gets, got, slippage, at_old_price: hoped }) => [{
       name, note: `${number(paid)} ${gives} at the old price`, text: amount(hoped, gets),
       parts: [{ share: 1, colour: 'muted' }],
     }, {
-      name: 'You get', note: `${percent(slippage)} slippage`, text: amount(got, gets),
+      name: 'You get', note: `${percent(slippage)} slippage and fee`, text: amount(got, gets),
       parts: [{ share: 1 - slippage, colour }, { share: slippage }],
     }]));
 
     const shared = (name, values) => ({
-      name, text: `${values.map(value => value.toFixed(3)).join(' : ')} τ`,
+      name, text: `${values.map(fourDecimals).join(' : ')} τ`,
       parts: ['a', 'b', 'c'].map((subnet, index) =>
         ({ share: values[index] / sum(values), colour: COLOUR[subnet], text: subnet.toUpperCase() })),
     });
@@ -190,7 +199,7 @@ function supply() {
 
     const [first, longest] = [next[0], next.at(-1).year];
     setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
-      + `${number(first.block)} blocks. Recycling delays it by ${amount(first.year - first.early, 'years')}.`);
+      + `${number(first.block)} blocks. Recycling delays it by ${(first.year - first.early).toFixed(2)}\u00a0years.`);
     showHalvings(next.map(({ halvings, emission, year, early }) => ({
       name: `Halving ${halvings}`, note: `to ${precise(emission)} τ per block`, text: `year ${year.toFixed(1)}`,
       parts: [{ share: early / longest, colour: 'muted' }, { share: (year - early) / longest }],

@@ -15,6 +15,8 @@
 
 pub mod compare;
 pub mod explain;
+#[doc(hidden)]
+pub mod figures;
 pub mod harness;
 pub mod lab;
 #[doc(hidden)]
@@ -62,7 +64,11 @@ pub enum HarnessError {
     #[error(transparent)]
     Genesis(#[from] taonet_chain::Error),
     /// The mempool refused a transaction.
-    #[error("the transaction of {who} was refused: {reason}. {}", reason.remedy())]
+    #[error(
+        "the transaction of {who} was refused: {}. {}",
+        reason.to_string().trim_end_matches('.'),
+        reason.remedy()
+    )]
     Refused { who: String, reason: taonet_consensus::Error },
     /// A call was executed and failed. The sender still pays the fee.
     #[error("the call of {who} failed in block {height}: {}: {} {}", error.name(), error.sentence(), error.remedy())]

@@ -3,7 +3,7 @@
 //! The node cannot answer meanwhile, so it leaves a [`ProgressNote`]. A migration cannot be undone, so its warning is
 //! printed even by a quiet command.
 
-use crate::screen::wrapping::print_stderr;
+use crate::screen::wrapping::print_even_if_quiet;
 use std::{
     fs,
     path::Path,
@@ -45,7 +45,7 @@ pub(super) async fn wait<T>(
         // Read the note after an answer too, because a short migration is over by then.
         let note = pid.map(|pid| ProgressNote::read(database, pid)).unwrap_or_default();
         for line in watch.update(note, Instant::now()) {
-            print_stderr(&line);
+            print_even_if_quiet(&line);
         }
 
         if let Ok(answer) = answered {

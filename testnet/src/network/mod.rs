@@ -78,7 +78,7 @@ pub use programs::wrapper::wrap;
 pub use remote::{hosts, kubernetes};
 pub use stored::{record, state};
 
-use crate::screen::{Screen, wrapping::print_stderr};
+use crate::screen::{Screen, wrapping::print_even_if_quiet};
 use blocks::{pace, time::TimeControl};
 use faults::neuron_links;
 use links::Faults;
@@ -167,18 +167,21 @@ impl Drop for Running {
             match trash::discard_or_remove(&self.record.folder()) {
                 Ok(None) => {}
                 Ok(Some(trashed)) => {
-                    print_stderr(&format!("{} was removed.\n{}", self.record.id, trashed.advice()));
+                    print_even_if_quiet(&format!("{} was removed.\n{}", self.record.id, trashed.advice()));
                 }
                 Err(error) => {
                     let remedy = trash::remedy(&self.record.folder());
-                    print_stderr(&format!(
+                    print_even_if_quiet(&format!(
                         "warning: cannot remove {}: {error}. {remedy}",
                         self.record.dir.display()
                     ));
                 }
             }
         } else if let Err(error) = syncs::set(&self.record.dir, Syncs::On) {
-            print_stderr(&format!("warning: cannot sync {} to the disk: {error}", self.record.dir.display()));
+            print_even_if_quiet(&format!(
+                "warning: cannot sync {} to the disk: {error}",
+                self.record.dir.display()
+            ));
         }
     }
 }

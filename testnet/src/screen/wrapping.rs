@@ -50,7 +50,15 @@ pub(crate) fn fit_stderr(text: &str) -> String {
 }
 
 /// Prints a note or a warning on stderr, fitted to its terminal and with its control characters escaped.
+/// `--quiet` omits it.
 pub(crate) fn print_stderr(text: &str) {
+    if !layout::is_quiet() {
+        print_even_if_quiet(text);
+    }
+}
+
+/// Like [`print_stderr`], for an error, or for the report that a command has moved, changed or deleted the user's data.
+pub(crate) fn print_even_if_quiet(text: &str) {
     // A terminal that has closed must not stop the command.
     let _ = writeln!(stderr(), "{}", fit_stderr(&printable_lines(text)));
 }

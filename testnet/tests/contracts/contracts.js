@@ -119,7 +119,7 @@ describe('contracts', () => {
     const blocks = new URL(`/api/blocks?netuid=1&from=${blockNumber}&to=${blockNumber}`, page);
     const headers = { authorization: `Bearer ${page.split('#')[1]}` };
     const { marks } = await (await fetch(blocks, { headers })).json();
-    assert.equal(marks.at(-1).text, `${vault.target.toLowerCase().slice(0, 10)}… buys root stake for 20.00 τ`);
+    assert.equal(marks.at(-1).text, `${vault.target.toLowerCase().slice(0, 10)}… buys root stake for 20.0000 τ`);
   });
 
   it('the bank lends against stTAO, and lets others close a loan that is not covered', async () => {

@@ -3,11 +3,13 @@
 
 mod bounds;
 mod causes;
+mod figures;
 mod market_note;
 mod mistakes;
 mod notes;
 mod omitted;
 mod plain;
+mod quiet;
 mod remarks;
 mod shortfalls;
 
@@ -105,7 +107,7 @@ impl Net {
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_silent_stake_is_blamed_only_while_it_counts() {
     let net = Net::new();
-    net.refuses("explain epoch", &["query block 20 --wait"]);
+    net.refuses("explain epoch", &["dev warp --epochs 1 -u 1"]);
     net.run("weights set -u 1 -k val-c --uids m1,m2 --weights 1,1; weights set -u 1 -k val-b --uids val-b --weights 1");
     net.epoch();
     let reasons = ["val-a: never set weights", "val-b → val-b left out: a validator's weight for itself"];
@@ -160,7 +162,7 @@ fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     net.says("explain neuron new", &reasons);
     net.refuses("weights reveal -u 1 -k val-b", &["ExpiredWeightCommit", "only in epoch 1"]);
     net.run("subnets register -u 1 -k //Bob -H //late");
-    net.refuses("explain neuron late", &["registered after the last epoch", "query block 60"]);
+    net.refuses("explain neuron late", &["registered after the last epoch", "dev warp --epochs 1"]);
 
     net.run(
         "weights commit -u 1 -k val-a --uids m1 --weights 1; weights set -u 1 -k val-b --uids m1 --weights 1",
@@ -208,7 +210,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     net.refuses("dev set-param max_allowed_uids 8 -u 1", &["below min_allowed_uids (64)"]);
     net.set("max_allowed_uids 128; mechanism_count 2");
     net.run("dev set-param pending_childkey_cooldown 0");
-    net.says("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions .5", &["[0.5000, m1]"]);
+    net.says("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions .5", &["[50.00 %, m1]"]);
     net.run("subnets register -u 1 -k //Alice -H //own; dev warp --epochs 3");
     net.all_vote("--uids m2,own --weights 1,1");
     net.all_vote("--mechanism 1 --uids m3 --weights 1");
@@ -390,7 +392,7 @@ fn exhaustive_a_purchase_and_its_epochs_are_explained_after_the_blocks_around_th
     net.run("dev set-param tempo 360 -u 1");
     net.says("dev warp --blocks 12700", &["the weights of val-a have expired"]);
     net.refuses("query block 33", &["no longer kept", "no transaction"]);
-    net.says("calls //Dave", &["add_stake", "The record begins at block 1."]);
+    assert!(!net.says("calls //Dave", &["add_stake"]).contains("record begins"));
     net.says("explain stake //Dave", &["paid 100.0000 τ"]);
     net.says("explain epoch --block 40", &["m2"]);
     net.says("history m2 --csv --epochs 999", &[&rows]);

@@ -173,7 +173,7 @@ miners = [{ name = 'quick', policy = 'sweep' }]
     assert_eq!(next_rewards(), "no weights yet from late");
 
     run(&home, "weights set 1 -k late --uids quick --weights 1 -y");
-    assert_eq!(next_rewards(), "quick 100 %");
+    assert_eq!(next_rewards(), "quick 100.00 %");
 }
 
 #[test]

@@ -231,7 +231,7 @@ fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
         ("authorities set-mode stake --dry-run", "too few candidates", false),
         ("authorities join -k //Ferdie --dry-run", "see no node for //Ferdie", false),
         ("authorities join -k //Bob", "", false),
-        ("authorities set-mode stake", "the authorities will be //Bob (100.0 %)", false),
+        ("authorities set-mode stake", "the authorities will be //Bob (100.00 %)", false),
         ("authorities join -k //Ferdie --dry-run", "No node is connected for //Ferdie", true),
         ("dev mine 80", "", false),
         ("authorities set --authority //Ferdie --dry-run", "elections ignore this list", false),

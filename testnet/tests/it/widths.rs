@@ -231,7 +231,7 @@ fn a_table_names_its_hidden_columns_and_data_is_never_wrapped() {
 
     let whole = piped(&home, "subnets metagraph");
     let titles = words(whole.lines().next().expect("the titles"));
-    assert_eq!(titles.len(), 12);
+    assert_eq!(titles.len(), 13);
 
     for width in WIDTHS {
         let screen = show(&home, "subnets metagraph", width);
@@ -284,4 +284,26 @@ fn check_feed(width: usize) {
     assert_fits(&screen, width);
     assert!(screen.lines().nth_back(1).is_some_and(|line| line.ends_with(url)), "{screen}");
     assert!(has_succeeded && last_screen.matches(url).count() == 1, "{last_screen}");
+}
+
+#[test]
+fn the_countdown_of_up_stays_within_an_epoch_during_a_warp() {
+    let home = Home::new();
+    let line = "up --nodes 1 --bare --blocks instant --no-sync --sdk-port 0";
+    let mut up = start(&home, line, 80, "no block since");
+    assert!(up.screen().contains("taonet up --preset demo"), "{}", up.screen());
+
+    let last = format!("block {}", home.height() + 400);
+    let mut warp = taonet(&home, "dev warp --blocks 400 -q").spawn().expect("taonet runs");
+    while !up.screen().contains(&last) {
+        assert!(up.read(), "{}", up.screen());
+        if let Some((_, rest)) = up.screen().rsplit_once("next epoch in ")
+            && let Some((seconds, _)) = rest.split_once('s')
+        {
+            // An epoch has 20 blocks of 250 ms.
+            assert!(seconds.parse::<f64>().expect("a number") <= 5.0, "{rest}");
+        }
+    }
+
+    assert!(warp.wait().expect("it exits").success() && up.interrupt().1);
 }

@@ -245,7 +245,7 @@ describe('the page', () => {
       const column = bonds.map(row => row[uid] ?? 0);
       for (const [row, bond] of column.entries()) {
         await goToCell('bonds', row, uid - 3);
-        const share = (100 * bond / column.reduce((a, b) => a + b)).toFixed(1);
+        const share = (100 * bond / column.reduce((a, b) => a + b)).toFixed(2);
         await shows('#panel-bonds .readout', `val-${'abc'[row]} has ${share} % of the bonds with m${uid - 2}`);
       }
     }
@@ -282,7 +282,7 @@ describe('the page', () => {
     const tree = await accessibilityTree();
     assert.deepEqual(tree.filter(node => node.focusable && node.line.endsWith(': ')), []);
     for (const line of [
-      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α \d\d\.\d %$/,
+      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α \d\d\.\d\d %$/,
       /^gridcell: Miner rewards. Latest: m1 \d/, /^button: Link n0 to n1: open. Runs: taonet net link n0 n1 --cut$/,
     ]) assert.ok(tree.some(node => line.test(node.line)), `${line}`);
     assert.ok(!tree.some(node => node.line.startsWith('progressbar')), 'its every change would be spoken');
@@ -321,7 +321,7 @@ describe('the page', () => {
   it('tells one epoch in five steps, at 360 and 2,560 pixels, dark and light', async () => {
     await button('Who earns').click();
     await isReadable(360, 'dark');
-    for (const text of ['0.750 to m1 and 0.250 to m2', 'val-c has', 'val-c gave 0.500 to m5, but only', '× 0.750']) {
+    for (const text of ['0.7500 to m1 and 0.2500 to m2', 'val-c has', 'val-c gave 0.5000 to m5, but', '× 0.7500']) {
       await shows('#story', text);
       await page.keyboard.press('Enter');
     }
@@ -352,7 +352,7 @@ describe('the page', () => {
     await press('Set');
     await shows('#parameter-doc', 'now 61 %');
     await press('Next epoch');
-    for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 61 %']) await shows('#panel-events', text);
+    for (const text of ['buys for 100.0000 τ', 'sells for', 'kappa = 61 %']) await shows('#panel-events', text);
     await shows('#moment', `paid in block ${height + 20}`);
     await press('Revert');
     await shows('#moment', `paid in block ${height}`);
@@ -390,7 +390,7 @@ describe('the page', () => {
     const to = ethers.getCreateAddress({ from: wallet.address, nonce: 0 }).toLowerCase();
     await shows('#panel-events', `contract ${to.slice(0, 10)}… is deployed`);
     for (const [fields, text] of [
-      [{ value: ethers.parseEther('5') }, `${to.slice(0, 10)}… sends 5.00 τ`],
+      [{ value: ethers.parseEther('5') }, `${to.slice(0, 10)}… sends 5.0000 τ`],
       [{ gasLimit: 21_005 }, `calls ${to.slice(0, 10)}… and fails`],
     ]) {
       const hash = await send({ to, ...fields });

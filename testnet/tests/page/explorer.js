@@ -89,7 +89,7 @@ describe('the explorer', () => {
 
   it('leads from an event to a transaction, a block, an account, a subnet and a neuron, by keyboard', async () => {
     await page.press('summary:has-text("Activity")', 'Enter');
-    await page.getByRole('button', { name: '//Alice sends 12.50 τ to //zoe' }).press('Enter');
+    await page.getByRole('button', { name: '//Alice sends 12.5000 τ to //zoe' }).press('Enter');
     await follow(link('Transaction', page.locator('#why')), 'Transaction: transfer');
     assert.equal(page.url(), `${url}/transaction/${transfer.id}`);
     assert.equal(await page.evaluate(() => document.activeElement.textContent), 'Transaction: transfer');
@@ -125,7 +125,7 @@ describe('the explorer', () => {
   it('shows the balance, the stakes and the calls of an account as the commands do', async () => {
     await open('account/zoe');
     const [{ balance, stakes: [stake] }, { calls }] = [taonet('query account //zoe'), taonet('calls //zoe')];
-    await shows('#view dd', `${balance / 1e9} τ`);
+    await shows('#view dd', `${(Math.round(balance / 1e5) / 1e4).toFixed(4)} τ`);
     await shows('#view td', `${(stake.alpha / 1e9).toFixed(4)} α`);
     await page.getByRole('button', { name: 'What these stakes earn' }).click();
     await shows('#answer', 'Stake of //zoe');
@@ -353,7 +353,7 @@ describe('the explorer', () => {
     await shows('#traded', 'bought');
     const { block, transaction } = taonet('calls //Alice').calls.at(-1);
     const bought = taonet(`query transaction ${transaction}`).events[0].fields.alpha_out / 1e9;
-    await shows('#traded', `//Alice bought ${Number(bought.toFixed(4))} α of subnet 1 text for 100 τ `
+    await shows('#traded', `//Alice bought ${bought.toFixed(4)} α of subnet 1 text for 100.0000 τ `
       + `in block ${block}, at ${(100 / bought).toFixed(4)} τ each.`);
     assert.ok(await page.isHidden('#result'));
     taonet('dev mine 40');

@@ -110,7 +110,7 @@ describe('the playground', () => {
   it('opens with the miners and the rewards of lesson 1', async () => {
     await open('yuma');
     const [good, pal, , , , owner] = await shown('#paid .value');
-    assert.deepEqual([good, pal, owner], [32.8, 8.2, 18]);
+    assert.deepEqual([good, pal, owner], [32.8, 8.2002, 17.9995]);
   });
 
   it('answers its question with the first stake that wins', async () => {
@@ -123,6 +123,13 @@ describe('the playground', () => {
       await page.keyboard.press('Enter');
       await shows('#verdict', `The cabal ${verdict}`);
     }
+  });
+
+  it('says that a small cabal grows if the honest validators are careless, as lesson 4 does', async () => {
+    await open('yuma?ann.good=60&ann.fair=0&ann.pal=40&ben.good=60&ben.fair=0&ben.pal=40');
+    await shows('#verdict', 'The cabal grows');
+    const [stake, rewards] = await shown('#verdict');
+    assert.ok(stake < rewards && rewards < 50);
   });
 
   it('shows the trades of a node, and its emission', async () => {
@@ -211,7 +218,7 @@ describe('the playground', () => {
       assert.equal(await page.locator('img, article:visible').count(), 0);
     }
     await page.getByText('Start over').click();
-    await shows('#verdict', '20.0 % of the stake');
+    await shows('#verdict', '20.00 % of the stake');
   });
 
   it('follows the keyboard, a reload and the back button', async () => {
@@ -222,12 +229,12 @@ describe('the playground', () => {
     await slider('Stake of ann').press('Home');
     assert.match(page.url(), /#yuma\?ann=0&ben=4000&eve=19900&/);
     await page.reload();
-    await shows('#verdict', '83.3 % of the stake');
+    await shows('#verdict', '83.26 % of the stake');
     await page.goBack();
-    await shows('#verdict', '71.3 % of the stake');
+    await shows('#verdict', '71.33 % of the stake');
     assert.equal(await slider('Stake of ann').inputValue(), '4000');
     await page.goBack();
-    await shows('#verdict', '20.0 % of the stake');
+    await shows('#verdict', '20.00 % of the stake');
     await page.goBack();
     await shows('h2', 'When is the next halving?');
   });
@@ -241,7 +248,7 @@ describe('the playground', () => {
     const route = await held;
     await slider('Stake of eve').press('Home');
     await Promise.all([page.waitForEvent('requestfinished', one => one === route.request()), route.continue()]);
-    await shows('#verdict', 'with 0.0 % of the stake');
+    await shows('#verdict', 'with 0.00 % of the stake');
     assert.equal(await slider('Stake of eve').inputValue(), '0');
   });
 

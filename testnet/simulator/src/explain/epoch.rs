@@ -16,6 +16,7 @@ pub(super) mod paid_as;
 pub mod pay;
 mod reasons;
 mod replay;
+mod root_advice;
 #[doc(hidden)]
 mod shortfall;
 #[cfg(test)]
@@ -92,10 +93,21 @@ impl Epoch {
 
     /// The alpha that a validator and its stakers received.
     pub(super) fn dividends_paid(&self, uid: usize) -> u64 {
-        let own = self
-            .payments
-            .iter()
-            .filter(|paid| paid.uid == Some(uid) && paid_as::DIVIDENDS.contains(&paid.reason));
+        self.paid_for(Some(uid), &paid_as::DIVIDENDS)
+    }
+
+    /// The part of [`Epoch::dividends_paid`] that was for stake on root.
+    pub(super) fn root_dividends_paid(&self, uid: usize) -> u64 {
+        self.paid_for(Some(uid), &[paid_as::ROOT_TAKE, paid_as::ROOT_STAKERS])
+    }
+
+    /// The alpha for root that was recycled, because no validator qualified for it.
+    pub(super) fn root_recycled(&self) -> u64 {
+        self.paid_for(None, &[paid_as::ROOT_RECYCLED])
+    }
+
+    fn paid_for(&self, uid: Option<usize>, reasons: &[&str]) -> u64 {
+        let own = self.payments.iter().filter(|paid| paid.uid == uid && reasons.contains(&paid.reason));
         own.map(|paid| paid.amount).sum()
     }
 }

@@ -33,8 +33,12 @@ pub mod trace;
 #[doc(hidden)]
 pub mod worth;
 
+pub(crate) use crate::figures::of_u16 as share_of_u16;
+#[doc(inline)]
+pub use crate::figures::{amount, grouped};
 pub use trace::{BlockTrace, Record, trace};
 
+use crate::figures::{percent, ratio};
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Keypair,
@@ -76,37 +80,9 @@ fn short(address: &str) -> String {
     format!("{head}…{tail}")
 }
 
-/// An amount rounded to four decimals: `1,234.5000`.
-pub fn amount(units: u64) -> String {
-    let rounded = units / 100_000 + u64::from(units % 100_000 >= 50_000);
-    format!("{}.{:04}", grouped(rounded / 10_000), rounded % 10_000)
-}
-
-/// A share in percent: `12.34 %`.
-fn percent(value: f64) -> String {
-    format!("{:.2} %", value * 100.0)
-}
-
-/// A number with commas between thousands.
-pub fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
-    groups.collect::<Vec<_>>().join(",")
-}
-
 /// Converts base units to whole TAO or alpha.
 pub fn whole(units: u64) -> f64 {
     units as f64 / 1e9
-}
-
-/// Converts 65,535ths to a number from 0 to 1.
-pub(crate) fn share_of_u16(part: u16) -> f64 {
-    f64::from(part) / f64::from(u16::MAX)
-}
-
-/// `part / whole`, or 0 if `whole` is 0.
-fn ratio(part: u64, whole: u64) -> f64 {
-    if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
 }
 
 // The next three functions convert the chain's fixed-point types, which have 32 or 64 fractional bits.

@@ -9,7 +9,7 @@ use super::{
 };
 use serde::Serialize;
 
-/// The smallest difference that is visible in a number with three decimals.
+/// The smallest difference that is worth mentioning.
 const VISIBLE: f64 = 0.001;
 
 /// The story of an epoch. Its last step ends with a quiz question.
@@ -41,7 +41,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
 
     // Step 1: the weights of the largest validator that rates the best miner.
     let rater = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
-    let given = |miner: &Neuron| format!("{:.3} to {}", rater.weight_for(miner.uid).weight, miner.name);
+    let given = |miner: &Neuron| format!("{:.4} to {}", rater.weight_for(miner.uid).weight, miner.name);
     let rated = vec![
         "Miners answer questions. Validators test each miner, and publish a rating for it, called a weight. An \
          honest validator gives more weight for better answers. The chain sees only the weights, and pays at regular \
@@ -65,14 +65,14 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
     let rank = |miner: &Neuron| {
         let term =
-            |voter: &&Neuron| format!("{} × {:.3}", percent(voter.vote), voter.weight_for(miner.uid).clipped);
+            |voter: &&Neuron| format!("{} × {:.4}", percent(voter.vote), voter.weight_for(miner.uid).clipped);
         let terms = first_four(voters.iter().map(term), " + ");
         let share = percent(miner.incentive);
-        format!("{}: {terms} = {:.3}, a share of {share}.", miner.name, miner.rank)
+        format!("{}: {terms} = {:.4}, a share of {share}.", miner.name, miner.rank)
     };
     let sum = format!(
         "The chain multiplies each clipped weight by the validator’s vote, and adds up the results for each miner. \
-         The total of all miners is {ranks:.3}. A miner’s share is its own sum divided by this total."
+         The total of all miners is {ranks:.4}. A miner’s share is its own sum divided by this total."
     );
 
     // Step 5: the payments, and the quiz question.
@@ -128,7 +128,7 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
         "The validators agreed in this epoch, and almost nothing was clipped.".to_owned()
     } else {
         format!(
-            "{from} gave {:.3} to {to}, but only the consensus of {:.3} counts.",
+            "{from} gave {:.4} to {to}, but only the consensus of {:.4} counts.",
             cell.weight, cell.clipped
         )
     };
@@ -136,7 +136,7 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
 }
 
 fn percent(share: f64) -> String {
-    format!("{:.1}\u{a0}%", share * 100.0)
+    super::percent(share).replace(' ', "\u{a0}")
 }
 
 /// Joins the first four items, followed by an ellipsis if there are more.

@@ -4,6 +4,7 @@
 //! 1. In a terminal, no line is wider than the window. The exceptions are a single word, such as a hash, and a
 //!    command: a line break inside either would spoil it for copying.
 //! 2. Without a terminal, the layout is fixed: paragraphs have [`WIDTH`] columns, and tables keep all their columns.
+//! 3. Text that only helps to read a result goes through [`legend`], so that `--quiet` omits it.
 //!
 //! The module is in this crate because the screens of `explain` are. It never looks for a terminal itself: the
 //! program calls [`use_terminal`], so a library's users and tests always get the fixed layout.
@@ -15,12 +16,21 @@ pub use table::{Column, ColumnKind, Table, shorten};
 pub use text::{fit, fit_line, paragraph, stack_descriptions, wrap};
 pub use textwrap::core::display_width;
 
-use std::{cell::Cell, sync::OnceLock};
+use std::{
+    cell::Cell,
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 
 /// The maximum width of a paragraph, in columns. Longer lines are hard to read, even in a wide window.
 pub const WIDTH: usize = 100;
 
 static MEASURE_TERMINAL: OnceLock<fn() -> Option<usize>> = OnceLock::new();
+
+/// Whether the command was run with `--quiet`, and so prints only results and errors.
+pub static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
 thread_local! {
     static IGNORES_TERMINAL: Cell<bool> = const { Cell::new(false) };
@@ -38,6 +48,17 @@ pub fn terminal_width() -> Option<usize> {
         return None;
     }
     MEASURE_TERMINAL.get().and_then(|measure| measure())
+}
+
+/// Whether notes, progress and legends are omitted. Stored text always keeps them.
+pub fn is_quiet() -> bool {
+    IS_QUIET.load(Ordering::Relaxed) && !IGNORES_TERMINAL.get()
+}
+
+/// Marks a text that is no result, such as the meaning of a column or a command to try next. It is empty with
+/// `--quiet`.
+pub fn legend(text: impl Into<String>) -> String {
+    if is_quiet() { String::new() } else { text.into() }
 }
 
 /// Runs `format` with the fixed layout. Use this for text that is stored, which must not depend on the window.

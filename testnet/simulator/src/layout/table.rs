@@ -3,7 +3,7 @@
 //! A table that is too wide for its terminal first gives up its spacing. Then it abbreviates addresses and long
 //! texts, and wraps a text in its last column. If that is not enough, it hides columns, and names them in a note.
 
-use super::{WIDTH, display_width, fit, wrap};
+use super::{WIDTH, display_width, fit, legend, wrap};
 
 /// An abbreviated address keeps this many characters.
 const MIN_ADDRESS_WIDTH: usize = 8;
@@ -104,7 +104,7 @@ impl Table {
 
         let row_count = self.columns.first().map_or(0, |column| column.cells.len());
         let rows: String = (0..row_count).map(|row| format_row(&columns, row, indent, gap)).collect();
-        rows + &note
+        rows + &legend(note)
     }
 
     /// Finds the full width and the minimum width of each column.

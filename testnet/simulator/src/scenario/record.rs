@@ -23,6 +23,7 @@ use crate::{
         story::{Story, story},
         whole,
     },
+    figures::rounded,
     harness::{NetworkSpec, Sim},
 };
 use serde::{Serialize, Serializer};
@@ -475,7 +476,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
     let mut marks = Vec::new();
     while let Some(event) = events.split_off_first() {
         let mark = |netuid, kind, text| Mark { block, netuid, kind, text, command: command_for(event) };
-        let trade = |who, verb, rao| format!("{} {verb} for {:.2} τ", name_of(who), whole(rao));
+        let trade = |who, verb, rao| format!("{} {verb} for {} τ", name_of(who), rounded(rao));
         let next_event = events.first();
 
         let new_mark = match (event, next_event) {
@@ -498,8 +499,8 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
             (Event::Transfer { from, to, amount }, _)
                 if addresses.contains_key(from) && amount.units() >= SMALLEST_TRADE =>
             {
-                let tao = whole(amount.units());
-                mark(None, "event", format!("{} sends {tao:.2} τ to {}", name_of(from), name_of(to)))
+                let tao = rounded(amount.units());
+                mark(None, "event", format!("{} sends {tao} τ to {}", name_of(from), name_of(to)))
             }
             (Event::ContractCreated { account, .. }, _) => {
                 mark(None, "event", format!("contract {} is deployed", name_of(account)))

@@ -13,8 +13,8 @@ use crate::{
         input::{keys, lookup, names::Names},
         networks::stall_reports,
         output::{
-            self, CommandResult, Output, Signals, amount, block_on, rounded, shorten, table::Table,
-            without_control_codes,
+            self, CommandResult, Output, Signals, block_on, exact, figures, legend, percent, rounded, share,
+            shorten, table::Table, without_control_codes,
         },
     },
     network::neurons::TOUR,
@@ -177,6 +177,12 @@ struct SubnetSpending {
     alpha: u64,
     alpha_price: u64,
     collected_at: Option<u64>,
+    /// What the miners have collected by then. It includes earlier payments that they had not collected yet.
+    #[serde(skip)]
+    collected: u64,
+    /// What the chain deducts before the payments buy alpha.
+    #[serde(skip)]
+    fees: u64,
 }
 
 impl Ask {
@@ -229,9 +235,6 @@ impl Ask {
             }
 
             output.result(&report, || report.text(&names.all()));
-            if !output.json {
-                output.note("note: only taonet sells answers on chain; on mainnet, emissions pay the miners");
-            }
             Ok(ExitCode::SUCCESS)
         })
     }
@@ -346,6 +349,26 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
 }
 
 impl SubnetSpending {
+    fn text(&self) -> String {
+        let alpha = rounded(self.alpha);
+        let fees = exact(self.fees);
+        let effect = match self.collected_at {
+            Some(block) => {
+                let collected = rounded(self.collected);
+                format!(
+                    "by block {block} the miners collected {collected} τ, paid {fees} τ in fees, and bought {alpha} α"
+                )
+            }
+            None => {
+                let price = figures::price(self.alpha_price);
+                format!("after {fees} τ in fees, it buys the miners about {alpha} α at {price} τ")
+            }
+        };
+
+        let text = format!("{} τ to {}; {effect}", rounded(self.paid), without_control_codes(&self.name));
+        output::wrap("paid       ", 11, &text).trim_end().to_owned()
+    }
+
     /// Estimates how much alpha the payments will buy. If `wait_from` is set, also watches the blocks after that height
     /// until the miners have collected the payments. The real amount then replaces the estimate. Stops waiting after
     /// two tempos.
@@ -369,13 +392,14 @@ impl SubnetSpending {
         self.alpha_price = subnet.pool.map_or(0, |pool| pool.price);
 
         // The chain deducts a fee from each payment, and the rest buys alpha. The price is scaled by 10^9.
-        let proceeds = self.paid.saturating_sub(fee * paid.len() as u64);
+        self.fees = self.paid.min(fee * paid.len() as u64);
+        let proceeds = self.paid - self.fees;
         self.alpha = (proceeds as f64 * 1e9 / self.alpha_price.max(1) as f64) as u64;
 
         let Some(start) = wait_from else { return Ok(()) };
         let mut payees: BTreeSet<AccountId> = paid.iter().map(|purchase| purchase.hotkey).collect();
         let mut blocks = client.blocks(Some(start + 1)).await?;
-        let mut alpha = 0;
+        let mut payments = Vec::new();
         while let Some(block) = blocks.message().await?
             && block.height <= subnet.height + 2 * u64::from(subnet.tempo)
         {
@@ -383,11 +407,13 @@ impl SubnetSpending {
                 collections(&block).filter(|payment| (payment.payer, payment.netuid) == (payer, netuid))
             {
                 payees.remove(&payment.payee);
-                alpha += payment.alpha;
+                payments.push(payment);
             }
 
             if payees.is_empty() {
-                self.alpha = alpha;
+                self.collected = payments.iter().map(|payment| payment.amount).sum();
+                self.fees = payments.iter().map(|payment| payment.fee).sum();
+                self.alpha = payments.iter().map(|payment| payment.alpha).sum();
                 self.collected_at = Some(block.height);
                 break;
             }
@@ -404,6 +430,7 @@ pub(crate) struct Collection {
     payer: AccountId,
     pub(crate) payee: AccountId,
     pub(crate) amount: u64,
+    fee: u64,
     alpha: u64,
 }
 
@@ -426,10 +453,10 @@ impl Report {
         let table = Table::new(&self.purchases)
             .text("MINER", |purchase| names.of(&purchase.hotkey))
             .text("METHOD", |purchase| &purchase.method)
-            .number("INCENTIVE", |purchase| format!("{:.2}", f64::from(purchase.incentive) / 65_535.0))
-            .number("PRICE τ", |purchase| amount(purchase.price.units()))
+            .number("INCENTIVE", |purchase| share(purchase.incentive.into()))
+            .number("PRICE(τ)", |purchase| rounded(purchase.price.units()))
             .text("ANSWER", |purchase| self.answer(purchase))
-            .drop_first(&["METHOD", "PRICE τ"]);
+            .drop_first(&["METHOD", "PRICE(τ)"]);
         lines.push(table.to_string());
 
         if !self.beliefs.is_empty() {
@@ -445,25 +472,14 @@ impl Report {
             lines.push(output::wrap("trip       ", 11, &text).trim_end().to_owned());
         }
 
-        for SubnetSpending { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
-            let alpha = amount(*alpha);
-            let price = amount(*alpha_price);
-            let effect = match collected_at {
-                Some(block) => format!("by block {block} the miners collected it and bought {alpha} α"),
-                None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),
-            };
-            lines.push(format!(
-                "paid       {} τ to {}; {effect}",
-                rounded(*paid),
-                without_control_codes(name)
-            ));
-        }
+        lines.extend(self.subnets.iter().map(SubnetSpending::text));
 
         let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
         if deposits > 0 {
             lines.push(format!(
-                "deposited  {} τ for answers; `taonet channel close` refunds the rest",
-                rounded(deposits)
+                "deposited  {} τ in payment channels{}",
+                rounded(deposits),
+                legend(", which also pay for later questions")
             ));
         }
 
@@ -491,7 +507,9 @@ impl Report {
         let likely = shares.iter().take(3).filter(|(_, share)| share * 100 >= WHOLE);
         // Only the three best guesses are shown, and only if they reach 1 %.
         let shown: Vec<String> = likely
-            .map(|(guess, share)| format!("{} ({} %)", without_control_codes(guess), share * 100 / WHOLE))
+            .map(|(guess, share)| {
+                format!("{} {}", without_control_codes(guess), percent(figures::ratio(*share, WHOLE)))
+            })
             .collect();
         if shown.is_empty() { "no guess".to_owned() } else { shown.join("  ") }
     }

@@ -212,10 +212,9 @@ async fn warn_of_guests(
 /// A note that names the future authorities, if the call switches the consensus mode or leaves too few candidates.
 fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, names: &Names) -> Option<String> {
     let set = &after.set;
-    let percent = |power: u64| power as f64 * 100.0 / set.total() as f64;
-    let seats = set
-        .iter()
-        .map(|authority| format!("{} ({:.1} %)", names.show(&authority.id), percent(authority.power)));
+    let percent = |power: u64| taonet_simulator::figures::percent(power as f64 / set.total() as f64);
+    let seats =
+        set.iter().map(|authority| format!("{} ({})", names.show(&authority.id), percent(authority.power)));
     let seats = seats.collect::<Vec<_>>().join(", ");
 
     let sets_mode = matches!(call, Call::SetConsensusMode { .. });

@@ -213,10 +213,13 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
         _ if since > 1 && calls.first_block <= since => {
             format!("Blocks before {since} are left out: use an earlier --since.")
         }
+        _ if calls.first_block <= 1 => String::new(),
         _ => format!("The record begins at block {}.", calls.first_block),
     };
 
-    text + &calls.gaps()
+    let gaps = calls.gaps();
+    text += if text.ends_with('\n') { gaps.trim_start() } else { &gaps };
+    text.trim_end().to_owned()
 }
 
 /// Explains each error once for each kind of call, because different calls may need different advice.

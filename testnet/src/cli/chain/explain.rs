@@ -19,10 +19,10 @@ pub(crate) mod roles;
 mod shortfalls;
 pub(crate) mod terms;
 
-use super::{calls, screens, signing::print_executed};
+use super::{calls, history::next_epoch_hint, screens, signing::print_executed};
 use crate::cli::{
     input::{keys, lookup, names::Names},
-    output::{CliError, CommandResult, Output, without_control_codes},
+    output::{CliError, CommandResult, Output, legend, without_control_codes},
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
 use market::TradeOptions;
@@ -291,17 +291,6 @@ struct Node {
     is_past: bool,
 }
 
-/// Returns a hint that tells the user how to wait for the next epoch of the subnet.
-fn wait_for_epoch(subnet: &proto::Subnet) -> String {
-    let Some(next) = subnet.next_epoch_block else {
-        return "No epoch is scheduled: choose another subnet.".into();
-    };
-    format!(
-        "Wait for the next epoch: `taonet query block {next} --wait`, or `taonet dev warp --epochs 1 -u {}`.",
-        subnet.netuid
-    )
-}
-
 /// The sentence that says why a subnet emits no alpha.
 fn stopped(netuid: u16, cause: &str) -> String {
     format!("Subnet {netuid} emits no alpha, so its epochs run and pay nothing, because {cause}.")
@@ -363,13 +352,20 @@ impl Node {
 
     /// Executes the subnet's last epoch again, and prints notes about anything that limits the subnet's emissions.
     fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Executed<'_>), CliError> {
+        if netuid == 0 {
+            return Err(CliError::new("root has no epochs", "Pass another subnet with -u."));
+        }
+
         let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
         let stopped =
             pay::why_no_alpha(netuid, subnet.started, subnet.emits).map(|cause| stopped(netuid, &cause));
 
         if subnet.last_epoch_block <= subnet.registered_at {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
-            return Err(CliError::new(message, &stopped.unwrap_or_else(|| wait_for_epoch(&subnet))));
+            return Err(CliError::new(
+                message,
+                &stopped.unwrap_or_else(|| self.client.ask(|client| next_epoch_hint(client, &subnet))),
+            ));
         }
 
         if let Some(stopped) = stopped {
@@ -547,17 +543,17 @@ impl Node {
 
             let text =
                 screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default() + &about_change;
-            let heading =
-                format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");
+            let heading = "The validators' current scores".to_owned()
+                + &legend(format!(" (all miners: taonet explain scores -u {netuid})"));
             if !scores.is_empty() {
                 format!("{text}\n{heading}\n{}", screens::scores(&scores, &self.names))
             } else if self.is_past
                 && neuron.weights.is_empty()
                 && !score_reports(&self.client, self.names.global(), netuid).is_empty()
             {
-                format!(
-                    "{text}\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
-                )
+                text + &legend(format!(
+                    "\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
+                ))
             } else {
                 text
             }

@@ -1,8 +1,7 @@
 //! The note that accompanies results in TAO when a single subnet receives all newly emitted TAO.
 //!
-//! The note goes to stderr, so that tables and CSV keep their form. In JSON it is the field `note`, or null.
+//! In JSON it is the field `note`, or null. Among the queries, only `taonet explain stake` prints it as text.
 
-use crate::cli::output::{Output, wrap};
 use taonet_node::{ApiError, Client, proto};
 use taonet_simulator::explain::worth::{TAKES_ALL, unrivalled};
 
@@ -32,12 +31,5 @@ impl MarketNote {
     /// The note for results that come from all subnets.
     pub(crate) fn about_all(self) -> Option<&'static str> {
         self.0.map(|_| TAKES_ALL)
-    }
-}
-
-/// Prints a note, if there is one.
-pub(crate) fn print(note: Option<&str>, output: Output) {
-    if let Some(note) = note {
-        output.note(wrap("", 0, note).trim_end());
     }
 }

@@ -15,7 +15,7 @@ use super::{
     calls,
     commands::{self, ChainCommand, query, query_part, stream},
     event_names, history,
-    market_note::{self, MarketNote},
+    market_note::MarketNote,
     proof::prove,
     screens,
     session::Session,
@@ -141,7 +141,7 @@ fn about_accounts() -> Vec<ChainCommand> {
 
 fn about_subnets() -> Vec<ChainCommand> {
     vec![
-        query("subnets", screens::subnets, async |client, (), _| client.subnets().await)
+        query_part("subnets", screens::subnets, |(subnets, _), _| json!(subnets), subnets)
             .about("List all subnets")
             .also("subnets list"),
         query_part("subnet", screens::subnet, metagraph_json, metagraph)
@@ -226,7 +226,7 @@ async fn stakes(session: &Session, of: Account) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Fetches an account and builds its JSON. If it has stake on a subnet that receives all new TAO, also prints the
+/// Fetches an account and builds its JSON. If it has stake on a subnet that receives all new TAO, the JSON has the
 /// [`MarketNote`].
 async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Account, Value), ApiError> {
     let account = session.client.account(&of.account(&session.names)?).await?;
@@ -237,7 +237,6 @@ async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Acc
         for (index, stake) in account.stakes.iter().enumerate() {
             json["stakes"][index]["note"] = note.about(stake.netuid).into();
         }
-        market_note::print(account.stakes.iter().find_map(|stake| note.about(stake.netuid)), session.output);
     }
 
     Ok((account, json))
@@ -262,8 +261,20 @@ fn key_file_address(output: Output, matches: &ArgMatches, names: &Names) -> Resu
     Ok(true)
 }
 
-async fn metagraph(client: &Client, of: Subnet, names: &Names) -> Result<proto::Metagraph, ApiError> {
-    client.metagraph(of.netuid(names)).await
+async fn metagraph(
+    client: &Client,
+    of: Subnet,
+    names: &Names,
+) -> Result<(proto::Metagraph, screens::RootRules), ApiError> {
+    Ok((client.metagraph(of.netuid(names)).await?, screens::RootRules::read(client).await?))
+}
+
+async fn subnets(
+    client: &Client,
+    (): (),
+    _: &Names,
+) -> Result<(proto::Subnets, screens::RootRules), ApiError> {
+    Ok((client.subnets().await?, screens::RootRules::read(client).await?))
 }
 
 async fn subnet(client: &Client, of: Subnet, names: &Names) -> Result<proto::Subnet, ApiError> {
@@ -478,7 +489,6 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     };
     json["note"] = note.into();
 
-    market_note::print(note, session.output);
     session.output.result(&json, || match shares.as_deref() {
         None => screens::claims(&answer, &session.names),
         Some([]) => "nothing to claim\n".into(),
@@ -501,7 +511,6 @@ async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
     };
 
     let text = || explain::screen::baskets(&all, &|key| session.names.show(key));
-    market_note::print(note, session.output);
     session.output.result(&json!({ "height": height, "baskets": all, "note": note }), text);
     Ok(())
 }
@@ -516,7 +525,7 @@ fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {
         "keep_netuids": coldkey.keep_netuids, "claims": claims })
 }
 
-fn metagraph_json(metagraph: &proto::Metagraph, names: &Names) -> Value {
+fn metagraph_json((metagraph, _): &(proto::Metagraph, screens::RootRules), names: &Names) -> Value {
     let mut value = json!(metagraph);
     for (uid, neuron) in metagraph.neurons.iter().enumerate() {
         value["neurons"][uid]["name"] = names.get(&neuron.hotkey).into();

@@ -27,7 +27,7 @@ use crate::{
             turn::Turn,
         },
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use clap::{ArgMatches, Args, parser::ValueSource};
 use serde_json::json;
@@ -99,7 +99,7 @@ impl Down {
 /// Says how to undo the deletion. Even `--quiet` must not hide where the only copy of a model has gone.
 fn advise(trashed: &Trashed, output: Output) {
     if trashed.has_saved_work() && !output.json {
-        print_stderr(&trashed.advice());
+        print_even_if_quiet(&trashed.advice());
     } else {
         output.note(trashed.advice());
     }

@@ -239,7 +239,9 @@ fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
     for (index, parameter) in answer.parameters.iter().enumerate() {
         let [value, min, max] = [&parameter.value, &parameter.min, &parameter.max]
             .map(|text| screens::parameter_value(&parameter.name, text));
-        json["parameters"][index]["shown"] = serde_json::json!({ "value": value, "min": min, "max": max });
+        let range = screens::parameter_range(parameter);
+        json["parameters"][index]["shown"] =
+            json!({ "value": value, "min": min, "max": max, "range": range });
     }
     json
 }

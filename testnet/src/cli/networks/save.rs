@@ -2,7 +2,7 @@
 
 use crate::cli::{
     input::lookup::find,
-    output::{CommandResult, Output, Signals, block_on, for_stderr, prefix},
+    output::{CommandResult, Output, Signals, block_on, for_stderr, legend, prefix},
 };
 use clap::Args;
 use serde_json::json;
@@ -49,12 +49,10 @@ impl Save {
             let root = prefix(&written.state_root);
             let size = written.bytes.div_ceil(1_000);
             let programs = if has_programs { " --setup NETWORK-FILE" } else { "" };
-            format!(
-                "{file}: {} at block {height}, root {root}…, {size} kB; without pending transactions and checkpoints\n\
-                 start from it with: taonet up --state {}{programs}",
-                record.id,
-                quoted(&file)
-            )
+            let next = legend(format!("\nstart from it with: taonet up --state {}{programs}", quoted(&file)));
+            let id = &record.id;
+            let saved = format!("{file}: {id} at block {height}, root {root}…, {size} kB");
+            format!("{saved}; without pending transactions and checkpoints{next}")
         });
         Ok(ExitCode::SUCCESS)
     }

@@ -15,7 +15,7 @@ use crate::{
     cli::{
         chain::screens,
         input::lookup::{self, find},
-        output::{CliError, CommandResult, Output, block_on, grouped, prefix, table::Table},
+        output::{CliError, CommandResult, Output, block_on, grouped, legend, prefix, table::Table},
     },
     network::{
         faults::links::Quorum,
@@ -71,7 +71,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
 
     output.result(&records.iter().map(json).collect::<Vec<_>>(), || {
         if records.is_empty() {
-            format!("no networks in {}; start one with: taonet up", home.path().display())
+            format!("no networks in {}{}", home.path().display(), legend("; start one with: taonet up"))
         } else {
             Table::new(&records)
                 .text("NETWORK", |record| &record.id)
@@ -98,13 +98,15 @@ pub(crate) struct Accounts {
 }
 
 /// The heading for the list of a network's accounts.
-fn accounts_heading(record: &NetworkRecord) -> &'static str {
-    if record.preset == Preset::Localnet.name() {
-        return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)\n  \
-                In taonet commands, write them as sdk://Alice, sdk://Bob and so on.";
-    }
-    "Accounts (ed25519, development only, never reuse)\n  \
-     btcli and the SDK use sr25519 keys, so their addresses differ."
+fn accounts_heading(record: &NetworkRecord) -> String {
+    let (scheme, note) = if record.preset == Preset::Localnet.name() {
+        ("sr25519", "btcli and the SDK use the same keys. In taonet commands, write sdk://Alice.")
+    } else {
+        ("ed25519", "btcli and the SDK use sr25519 keys, so their addresses differ.")
+    };
+
+    let notes = legend(format!("\n  {note}\n  For a current balance: taonet wallet balance ACCOUNT"));
+    format!("Accounts and their initial balances ({scheme}, development only, never reuse){notes}")
 }
 
 impl Accounts {
@@ -266,7 +268,7 @@ fn about_revision(own: Revision) -> (String, String) {
         "revision {newest} corrects some rules: start a new network, and if it comes from a file, \
          write `revision = {newest}` there\n"
     );
-    (format!("   revision {own}"), if own == newest { String::new() } else { advice })
+    (format!("   revision {own}"), if own == newest { String::new() } else { legend(advice) })
 }
 
 fn node_json(NodeRow { node, state, status }: &NodeRow<'_>, members: &Members) -> Value {

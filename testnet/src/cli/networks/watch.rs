@@ -7,8 +7,8 @@
 
 use crate::{
     cli::{
-        chain::ask::collections,
-        output::{CliError, rounded, without_control_codes},
+        chain::{ask::collections, screens},
+        output::{CliError, figures, percent, rounded, without_control_codes},
     },
     network::{Running, health::Health, node::NodeState, programs::crashes, record::NetworkRecord},
     screen::{
@@ -31,6 +31,9 @@ use tokio::time::{sleep, timeout};
 
 /// After this many slots without a block, the status line reports that blocks have stopped.
 const SLOTS_WITHOUT_BLOCK: u64 = 4;
+
+/// If the watch falls more than this many blocks behind, as in a warp, it skips to the newest block.
+const MAX_LAG: u64 = 20;
 
 /// How long another command may take to start the only node again.
 const RESTART_TIME: Duration = Duration::from_secs(1);
@@ -161,7 +164,13 @@ impl Watch<'_> {
 
         loop {
             match timeout(limit, blocks.message()).await {
-                Ok(Ok(Some(block))) => self.block(client, &block).await,
+                Ok(Ok(Some(block))) => {
+                    self.block(client, &block).await;
+                    if self.height > block.height + MAX_LAG {
+                        let Ok(newest) = client.blocks(Some(self.height)).await else { return };
+                        blocks = newest;
+                    }
+                }
                 // The stream has ended.
                 Ok(_) => return,
                 // No block has come in time. Another node may still be getting blocks.
@@ -205,17 +214,20 @@ impl Watch<'_> {
             subnets.push(subnet);
         }
 
-        // The status line is about the first subnet.
-        let height = block.height;
+        // The status line is about the first subnet, which was read at the newest block.
         let subnet = subnets.swap_remove(0);
-        self.height = height;
-        let line = status_line(height, &subnet, self.running().count(), self.record);
+        self.height = block.height.max(subnet.height);
+        let line = status_line(self.height, &subnet, self.running().count(), self.record);
         self.screen.status(&line);
     }
 
     /// Shows in the status line that blocks have stopped.
     async fn no_block(&mut self) {
-        let quorum = Health::of(self.record).await.quorum();
+        let health = Health::of(self.record).await;
+        let newest = health.statuses.iter().flatten().map(|status| status.height).max();
+        self.height = newest.unwrap_or(self.height);
+
+        let quorum = health.quorum();
         let why = if quorum.suffices() { String::new() } else { format!(": {quorum}") };
         self.screen.status(&format!(" no block since block {}{why}", self.height));
     }
@@ -264,14 +276,14 @@ fn epoch_line(
     let miner = |neuron: &Neuron| {
         let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
         let is_own = known.program.is_some() && !known.is_idle() && known.is_miner();
-        (is_own || known.method.is_some()).then_some((neuron.incentive, &known.name))
+        (is_own || known.method.is_some())
+            .then_some((screens::incentive(neuron, &subnet.mechanism_split), &known.name))
     };
 
     let mut miners: Vec<_> = metagraph.neurons.iter().filter_map(miner).collect();
     miners.sort_by(|a, b| b.cmp(a));
-    let with_share = |(incentive, name): (u32, &String)| {
-        format!("{name} {:.0} %", f64::from(incentive) / 65_535.0 * 100.0)
-    };
+    let with_share =
+        |(incentive, name): (u32, &String)| format!("{name} {}", percent(figures::of_u16(incentive)));
     let mut shown = awaited.to_vec();
     match shown.first_mut() {
         Some(first) => first.insert_str(0, "no weights yet from "),
@@ -283,7 +295,8 @@ fn epoch_line(
     } else {
         without_control_codes(&subnet.name)
     };
-    let mut lines = vec![format!(" epoch {} of {name}: alpha price {:.4} τ", subnet.epochs, price(subnet))];
+    let price = figures::price(subnet.pool.as_ref().map_or(0, |pool| pool.price));
+    let mut lines = vec![format!(" epoch {} of {name}: alpha price {price} τ", subnet.epochs)];
 
     let paid =
         record.neurons.iter().rev().filter_map(|neuron| Some((&neuron.name, revenue.get(&neuron.hotkey)?)));
@@ -320,8 +333,4 @@ fn status_line(height: u64, subnet: &Subnet, running: usize, record: &NetworkRec
         line += &detail;
     }
     line
-}
-
-fn price(subnet: &Subnet) -> f64 {
-    subnet.pool.as_ref().map_or(0.0, |pool| pool.price as f64 / 1e9)
 }

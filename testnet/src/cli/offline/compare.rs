@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     cli::output::{
-        CliError, CommandResult, Output, block_on, grouped, printable, remark, table::Table, wrap,
+        CliError, CommandResult, Output, block_on, grouped, legend, printable, remark, table::Table, wrap,
     },
     network::backend,
     screen::Screen,
@@ -234,10 +234,8 @@ fn text(comparison: &Comparison) -> String {
     }
 
     if !notes.is_empty() {
-        text.push('\n');
-    }
-    for note in notes {
-        text += &wrap("", 0, note);
+        let notes: String = notes.iter().map(|note| wrap("", 0, note)).collect();
+        text += &legend(format!("\n{notes}"));
     }
     text
 }

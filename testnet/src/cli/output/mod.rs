@@ -13,6 +13,7 @@
 //! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON and the results of `Output::verbatim` are
 //!    never wrapped.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
+//! 6. Numbers are formatted by [`figures`]. Text in a result that `--quiet` should omit goes through [`legend`].
 
 mod exit_code;
 pub(crate) mod stdout;
@@ -22,8 +23,8 @@ pub(crate) use exit_code::{
     CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE, failure_if, system,
 };
 pub(crate) use taonet_simulator::{
-    explain::{amount, grouped},
-    layout::shorten,
+    figures::{self, amount, exact, grouped, percent, rounded},
+    layout::{IS_QUIET, legend, shorten},
 };
 
 use crate::{
@@ -42,10 +43,7 @@ use std::{
     os::fd::AsFd,
     pin::Pin,
     process::ExitCode,
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::Mutex,
 };
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
@@ -201,9 +199,6 @@ pub(crate) async fn reader_gone() {
     std::future::pending::<()>().await;
 }
 
-/// Whether [`remark`] is silent. It is set from `--quiet` when a command starts, so that `remark` needs no `Output`.
-pub(crate) static IS_QUIET: AtomicBool = AtomicBool::new(false);
-
 /// The remarks that the command has made.
 static REMARKS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
@@ -217,7 +212,7 @@ pub(crate) fn forget_remarks() {
 /// Prints a remark on the user's input to stderr, even with `--json`, but not with `--quiet`. A command makes each
 /// remark only once.
 pub(crate) fn remark(text: &str) {
-    if IS_QUIET.load(Ordering::Relaxed) {
+    if layout::is_quiet() {
         return;
     }
 
@@ -264,31 +259,6 @@ pub(crate) fn prefix(hash: &str) -> &str {
     hash.get(..8).unwrap_or("-")
 }
 
-/// The minimum number of decimals in an amount.
-const DECIMALS: usize = 4;
-
-/// Formats an amount without rounding, and with at least [`DECIMALS`] decimals.
-pub(crate) fn exact(units: u64) -> String {
-    let decimals = format!("{:09}", units % 1_000_000_000);
-    let shown = decimals.trim_end_matches('0').len().max(DECIMALS);
-    format!("{}.{decimals:.shown$}", grouped(units / 1_000_000_000))
-}
-
-/// Rounds an amount to [`DECIMALS`] decimals. An amount below 0.001 stays exact, because rounding would distort it.
-pub(crate) fn rounded(units: u64) -> String {
-    if units < 1_000_000 { exact(units) } else { amount(units) }
-}
-
-/// An amount in at most eight characters: `1,234.57`, `123.46k`, `1.23M`.
-pub(crate) fn compact(units: u64) -> String {
-    let hundredths = units / 10_000_000;
-    match hundredths {
-        0..1_000_000 => format!("{}.{:02}", grouped(hundredths / 100), hundredths % 100),
-        1_000_000..100_000_000 => format!("{}.{:02}k", hundredths / 100_000, hundredths / 1_000 % 100),
-        _ => format!("{}.{:02}M", hundredths / 100_000_000, hundredths / 1_000_000 % 100),
-    }
-}
-
 /// Formats a duration with one unit: `45 s`, `12 min`, `22 h`.
 pub(crate) fn duration(seconds: f64) -> String {
     match seconds {
@@ -300,13 +270,7 @@ pub(crate) fn duration(seconds: f64) -> String {
 
 /// Formats `value` / 65,535 as a decimal: `0.5000`.
 pub(crate) fn share(value: u32) -> String {
-    ratio(value.into(), u16::MAX.into())
-}
-
-/// Formats `part` / `whole` as a decimal, rounded to four places.
-pub(crate) fn ratio(part: u64, whole: u64) -> String {
-    let ten_thousandths = (u128::from(part) * 10_000 + u128::from(whole) / 2) / u128::from(whole.max(1));
-    format!("{}.{:04}", ten_thousandths / 10_000, ten_thousandths % 10_000)
+    figures::share(figures::of_u16(value))
 }
 
 /// Catches the signals that normally end the process, so that a command can clean up first.
@@ -359,32 +323,6 @@ mod tests {
     use super::*;
     use taonet_chain::CallError;
     use taonet_node::api_error::Paid;
-
-    #[test]
-    fn amounts_are_rounded_exact_or_compact() {
-        let table = [
-            (0, "0.0000", "0.0000", "0.00"),
-            (1, "0.0000", "0.000000001", "0.00"),
-            (49_999, "0.0000", "0.000049999", "0.00"),
-            (50_000, "0.0001", "0.00005", "0.00"),
-            (1_500_000_000, "1.5000", "1.5000", "1.50"),
-            (999_999_999_999, "1,000.0000", "999.999999999", "999.99"),
-            (9_999_990_000_000, "9,999.9900", "9,999.9900", "9,999.99"),
-            (10_000_000_000_000, "10,000.0000", "10,000.0000", "10.00k"),
-            (99_998_999_950_000, "99,999.0000", "99,998.99995", "99.99k"),
-            (123_456_000_000_000, "123,456.0000", "123,456.0000", "123.45k"),
-            (1_234_567_000_000_000, "1,234,567.0000", "1,234,567.0000", "1.23M"),
-            (21_000_000_000_000_000, "21,000,000.0000", "21,000,000.0000", "21.00M"),
-        ];
-        for (units, rounded, all, short) in table {
-            assert_eq!(
-                (amount(units), exact(units), compact(units)),
-                (rounded.into(), all.into(), short.into())
-            );
-        }
-        assert_eq!([0, 50_000, 996_156_586].map(rounded), ["0.0000", "0.00005", "0.9962"]);
-        assert_eq!([share(0), share(32_768), share(65_535)], ["0.0000", "0.5000", "1.0000"]);
-    }
 
     #[test]
     fn a_failed_call_is_printed_with_its_hint_and_its_fee() {

@@ -8,7 +8,7 @@ use crate::{
         process::Process,
         stored::{folders::unwritable, layout::NetworkDir},
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     fs,
@@ -53,7 +53,7 @@ impl Drop for Holding {
         if let Err(error) =
             files::replace(&NetworkDir::at(&self.dir).block_hold(), abandoned.line().as_bytes())
         {
-            print_stderr(&format!("warning: {}; block production stays paused", unwritable(error)));
+            print_even_if_quiet(&format!("warning: {}; block production stays paused", unwritable(error)));
         }
     }
 }

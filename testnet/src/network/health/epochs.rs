@@ -351,9 +351,9 @@ impl fmt::Display for Report {
         }
 
         for subnet in [&self.subnet].into_iter().chain(&self.more_subnets) {
-            let [before, after] =
-                [&subnet.pool_before, &subnet.pool_after].map(|pool| pool.price as f64 / 1e9);
-            writeln!(f, "subnet {}: price {before:.4} → {after:.4} τ per α", subnet.netuid)?;
+            let [before, after] = [&subnet.pool_before, &subnet.pool_after]
+                .map(|pool| taonet_simulator::figures::price(pool.price));
+            writeln!(f, "subnet {}: price {before} → {after} τ per α", subnet.netuid)?;
 
             let matters = |neuron: &&Neuron| {
                 self.names.contains_key(&neuron.hotkey) || best_incentive(neuron) + neuron.dividends > 0

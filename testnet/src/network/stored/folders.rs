@@ -6,7 +6,7 @@ use crate::{
         node::system_failure,
         programs::{isolation::saved_work::SavedWork, user_home},
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{collections::BTreeMap, fs, io, path::Path};
 use taonet_node::{ApiError, files};
@@ -53,7 +53,11 @@ pub(crate) fn set_aside(dir: &Path) -> io::Result<()> {
     user_home::unlink(&user_home::of(dir));
     fs::rename(dir, &aside)?;
 
-    print_stderr(&format!("warning: {} was in the way, and is now at {}", dir.display(), aside.display()));
+    print_even_if_quiet(&format!(
+        "warning: {} was in the way, and is now at {}",
+        dir.display(),
+        aside.display()
+    ));
     Ok(())
 }
 

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     network::programs::{isolation::saved_work::SavedWork, user_home},
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     cmp::Reverse,
@@ -157,9 +157,12 @@ pub(crate) fn discard(network: &NetworkDir) -> io::Result<Trashed> {
     let surplus = [for_work, others].into_iter().flat_map(|entries| beyond_limits(entries, size_on_disk));
     for Entry { path, .. } in surplus {
         // This comes first, because the removal says where that network's saved files go.
-        print_stderr(&format!("to make room in the trash, {} is deleted for good", path.display()));
+        print_even_if_quiet(&format!("to make room in the trash, {} is deleted for good", path.display()));
         if let Err(error) = ownership::remove_network(&path) {
-            print_stderr(&format!("warning: cannot delete {} from the trash: {error}", path.display()));
+            print_even_if_quiet(&format!(
+                "warning: cannot delete {} from the trash: {error}",
+                path.display()
+            ));
         }
     }
     Ok(Trashed { original, path })

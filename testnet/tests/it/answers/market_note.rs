@@ -33,12 +33,10 @@ fn exhaustive_commands_say_when_one_subnet_takes_all_tao() {
         let lines = "stake list val.cold; wallet balance val.cold; history; explain stake val; explain price; \
                      root baskets; top";
         for line in lines.split("; ") {
-            assert_eq!(net.says(line, &[]).contains(NOTE), takes_all, "{line}: {market}");
+            let prints_it = takes_all && ["explain stake val", "top"].contains(&line);
+            assert_eq!(net.says(line, &[]).contains(NOTE), prints_it, "{line}: {market}");
             assert_eq!(net.json(line).to_string().contains(NOTE), takes_all, "{line} --json: {market}");
         }
-        let csv = net.0.taonet(&["history", "--csv"]);
-        let has_note = [csv.stdout, csv.stderr].map(|bytes| String::from_utf8_lossy(&bytes).contains(NOTE));
-        assert_eq!(has_note, [false, takes_all], "{market}");
     }
 }
 

@@ -18,7 +18,7 @@ fn a_price_above_1_is_said_to_count_as_1_only_where_it_does() {
 #[test]
 fn the_metagraph_says_what_its_columns_mean() {
     let net = Net::new();
-    net.says("subnets metagraph 1", &["EMISSION covers the whole last epoch"]);
+    net.says("subnets metagraph 1", &["EMISSION is what the last epoch assigned"]);
     assert!(!net.says("subnets metagraph 0", &["STAKE(τ)"]).contains("last epoch"));
 }
 

@@ -33,6 +33,9 @@ pub struct AlphaHalving {
     pub threshold: u64,
     /// The number of blocks until then, if all blocks issue as much as the next one; `None` if it issues nothing.
     pub blocks: Option<u64>,
+    /// How much the next block adds to `issuance`.
+    #[serde(skip)]
+    pub(crate) growth: u64,
 }
 
 /// The issuance at which halving number `number` happens.
@@ -59,7 +62,7 @@ pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
         let blocks = (growth > 0).then(|| threshold.saturating_sub(issuance).div_ceil(growth));
         let name = identities::subnet_name(state, netuid);
         let emission = alpha_per_block(state, netuid);
-        AlphaHalving { netuid, name, issuance, emission, threshold, blocks }
+        AlphaHalving { netuid, name, issuance, emission, threshold, blocks, growth }
     };
 
     subnets::netuids(state).into_iter().filter(|netuid| *netuid != ROOT).map(of_subnet).collect()

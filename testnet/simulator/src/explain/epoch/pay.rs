@@ -11,7 +11,7 @@
 
 pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
 
-use super::{Epoch, Neuron, causes::Causes, epoch};
+use super::{Epoch, Neuron, causes::Causes, epoch, root_advice::root_advice};
 use crate::{
     HarnessError,
     explain::{BlockTrace, Names, grouped, trace::next_epoch},
@@ -146,9 +146,15 @@ impl<'s> Pay<'s> {
         self.last.iter().flat_map(own).collect()
     }
 
-    /// Like [`Neuron::summary`], with what has changed since.
+    /// Like [`Neuron::summary`], with what has changed since, and how to earn root dividends.
     pub fn summary(&self, uid: usize) -> String {
-        self.last.map(|last| last.summary(&last.epoch.neurons[uid], &self.of_neuron(uid))).unwrap_or_default()
+        let Some(last) = self.last else { return String::new() };
+        let summary = last.summary(&last.epoch.neurons[uid], &self.of_neuron(uid));
+
+        match root_advice(last.epoch, uid, self.now, self.names) {
+            Some(advice) => format!("{summary} {advice}"),
+            None => summary,
+        }
     }
 
     /// Says so if a weight that did not count in the last epoch counts in the next one.

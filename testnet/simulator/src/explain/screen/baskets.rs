@@ -2,7 +2,6 @@
 
 use super::{Page, rounded};
 use crate::explain::{
-    amount,
     baskets::{Basket, Holding, Shares},
     percent,
 };
@@ -21,8 +20,8 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
             page,
             " so far",
             "{} τ came in, and claims paid {} τ",
-            amount(basket.deposited),
-            amount(basket.redeemed)
+            rounded(basket.deposited),
+            rounded(basket.redeemed)
         );
     }
     page.finish()
@@ -34,7 +33,7 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
     for held in all {
         contents(&mut page, &held.basket, name);
         let part = percent(held.shares as f64 / held.basket.shares.max(1) as f64);
-        step!(page, " own part", "{part} of the shares, worth {} τ", amount(held.value));
+        step!(page, " own part", "{part} of the shares, worth {} τ", rounded(held.value));
 
         let command = format!("taonet root claim --hotkey {}", name(&held.basket.hotkey));
         match held.claim {
@@ -42,7 +41,17 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
                 step!(page, " a claim", "pays nothing until the part is worth {} τ", rounded(held.threshold));
             }
             claim => {
-                step!(page, " a claim", "sells that part for {} τ of root stake: {command}", amount(claim));
+                let waiting = if held.basket.waiting.is_empty() {
+                    ""
+                } else {
+                    ", plus its part of the waiting dividends,"
+                };
+                step!(
+                    page,
+                    " a claim",
+                    "sells that part{waiting} for {} τ of root stake: {command}",
+                    rounded(claim)
+                );
             }
         }
         if held.claim > 0 && held.forfeited > 0 {
@@ -54,16 +63,16 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
 
 /// Adds the title of a basket, its holdings, and the dividends that wait to enter it.
 fn contents(page: &mut Page, basket: &Basket, name: &dyn Fn(&AccountId) -> String) {
-    page.line(&format!("Basket of {}, worth {} τ if sold now", name(&basket.hotkey), amount(basket.value)));
+    page.line(&format!("Basket of {}, worth {} τ if sold now", name(&basket.hotkey), rounded(basket.value)));
 
     let holding = |held: &Holding| match held.netuid {
-        ROOT => format!("{} τ in cash", amount(held.alpha)),
-        netuid => format!("{} α of subnet {netuid} ({} τ)", amount(held.alpha), amount(held.value)),
+        ROOT => format!("{} τ in cash", rounded(held.alpha)),
+        netuid => format!("{} α of subnet {netuid} ({} τ)", rounded(held.alpha), rounded(held.value)),
     };
     page.list_or(" holds", basket.holdings.iter().map(holding), "nothing");
     if !basket.waiting.is_empty() {
         let waiting =
-            basket.waiting.iter().map(|(netuid, alpha)| format!("{} α of subnet {netuid}", amount(*alpha)));
+            basket.waiting.iter().map(|(netuid, alpha)| format!("{} α of subnet {netuid}", rounded(*alpha)));
         page.list(" waiting", &Vec::from_iter(waiting));
     }
 }

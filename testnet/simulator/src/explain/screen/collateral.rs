@@ -1,6 +1,6 @@
 //! Formats the explanation of a coldkey's collateral.
 
-use super::{Page, amount};
+use super::{Page, rounded};
 use crate::explain::collateral::Locked;
 
 /// The text about collateral; empty if there is none.
@@ -15,7 +15,7 @@ pub fn collateral(all: &[Locked]) -> String {
             collateral.earned,
             collateral.to_earn,
         ]
-        .map(amount);
+        .map(rounded);
 
         page.line("");
         page.line(&format!("Collateral with {name} on subnet {netuid}"));

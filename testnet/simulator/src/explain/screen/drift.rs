@@ -1,12 +1,17 @@
 //! Formats why a price moved.
 
-use super::{Page, amount, grouped, percent, rounded_price};
+use super::{Page, amount, grouped, percent, price_of_whole};
 use crate::explain::drift::Drift;
+use taonet_chain::ledger::subnets::ROOT;
 
 /// The text about the movement of a price.
 pub fn drift(drift: &Drift) -> String {
     let Drift { netuid, name, blocks: (from, to), prices: (old, new), .. } = drift;
     let mut page = Page::new(false);
+    if *netuid == ROOT {
+        page.line("Root has no pool and no price: stake on root stays TAO.");
+        return page.finish();
+    }
 
     let change = percent(if *old > 0.0 { (new / old - 1.0).abs() } else { 0.0 });
     let moved = if change == percent(0.0) {
@@ -25,8 +30,8 @@ pub fn drift(drift: &Drift) -> String {
         page,
         " 1 price",
         "from {} τ to {} τ. Buying alpha raises the price, and selling lowers it",
-        rounded_price(*old),
-        rounded_price(*new)
+        price_of_whole(*old),
+        price_of_whole(*new)
     );
 
     // Say who has traded, and in which direction on balance.
@@ -53,6 +58,6 @@ pub fn drift(drift: &Drift) -> String {
     let injected = amount(drift.injected.unsigned_abs());
     step!(page, " liquidity", "{injected} τ entered together with new alpha, which does not move the price");
 
-    page.line(&format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
+    page.legend(0, &format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
     page.finish()
 }

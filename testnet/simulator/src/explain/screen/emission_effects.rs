@@ -11,7 +11,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     let chosen = match gate.rank {
         0 => format!("the share at which the largest subnets together reached {}", percent(gate.quantile)),
         rank if usize::from(rank) > gate.subnets.len() => {
-            format!("the smallest share, as there is no rank {rank}")
+            format!("the smallest share, because there are fewer than {rank} subnets")
         }
         rank => format!("the share with rank {rank}"),
     };

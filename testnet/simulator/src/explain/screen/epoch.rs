@@ -13,7 +13,7 @@
 
 mod null;
 
-use super::{INDENT, MAX_ENTRIES, Page, grouped, percent, share};
+use super::{INDENT, MAX_ENTRIES, Page, figures, grouped, percent, share};
 use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Paid, Weight, no_vote, paid_as};
 use std::cmp::Reverse;
 
@@ -71,14 +71,16 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
 
 /// Adds where to find more. With formulas, adds what was checked against the chain instead.
 fn footer(page: &mut Page, epoch: &Epoch) {
-    page.line("");
     if !page.formulas {
-        return page.line("Add --formulas for the formulas and exact amounts, or --json for all the data.");
+        page.legend(0, "");
+        return page
+            .legend(0, "Add --formulas for the formulas and exact amounts, or --json for all the data.");
     }
 
     let tokens = page.amounts();
     let block = grouped(epoch.block);
     let entries = grouped(epoch.entries_checked as u64);
+    page.line("");
     page.line(&format!(
         "✔ block {block} executed again: {entries} state entries and {} events and receipts match the chain's",
         epoch.events_checked
@@ -121,7 +123,7 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     }
 
     let rules = &epoch.rules;
-    page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
+    page.formula(&format!("stake weight = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
     let seats = rules.seats;
     let cutoff = rules.activity_cutoff;
     page.formula(&format!(
@@ -321,12 +323,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     let tokens = page.amounts();
     let sums = epoch.sums;
     // `sums.withheld` includes root's recycled part, which gets a line of its own.
-    let recycled = epoch
-        .payments
-        .iter()
-        .filter(|paid| paid.reason == paid_as::ROOT_RECYCLED)
-        .map(|paid| paid.amount)
-        .sum();
+    let recycled = epoch.root_recycled();
     let withheld = "withheld from the owner's own miners";
     let parts = [
         ("owner", sums.owner),
@@ -462,17 +459,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     if own().any(|paid| [paid_as::INCENTIVE, paid_as::TAKE].contains(&paid.reason)) {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
-    // Rounding alone makes a smaller difference.
-    if neuron.validated.abs_diff(epoch.dividends_paid(uid)) > neuron.validated / 10_000 + 100 {
-        step!(
-            page,
-            "",
-            "the metagraph shows {} α as its dividends. The amount paid differs, because the alpha \
-             for root and for the subnet's stakers is divided separately{}",
-            tokens(neuron.validated),
-            if epoch.shared.is_empty() { "" } else { ", and children share with parents" }
-        );
-    }
+    dividends_against_metagraph(&mut page, epoch, neuron);
 
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
     for child in &epoch.shared {
@@ -485,6 +472,48 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     Some(page.finish())
 }
 
+/// If a validator was paid more or less than the metagraph shows, adds where the difference went.
+fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
+    let tokens = page.amounts();
+    let paid = epoch.dividends_paid(neuron.uid);
+    // Rounding alone makes a smaller difference.
+    if neuron.validated.abs_diff(paid) <= neuron.validated / 10_000 + 100 {
+        return;
+    }
+
+    let shown = tokens(neuron.validated);
+    step!(
+        page,
+        "",
+        "the metagraph counts {shown} α of dividends in its emission, but it was paid {} α",
+        tokens(paid)
+    );
+
+    let for_root = tokens(epoch.pending.root);
+    if epoch.root_recycled() > 0 {
+        step!(
+            page,
+            "",
+            "← {for_root} α of all dividends was reserved for stake on root. No validator qualified, so it was recycled"
+        );
+    } else if epoch.pending.root > 0 {
+        let own = tokens(epoch.root_dividends_paid(neuron.uid));
+        step!(
+            page,
+            "",
+            "← {for_root} α of all dividends was reserved for stake on root, and it got {own} α of that"
+        );
+    } else if epoch.earned.iter().any(|earned| earned.root_stake > 0) {
+        page.step(
+            "",
+            "← stake on root counts in the metagraph, but only staked alpha earned dividends in this epoch",
+        );
+    }
+    for unearned in &epoch.unearned {
+        step!(page, "", "← nobody got {} α: {}", tokens(unearned.amount), unearned.because);
+    }
+}
+
 /// Adds a neuron's stake weight, and whether it votes.
 fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let tokens = page.amounts();
@@ -492,8 +521,12 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let tao = tokens(neuron.tao_stake);
     let stake = tokens(neuron.stake);
     let part = percent(neuron.stake_share);
-    step!(page, " 1 stake", "{alpha} α here and {tao} τ on root count as {stake} α: {part} of all stake");
-    page.formula(&format!("stake = α + {:.4} × τ on root", epoch.rules.tao_weight));
+    let factor = figures::exact_percent(epoch.rules.tao_weight);
+    step!(
+        page,
+        " 1 stake",
+        "{alpha} α here + {factor} of {tao} τ on root = a stake weight of {stake}: {part} of the total"
+    );
     if epoch.shared.iter().flat_map(|child| &child.parents).any(|(parent, _)| *parent == neuron.name) {
         page.step("", "this excludes the stake that it lends to child keys");
     }
@@ -554,7 +587,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
         ]);
     }
     page.table(INDENT, ["VALIDATOR", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK", "AGE"], &rows);
-    page.step("", "AGE is the number of blocks since the validator set its weights");
+    page.legend(INDENT, "AGE is the number of blocks since the validator set its weights");
 
     let consensus = share(neuron.consensus);
     let kappa = percent(kappa);

@@ -12,7 +12,10 @@ use super::{
     grouped, percent,
     price::{Price, Trade},
 };
-use crate::layout::{self, Column, ColumnKind, Table};
+use crate::{
+    figures::{self, price_of_whole, rounded, share},
+    layout::{self, Column, ColumnKind, Table},
+};
 use taonet_chain::params::rules::Share;
 
 /// Adds a step to a page. Takes the page, a label, and the arguments of `format!`.
@@ -66,12 +69,12 @@ impl Page {
 
     /// The function that formats amounts. A page with formulas shows all decimals, so that its sums can be checked.
     fn amounts(&self) -> fn(u64) -> String {
-        if self.formulas { exact } else { rounded }
+        if self.formulas { |units| figures::with_decimals(units, 9) } else { rounded }
     }
 
     /// The function that formats prices.
     fn prices(&self) -> fn(f64) -> String {
-        if self.formulas { |price| format!("{price:.6}") } else { rounded_price }
+        if self.formulas { |price| format!("{price:.6}") } else { price_of_whole }
     }
 
     /// Adds a text that begins in the first column.
@@ -111,6 +114,13 @@ impl Page {
     fn more(&mut self, indent: usize, all: usize, shown: usize) {
         if all > shown {
             self.paragraph("", indent, &format!("… {} more (see --json)", all - shown));
+        }
+    }
+
+    /// Adds a [`layout::legend`] that begins in column `indent`.
+    fn legend(&mut self, indent: usize, text: &str) {
+        if !layout::is_quiet() {
+            self.paragraph("", indent, text);
         }
     }
 
@@ -160,31 +170,10 @@ impl Page {
     }
 }
 
-/// An amount with all its decimals: `1,234.500000001`.
-fn exact(units: u64) -> String {
-    format!("{}.{:09}", grouped(units / 1_000_000_000), units % 1_000_000_000)
-}
-
-/// An amount with four decimals. A tiny amount is not shown as 0, because it may be the reason for what follows.
-fn rounded(units: u64) -> String {
-    let text = amount(units);
-    if units > 0 && text == amount(0) { "<0.0001".to_owned() } else { text }
-}
-
-/// A price in TAO with four decimals, or with six if four would leave fewer than three significant digits.
-fn rounded_price(price: f64) -> String {
-    if price > 0.0 && price < 0.01 { format!("{price:.6}") } else { format!("{price:.4}") }
-}
-
 /// Why a young subnet gets little TAO, and what to do about it.
 pub const SLOW_MOVING_PRICE: &str = "by default, a subnet's share of the TAO depends on its moving price, which takes \
     weeks to reach the pool's price (after `subnets create`, it starts at 0). To speed that up: \
     taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 -u SUBNET";
-
-/// A share between 0 and 1: `0.5000`.
-fn share(value: f64) -> String {
-    format!("{value:.4}")
-}
 
 /// The text about errors.
 pub fn errors(errors: &[Explained]) -> String {
@@ -324,7 +313,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
     step!(
         page,
         " 2 liquidity",
-        "to keep the price at {} τ, the subnet's TAO must be paired with {} α. The chain may add {} α{}",
+        "to keep the price at {} τ, the subnet's TAO must be paired with {} α. The chain adds {} α{}",
         page.prices()(subnet.price),
         tokens(subnet.wanted_alpha.round() as u64),
         tokens(subnet.alpha_allowed.round() as u64),
@@ -377,7 +366,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
         _ => true,
     });
     let all = subnet.alpha_out.max(1) as f64;
-    let row = |(name, amount): (&str, u64)| [name.to_owned(), tokens(amount), share(amount as f64 / all)];
+    let row = |(name, amount): (&str, u64)| [name.to_owned(), tokens(amount), percent(amount as f64 / all)];
     let rows: Vec<_> = shown.map(row).collect();
     page.table(16, ["FOR", "ALPHA", "PART"], &rows);
 }
@@ -386,7 +375,8 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
 pub fn price(price: &Price) -> String {
     let is_buy = price.side == "buy";
     let verb = if is_buy { "Buying with" } else { "Selling" };
-    let (give, get) = if is_buy { ("τ", "α") } else { ("α", "τ") };
+    let token = figures::token(price.netuid);
+    let (give, get) = if is_buy { ('τ', token) } else { (token, 'τ') };
 
     let mut page = Page::new(false);
     let amount = rounded(price.amount);
@@ -395,7 +385,10 @@ pub fn price(price: &Price) -> String {
     page.line(&format!("{verb} {amount} {give} on {subnet}, after block {height}"));
 
     if price.fixed {
-        page.step(" 1 price", "this subnet has no market: 1 α is 1 τ, without fee or slippage");
+        page.step(
+            " 1 price",
+            "this subnet has no market: stake converts to TAO one to one, without fee or slippage",
+        );
     } else {
         step!(page, " 1 pool", "{} τ and {} α", rounded(price.tao), rounded(price.alpha));
         step!(page, " 2 weights", "{:.4} for τ, {:.4} for α", price.tao_weight, 1.0 - price.tao_weight);
@@ -403,7 +396,7 @@ pub fn price(price: &Price) -> String {
             page,
             " 3 price",
             "{} τ = (α's weight / τ's weight) × (τ reserve / α reserve)",
-            rounded_price(price.price)
+            price_of_whole(price.price)
         );
     }
 
@@ -432,36 +425,36 @@ pub fn price(price: &Price) -> String {
 }
 
 /// Adds the steps of a trade. `give` and `get` are the symbols of the tokens that the trader pays and receives.
-fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str) {
+fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: char, get: char) {
+    let out = rounded(trade.paid_out);
+    if price.fixed {
+        return step!(page, " 2 out", "{out} {get}");
+    }
+
     let fee = rounded(trade.fee);
     let fee_rate = percent(price.fee_rate);
     step!(page, " 4 fee", "{fee} {give} ({fee_rate}) for the author of the block");
     step!(page, " 5 in", "{} {give}: {} of the reserve", rounded(trade.paid_in), percent(trade.input_share));
 
-    let out = rounded(trade.paid_out);
-    if price.fixed {
-        step!(page, " 6 out", "{out} {get}");
-    } else {
-        let at_old_price = rounded(trade.at_old_price);
-        let lost = percent(trade.slippage);
-        step!(
-            page,
-            " 6 out",
-            "{out} {get}; the old price would give {at_old_price} {get}, so {lost} is lost to slippage"
-        );
-        page.step("", "slippage arises because the trade itself moves the price");
-    }
+    let at_old_price = rounded(trade.at_old_price);
+    let lost = percent(trade.slippage);
+    step!(
+        page,
+        " 6 out",
+        "{out} {get}; the old price would give {at_old_price} {get}, so {lost} is lost to slippage"
+    );
+    page.step("", "slippage arises because the trade itself moves the price");
 
     let change = if price.price > 0.0 { (trade.price_after / price.price - 1.0) * 100.0 } else { 0.0 };
     let reserves = format!("{} τ and {} α", rounded(trade.tao_after), rounded(trade.alpha_after));
     step!(
         page,
         " 7 after",
-        "price {} τ ({change:+.4} %), reserves {reserves}",
-        rounded_price(trade.price_after)
+        "price {} τ ({change:+.2} %), reserves {reserves}",
+        price_of_whole(trade.price_after)
     );
     let label = if price.side == "buy" { " 8 you pay" } else { " 8 you get" };
-    step!(page, label, "{} τ for 1 α on average, fee included", rounded_price(trade.average));
+    step!(page, label, "{} τ for 1 α on average, fee included", price_of_whole(trade.average));
     if trade.left > 0 {
         let left = rounded(trade.left);
         step!(page, " 9 left", "{left} {give} are not traded: the price reaches the limit first");

@@ -1,12 +1,11 @@
 //! Formats the explanations of three risks: a stake loses value, a neuron or subnet is deregistered, and a halving
 //! lowers the emission.
 
-use super::{INDENT, MAX_ENTRIES, Page, amount, grouped, rounded, rounded_price};
+use super::{INDENT, MAX_ENTRIES, Page, amount, figures, grouped, price_of_whole, rounded};
 use crate::explain::{
     emission::{AlphaHalving, Emission, Halving, SubnetEmission},
     removal::{Candidate, Ranking, Removal, Removed},
     stake::{Kind, Position, Stake, StakeChange},
-    whole,
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
@@ -47,12 +46,12 @@ fn signed(units: i64) -> String {
 }
 
 fn trade(trade: &StakeChange) -> String {
-    let alpha = amount(trade.alpha);
-    let tao = amount(trade.tao);
-    let price = trade.tao as f64 / trade.alpha.max(1) as f64;
+    let alpha = rounded(trade.alpha);
+    let tao = rounded(trade.tao);
+    let price = price_of_whole(figures::ratio(trade.tao, trade.alpha));
     let what = match trade.kind {
-        Kind::Bought => format!("bought {alpha} α for {tao} τ, at {price:.4} τ"),
-        Kind::Sold => format!("sold {alpha} α for {tao} τ, at {price:.4} τ"),
+        Kind::Bought => format!("bought {alpha} α for {tao} τ, at {price} τ"),
+        Kind::Sold => format!("sold {alpha} α for {tao} τ, at {price} τ"),
         Kind::Received => format!("received {alpha} α, worth {tao} τ at that time"),
         Kind::Gave => format!("gave away {alpha} α, worth {tao} τ at that time"),
         Kind::Destroyed => format!("destroyed {alpha} α"),
@@ -64,17 +63,19 @@ fn trade(trade: &StakeChange) -> String {
 /// still available.
 fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
     page.line(&format!("Subnet {}", crate::explain::numbered(held.netuid, &held.name)));
-    let unit = if held.netuid == ROOT { "τ" } else { "α" };
-    let hotkeys = held.hotkeys.iter().map(|(name, alpha)| format!("{} {unit} with {name}", amount(*alpha)));
+    let hotkeys = held
+        .hotkeys
+        .iter()
+        .map(|(name, alpha)| format!("{} with {name}", figures::stake(held.netuid, *alpha)));
     page.list_or(" holds", hotkeys, "nothing");
 
     let back = if held.received > 0 {
-        format!(", and got {} τ back", amount(held.received))
+        format!(", and got {} τ back", rounded(held.received))
     } else {
         String::new()
     };
     let since = known_from.map(|block| format!(" since block {}; older blocks are pruned", grouped(block)));
-    step!(page, " paid", "{} τ{back}{}", amount(held.paid), since.unwrap_or_default());
+    step!(page, " paid", "{} τ{back}{}", rounded(held.paid), since.unwrap_or_default());
     let older = if known_from.is_some() { ", plus any stake from pruned blocks" } else { "" };
 
     // Stake on root has no price, so its story is short.
@@ -97,7 +98,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         page.step("", &trade(change));
     }
 
-    step!(page, " if sold now", "{} τ, after price impact and the pool's fee", amount(held.sale));
+    step!(page, " if sold now", "{} τ, after price impact and the pool's fee", rounded(held.sale));
     let at_most = if known_from.is_some() { "at most " } else { "" };
     let has_percent = held.paid > held.gain.unsigned_abs() / 10 && known_from.is_none();
     let percent = if has_percent {
@@ -109,7 +110,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
     step!(page, " result", "{at_most}{gain} τ{percent}, which is the sum of");
     let parts = [
         (held.from_rewards, format!("rewards{older}: {} α", signed(held.rewards_alpha))),
-        (held.from_price, format!("the price, which is {} τ now", amount(held.price))),
+        (held.from_price, format!("the price, which is {} τ now", figures::price(held.price))),
         (held.from_destroyed, "burned and recycled alpha".to_owned()),
         (held.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
     ];
@@ -119,8 +120,8 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
     }
 
     if !held.trades.is_empty() {
-        let bought = amount(held.others_bought);
-        let sold = amount(held.others_sold);
+        let bought = rounded(held.others_bought);
+        let sold = rounded(held.others_sold);
         page.step(" price", "every purchase raises the price, and every sale lowers it");
         step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
         for change in &held.largest {
@@ -130,7 +131,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
     }
 
     if !held.hotkeys.is_empty() {
-        let last = amount(held.sale_as_last);
+        let last = rounded(held.sale_as_last);
         step!(
             page,
             " risk",
@@ -214,8 +215,8 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
         ),
     };
     let score = match removal.netuid {
-        ROOT => format!("Its stake is {} τ", amount(candidate.score)),
-        _ => format!("Its emission in the last epoch was {} α", amount(candidate.score)),
+        ROOT => format!("Its stake is {} τ", rounded(candidate.score)),
+        _ => format!("Its emission in the last epoch was {} α", rounded(candidate.score)),
     };
     let immunity = match candidate.immunity_left {
         0 => "it is not immune".to_owned(),
@@ -231,7 +232,7 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
 fn removed(past: &Removed, netuid: u16) -> String {
     let Removed { number, name, .. } = past;
     let block = grouped(past.block);
-    let score = rounded(past.score);
+    let score = if past.hotkey.is_some() { rounded(past.score) } else { figures::price(past.score) };
     let own = if netuid == ROOT { format!("stake of {score} τ") } else { format!("emission of {score} α") };
     match (past.hotkey, &past.replaced_by) {
         (Some(_), Some(by)) => format!(
@@ -273,7 +274,7 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
             if candidate.hotkey.is_some() {
                 rounded(candidate.score)
             } else {
-                rounded_price(whole(candidate.score))
+                figures::price(candidate.score)
             },
             format!("block {}", grouped(candidate.registered_at)),
             if candidate.immunity_left > 0 {
@@ -342,18 +343,22 @@ pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
     all.sort_by_key(|subnet| subnet.blocks.unwrap_or(u64::MAX));
     let row = |subnet: &&AlphaHalving| {
         let blocks = subnet.blocks.map_or_else(|| "never".into(), grouped);
-        let [emission, issuance, threshold] =
-            [subnet.emission, subnet.issuance, subnet.threshold].map(amount);
-        [crate::explain::numbered(subnet.netuid, &subnet.name), emission, issuance, threshold, blocks]
+        let [emission, growth, issuance, threshold] =
+            [subnet.emission, subnet.growth, subnet.issuance, subnet.threshold].map(amount);
+        [crate::explain::numbered(subnet.netuid, &subnet.name), emission, growth, issuance, threshold, blocks]
     };
     let rows = Vec::from_iter(all.iter().take(MAX_ENTRIES).map(row));
     page.table_dropping(
         2,
-        ["SUBNET", "α PER BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"],
+        ["SUBNET", "REWARDS(α)", "GROWTH(α)", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"],
         &rows,
-        &["ISSUED(α)"],
+        &["REWARDS(α)"],
     );
     page.more(2, all.len(), MAX_ENTRIES);
-    page.paragraph("", 2, "These estimates assume that alpha is issued at the current rate.");
+    page.legend(
+        2,
+        "REWARDS and GROWTH are per block. GROWTH also counts the alpha that is added to the pool, less \
+         any that is recycled. At that rate, IN BLOCKS = (HALVES AT − ISSUED) / GROWTH.",
+    );
     page.finish()
 }

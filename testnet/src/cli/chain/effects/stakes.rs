@@ -8,7 +8,10 @@
 //! Events are read from their JSON by name, so a misspelled event or field gives a sum of 0 and no error.
 
 use super::ExecutedCall;
-use crate::cli::{chain::screens, output::amount};
+use crate::cli::{
+    chain::screens,
+    output::{figures, rounded},
+};
 use taonet_chain::{
     AccountId, Call,
     call::stake_flow::{Kind, StakeFlow},
@@ -97,20 +100,21 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
     let Trade { tao_spent, alpha_bought, alpha_sold, tao_received } = trade;
     let flow = done.call.stake_flow();
     let asked = flow.and_then(|flow| flow.amount).unwrap_or_default().units();
+    let token = flow.and_then(|flow| flow.from).map_or('α', |(_, netuid)| figures::token(netuid));
     let allows_partial = flow.and_then(|flow| flow.limit).is_some_and(|limit| limit.allow_partial);
 
     let is_less = |part: u64, whole: u64| part.saturating_add(ROUNDING) < whole;
     let partly =
-        |part, whole, unit| format!("only {} of {} {unit} fitted the limit", amount(part), amount(whole));
+        |part, whole, unit| format!("only {} of {} {unit} fitted the limit", rounded(part), rounded(whole));
 
     match &done.call {
         AddStakeLimit { amount, .. } if is_less(tao_spent, amount.units()) => {
             Some(partly(tao_spent, amount.units(), 'τ'))
         }
-        _ if allows_partial && is_less(alpha_sold, asked) => Some(partly(alpha_sold, asked, 'α')),
+        _ if allows_partial && is_less(alpha_sold, asked) => Some(partly(alpha_sold, asked, token)),
         RemoveStake { .. } | RemoveStakeLimit { .. } if is_less(asked, alpha_sold) => Some(format!(
-            "the other {} α were sold too: they were below the minimum nomination",
-            amount(alpha_sold - asked)
+            "the other {} {token} were sold too: they were below the minimum nomination",
+            rounded(alpha_sold - asked)
         )),
         AddCollateral { alpha, .. }
             if is_less(sum(done, EventKind::CollateralLocked, "locked"), alpha.units()) =>
@@ -149,7 +153,9 @@ pub(super) fn before(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> 
     // A stake of zero means that an earlier transaction of the same block added it. `u64::MAX` asks for everything.
     let is_short = stake > 0 && stake.saturating_add(ROUNDING) < asked && asked != u64::MAX;
     Vec::from_iter(
-        is_short.then(|| format!("the stake was only {} α, so the call took no more", amount(stake))),
+        is_short.then(|| {
+            format!("the stake was only {}, so the call took no more", figures::stake(netuid, stake))
+        }),
     )
 }
 
@@ -201,10 +207,10 @@ pub(super) fn after(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> {
         Some(most) if flow.kind == Kind::SellAll => format!(". Also, one call tries only {most} stakes"),
         _ => String::new(),
     };
-    let remark = |(netuid, stake)| {
+    let remark = |(netuid, stake): (u16, u64)| {
         format!(
-            "{} α stay on subnet {netuid}: they are locked, too few to sell, or cannot be traded now{limit}",
-            amount(stake)
+            "{} stay on subnet {netuid}: they are locked, too few to sell, or cannot be traded now{limit}",
+            figures::stake(netuid, stake)
         )
     };
 

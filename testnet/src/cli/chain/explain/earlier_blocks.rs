@@ -7,7 +7,7 @@
 //! first. `execute` runs a block again, and returns the state before it with a trace. Such a state is fetched as it is
 //! read, and reports a failed request only in `finish`.
 
-use super::{NeuronOptions, Node, disagreement, execute, wait_for_epoch};
+use super::{NeuronOptions, Node, disagreement, execute, next_epoch_hint};
 use crate::cli::output::{CliError, wrap};
 use serde_json::{Value, json};
 use taonet_chain::{AccountId, Event, event::EventKind};
@@ -108,7 +108,7 @@ impl Node {
             current_uid?;
             let message =
                 format!("{name} registered after the last epoch, so it cannot be paid before the next epoch");
-            return Err(CliError::new(message, &wait_for_epoch(subnet)));
+            return Err(CliError::new(message, &self.client.ask(|client| next_epoch_hint(client, subnet))));
         };
 
         // The hotkey took part in the epoch, but may have lost its UID since.

@@ -2,8 +2,8 @@
 
 use super::Node;
 use crate::cli::{
-    chain::market_note::{self, MarketNote},
-    output::{CliError, amount, table::Table},
+    chain::{market_note::MarketNote, screens},
+    output::CliError,
 };
 use clap::Args;
 use taonet_simulator::explain::{self, drift::drift, epoch::pay, price::Order, screen, stakers::stakers};
@@ -76,7 +76,6 @@ impl Node {
         let mut json = serde_json::json!(explained);
         json["note"] = note.into();
 
-        market_note::print(note, self.output);
         self.output.result(&json, || screen::drift(&explained));
         Ok(())
     }
@@ -92,16 +91,7 @@ impl Node {
             if all.is_empty() {
                 format!("nobody stakes with {}", names.of(&hotkey))
             } else {
-                Table::new(&all)
-                    .number("NETUID", |staker| staker.netuid)
-                    .address("COLDKEY", &self.names, |staker| &staker.coldkey)
-                    .number("STAKE", |staker| {
-                        format!("{} {}", amount(staker.stake), if staker.netuid == 0 { "τ" } else { "α" })
-                    })
-                    .number("SHARE", |staker| format!("{:.2} %", staker.share * 100.0))
-                    .text("ROLE", |staker| if staker.is_owner { "owner" } else { "nominator" })
-                    .to_string()
-                    + &screen::with_causes("", &missing.sentences)
+                screens::stakers(&all, &self.names) + &screen::with_causes("", &missing.sentences)
             }
         });
         Ok(())

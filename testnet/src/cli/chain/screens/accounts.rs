@@ -6,13 +6,14 @@
 use crate::cli::{
     input::names::Names,
     output::{
-        amount, grouped, ratio, rounded, share,
+        figures, grouped, legend, percent, rounded,
         table::{Fields, Table},
     },
 };
 use serde_json::Value;
-use taonet_chain::{ledger::stakes::DEFAULT_TAKE, text::quoted};
+use taonet_chain::ledger::{baskets::ESCROW, stakes::DEFAULT_TAKE};
 use taonet_node::proto;
+use taonet_simulator::explain::stakers::Staker;
 
 pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
     let mut lines = Fields::new(names)
@@ -38,7 +39,7 @@ pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
     }
 
     let name = names.of(&account.account);
-    let stakers = format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n");
+    let stakers = legend(format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n"));
     if account.stakes.is_empty() {
         format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
     } else {
@@ -51,14 +52,34 @@ fn stakes(account: &proto::Account, names: &Names) -> String {
         return "no stake\n".into();
     }
 
-    let table = Table::new(&account.stakes)
+    Table::new(&account.stakes)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", names, |stake| &stake.hotkey)
-        .number("STAKE(α)", |stake| amount(stake.alpha))
-        .number("IF SOLD NOW(τ)", |stake| amount(stake.proceeds));
+        .number("STAKE", |stake| figures::stake(stake.netuid, stake.alpha))
+        .number("IF SOLD NOW(τ)", |stake| rounded(stake.proceeds))
+        .to_string()
+}
 
-    let name = names.get(&account.account).map_or_else(|| "ACCOUNT".to_owned(), |name| quoted(&name));
-    format!("{table}For the cost and history of these stakes: taonet explain stake {name}\n")
+/// The coldkeys that stake with a hotkey.
+pub(crate) fn stakers(all: &[Staker], names: &Names) -> String {
+    let escrow = ESCROW.to_string();
+    let role = |staker: &Staker| {
+        if staker.coldkey == escrow {
+            "root basket's escrow"
+        } else if staker.is_owner {
+            "owner"
+        } else {
+            "nominator"
+        }
+    };
+
+    Table::new(all)
+        .number("NETUID", |staker| staker.netuid)
+        .address("COLDKEY", names, |staker| &staker.coldkey)
+        .number("STAKE", |staker| figures::stake(staker.netuid, staker.stake))
+        .number("SHARE", |staker| percent(staker.share))
+        .text("ROLE", role)
+        .to_string()
 }
 
 pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: &Names) -> String {
@@ -113,8 +134,11 @@ fn claim_type(claim_type: &str, keep: &[u32]) -> String {
 pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
     let owner = if hotkey.owner.is_empty() { "nobody" } else { &hotkey.owner };
     let take = match hotkey.take {
-        Some(take) => format!("the owner keeps {} of the dividends", share(take)),
-        None => format!("the owner keeps {} of the dividends (the default)", share(DEFAULT_TAKE.into())),
+        Some(take) => format!("the owner keeps {} of the dividends", percent(figures::of_u16(take))),
+        None => format!(
+            "the owner keeps {} of the dividends (the default)",
+            percent(figures::of_u16(DEFAULT_TAKE))
+        ),
     };
     let lending = if hotkey.lends_to_new_subnets {
         "if it is on root, this hotkey lends its stake weight to the owners of new subnets"
@@ -148,11 +172,11 @@ pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
 /// Formats a hotkey's state on one subnet: its UID, stake, child and parent hotkeys, and commitment.
 fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: &Names) -> String {
     let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
-    let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
-    let unit = if subnet.netuid == 0 { "τ" } else { "α" };
+    let part = |link: &proto::Link| percent(figures::ratio(link.proportion, u64::MAX));
+    let stake = figures::stake(subnet.netuid, subnet.stake);
     let mut lines = Fields::new(names)
-        .add("subnet", format_args!("{}, {uid}, {} {unit} staked", subnet.netuid, amount(subnet.stake)))
-        .add("childkey take", share(subnet.childkey_take));
+        .add("subnet", format_args!("{}, {uid}, {stake} staked", subnet.netuid))
+        .add("childkey take", percent(figures::of_u16(subnet.childkey_take)));
 
     for child in &subnet.children {
         lines = lines.add("child", format_args!("{} to {}", part(child), names.of(&child.hotkey)));
@@ -209,7 +233,7 @@ pub(crate) fn locks(locks: &proto::Locks, names: &Names) -> String {
 
     let convictions = Table::new(&locks.convictions)
         .address("HOTKEY", names, |conviction| &conviction.hotkey)
-        .number("CONVICTION(α)", |conviction| amount(conviction.conviction));
+        .number("CONVICTION", |conviction| figures::stake(locks.netuid, conviction.conviction));
     format!("{convictions}\n{}", lock_table(&locks.locks, names))
 }
 
@@ -218,9 +242,9 @@ fn lock_table<'l>(locks: &'l [proto::Lock], names: &Names) -> Table<'l, proto::L
         .number("NETUID", |lock| lock.netuid)
         .address("LOCKED BY", names, |lock| &lock.coldkey)
         .address("FOR HOTKEY", names, |lock| &lock.hotkey)
-        .number("LOCKED(α)", |lock| amount(lock.mass))
-        .number("FREE(α)", |lock| amount(lock.available))
-        .number("CONVICTION", |lock| amount(lock.conviction))
+        .number("LOCKED", |lock| figures::stake(lock.netuid, lock.mass))
+        .number("FREE", |lock| figures::stake(lock.netuid, lock.available))
+        .number("CONVICTION", |lock| figures::stake(lock.netuid, lock.conviction))
         .text("MODE", |lock| if lock.perpetual { "perpetual" } else { "decaying" })
 }
 
@@ -242,7 +266,7 @@ pub(crate) fn claims((account, coldkey): &(proto::Account, proto::Coldkey), name
     let table = Table::new(&claims)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", names, |stake| &stake.hotkey)
-        .number("TO CLAIM(α)", |stake| amount(stake.claimable));
+        .number("TO CLAIM(α)", |stake| rounded(stake.claimable));
     format!("{}\n{table}", lines.0)
 }
 

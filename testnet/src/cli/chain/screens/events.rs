@@ -10,7 +10,7 @@
 
 use crate::cli::{
     input::names::Names,
-    output::{Output, exact, printable, ratio, rounded, wrap},
+    output::{Output, exact, figures, percent, printable, rounded, wrap},
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
@@ -166,10 +166,13 @@ fn earnings(fields: &Map<String, Value>, names: &Names) -> Option<String> {
     let mut earners = Vec::new();
     for (uid, amount) in amounts.iter().enumerate().filter(|(_, amount)| **amount != 0) {
         let name = match fields.get("hotkeys").and_then(|hotkeys| hotkeys.get(uid.to_string())) {
-            Some(hotkey) => text(MINERS_PAID, "hotkeys", hotkey, names),
+            Some(hotkey) => text(MINERS_PAID, fields, "hotkeys", hotkey, names),
             None => format!("UID{JOINER}{uid}"),
         };
-        earners.push(format!("{name}{JOINER}mined{JOINER}{}", text(MINERS_PAID, "amounts", amount, names)));
+        earners.push(format!(
+            "{name}{JOINER}mined{JOINER}{}",
+            text(MINERS_PAID, fields, "amounts", amount, names)
+        ));
     }
 
     Some(if earners.is_empty() { "no miner earned anything".into() } else { earners.join(", ") })
@@ -224,35 +227,48 @@ pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
 
 /// The token symbol of a call's argument, if it is an amount. Calls declare stake as alpha, but stake on root is TAO.
 pub(crate) fn argument_unit(call: &str, arguments: &Value, key: &str) -> Option<char> {
-    // What a move receives is stake on its destination.
-    let other_netuid = if key == "min_received" { "destination_netuid" } else { "origin_netuid" };
-    let is_on_root = arguments["netuid"] == 0 || arguments[other_netuid] == 0;
+    unit_among(call, arguments.as_object()?, key)
+}
 
-    unit(call, key).map(|unit| if is_on_root { 'τ' } else { unit })
+/// Like [`unit`], but alpha becomes TAO if the other `fields` say that the amount is on root.
+fn unit_among(event: &str, fields: &Map<String, Value>, field: &str) -> Option<char> {
+    // What a move receives is stake on its destination.
+    let other_netuid = if field == "min_received" { "destination_netuid" } else { "origin_netuid" };
+    let netuid = ["netuid", other_netuid].iter().find_map(|key| fields.get(*key)?.as_u64());
+
+    match (unit(event, field)?, netuid) {
+        ('α', Some(netuid)) => Some(figures::token(netuid)),
+        (unit, _) => Some(unit),
+    }
 }
 
 /// A placeholder for a non-breaking space, such as the space between a number and its unit. Unicode assigns no
 /// character to it.
 const JOINER: &str = "\u{ffff}";
 
-/// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
-fn text(event: &str, field: &str, value: &Value, names: &Names) -> String {
+/// Formats the value of one of `fields`, or an item of that value.
+fn text(event: &str, fields: &Map<String, Value>, field: &str, value: &Value, names: &Names) -> String {
     // Sentences are summaries. A list of fields stays exact, because it may be a call that the reader must approve.
     let has_sentence = SENTENCES.iter().any(|(kind, _)| kind.name() == event);
 
     match (value, value.as_u64()) {
-        (_, Some(number)) => match (field, unit(event, field)) {
+        (_, Some(number)) => match (field, unit_among(event, fields, field)) {
+            ("moving_price", _) => format!("{}{JOINER}τ", figures::price(number)),
             (_, Some(unit)) if has_sentence => format!("{}{JOINER}{unit}", rounded(number)),
             (_, Some(unit)) => format!("{}{JOINER}{unit}", exact(number)),
-            ("take" | "split", _) => ratio(number, u16::MAX.into()),
-            ("children", _) => ratio(number, u64::MAX),
+            ("take" | "split", _) => percent(figures::of_u16(number)).replace(' ', JOINER),
+            ("children", _) => percent(figures::ratio(number, u64::MAX)).replace(' ', JOINER),
             _ => number.to_string(),
         },
         (Value::String(text), _) => printable(&names.of(text)),
         (Value::Array(items), _) => {
             format!(
                 "[{}]",
-                items.iter().map(|item| text(event, field, item, names)).collect::<Vec<_>>().join(", ")
+                items
+                    .iter()
+                    .map(|item| text(event, fields, field, item, names))
+                    .collect::<Vec<_>>()
+                    .join(", ")
             )
         }
         (Value::Object(inner), _) if field == "calls" => field_list(event, inner, names),
@@ -270,7 +286,7 @@ fn field_list(event: &str, fields: &Map<String, Value>, names: &Names) -> String
         (Value::Object(arguments), Some(Value::String(call))) => {
             format!("{name}=({})", field_list(call, arguments, names))
         }
-        _ => format!("{name}={}", text(event, name, value, names)),
+        _ => format!("{name}={}", text(event, fields, name, value, names)),
     };
     fields.iter().map(field).collect::<Vec<_>>().join(" ")
 }
@@ -332,10 +348,12 @@ fn placeholder(name: &str, event: &str, fields: &Map<String, Value>, names: &Nam
             Some(fields.get("error")?.as_str().map_or(String::new(), |name| format!(", and failed: {name}")))
         }
         ("earnings", _) => earnings(fields, names),
-        ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
+        ("price", Some((tao, alpha))) => {
+            Some(format!("{}{JOINER}τ", figures::price_of_whole(figures::ratio(tao, alpha))))
+        }
         _ => {
             let value = fields.get(name).filter(|value| !value.is_null())?;
-            Some(text(event, name, value, names))
+            Some(text(event, fields, name, value, names))
         }
     }
 }

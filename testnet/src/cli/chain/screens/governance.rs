@@ -8,7 +8,7 @@ use super::events::{event, events};
 use crate::cli::{
     input::names::Names,
     output::{
-        amount, exact, grouped,
+        exact, grouped, rounded,
         table::{Fields, Table},
         wrap,
     },
@@ -33,9 +33,9 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
         lines = lines.add("offered to", successor);
     }
 
-    let mut voice = format!("{} τ", amount(answer.voice));
+    let mut voice = format!("{} τ", rounded(answer.voice));
     if !answer.holders_govern {
-        voice += &format!("; the holders need {} τ to take over", amount(answer.needed_voice));
+        voice += &format!("; the holders need {} τ to take over", rounded(answer.needed_voice));
     }
     let lines =
         lines.add("voice", voice).add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
@@ -48,9 +48,9 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
         .number("#", |proposal| proposal.number)
         .text("STATUS", |proposal| &proposal.status)
         .number("BLOCK", |proposal| grouped(proposal.ends_at))
-        .number("AYES(τ)", |proposal| amount(proposal.ayes))
-        .number("NAYS(τ)", |proposal| amount(proposal.nays))
-        .number("QUORUM(τ)", |proposal| amount(proposal.quorum))
+        .number("AYES(τ)", |proposal| rounded(proposal.ayes))
+        .number("NAYS(τ)", |proposal| rounded(proposal.nays))
+        .number("QUORUM(τ)", |proposal| rounded(proposal.quorum))
         .text("CALLS", |proposal| proposal.calls.join(", "));
     format!("{}\n{table}", lines.0)
 }
@@ -102,9 +102,12 @@ pub(crate) fn proposal(answer: &proto::Proposal, names: &Names) -> String {
         .add("proposal", format!("{}, opened in block {}", summary.number, grouped(summary.opened_at)))
         .add("proposer", &summary.proposer)
         .add("status", status)
-        .add("ayes", format!("{} τ; the quorum is {} τ{veto}", amount(summary.ayes), amount(summary.quorum)))
-        .add("nays", format!("{} τ", amount(summary.nays)))
-        .add("whole voice", format!("{} τ", amount(summary.voice)))
+        .add(
+            "ayes",
+            format!("{} τ; the quorum is {} τ{veto}", rounded(summary.ayes), rounded(summary.quorum)),
+        )
+        .add("nays", format!("{} τ", rounded(summary.nays)))
+        .add("whole voice", format!("{} τ", rounded(summary.voice)))
         .0;
 
     text.push_str("\nCalls\n");
@@ -120,7 +123,7 @@ pub(crate) fn proposal(answer: &proto::Proposal, names: &Names) -> String {
 
     let delegates = Table::new(&answer.delegates)
         .address("DELEGATE", names, |delegate| &delegate.hotkey)
-        .number("DELEGATED(τ)", |delegate| amount(delegate.voice))
+        .number("DELEGATED(τ)", |delegate| rounded(delegate.voice))
         .text("VOTE", |delegate| delegate.aye.map_or("-", |aye| if aye { "aye" } else { "nay" }));
     format!("{text}\n{delegates}")
 }

@@ -7,20 +7,22 @@
 mod accounts;
 mod events;
 mod governance;
+mod parameters;
 mod subnets;
 
-pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes_of};
+pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakers, stakes_of};
 pub(crate) use events::{add_hotkeys, argument_unit, event, fields, is_empty_claim, sentence, traded, unit};
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
+pub(crate) use parameters::{parameter_range, parameter_value, parameters};
 pub(crate) use subnets::{
-    incentive, is_withheld, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating,
-    scores, subnet, subnet_identity, subnets, weights, why_no_emission, why_zero, withheld,
+    RootRules, incentive, is_withheld, lock_cost, mechanisms, metagraph, price, rating, scores, subnet,
+    subnet_identity, subnets, weights, why_no_emission, why_zero, withheld,
 };
 
 use crate::cli::{
     input::names::Names,
     output::{
-        amount, exact, grouped, rounded, shorten,
+        exact, grouped, legend, percent, rounded, shorten,
         table::{Fields, Table},
     },
 };
@@ -111,7 +113,7 @@ pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> 
             .add("try", &error.remedy),
     };
 
-    lines.0 + &events(&events::with_addresses(&executed.events), names)
+    lines.0 + &events(&events::with_addresses(&without_price(&executed.events)), names)
 }
 
 /// Formats the result of a successful dry run.
@@ -123,11 +125,17 @@ pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: &Names) ->
         exact(forecast.fee)
     );
 
-    text += &events(&forecast.events, names);
+    text += &events(&without_price(&forecast.events), names);
     if let Some(preview) = &forecast.preview {
         text += &governance::preview(preview, names);
     }
     text
+}
+
+/// Omits the events that only repeat the price. A proxy's transaction keeps them, because they say who has paid.
+fn without_price(events: &[proto::Event]) -> Vec<proto::Event> {
+    let is_by_proxy = events.iter().any(|event| event.name == EventKind::ProxyExecuted.name());
+    events.iter().filter(|event| is_by_proxy || event.name != EventKind::PricePaid.name()).cloned().collect()
 }
 
 /// Adds up the `PricePaid` events of a transaction. These are charges in addition to the transaction fee.
@@ -138,9 +146,9 @@ pub(crate) fn price_paid(events: &[proto::Event]) -> Option<u64> {
 
 pub(crate) fn economy(economy: &proto::Economy, names: &Names) -> String {
     Fields::new(names)
-        .add("issuance", format_args!("{} τ", amount(economy.issuance)))
-        .add("staked", format_args!("{} τ", amount(economy.staked)))
-        .add("block reward", format_args!("{} τ", amount(economy.block_emission)))
+        .add("issuance", format_args!("{} τ", rounded(economy.issuance)))
+        .add("staked", format_args!("{} τ", rounded(economy.staked)))
+        .add("block reward", format_args!("{} τ", rounded(economy.block_emission)))
         .add("subnets", economy.subnets)
         .add("subnet cost", format_args!("{} τ", rounded(economy.lock_cost)))
         .add("sudo", &economy.sudo)
@@ -176,11 +184,10 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
         .add("next era", format_args!("chosen in block {last} (in {left})"));
 
-    // Each account's share of the voting power, computed in tenths of a percent.
-    let total: u128 = answer.accounts.iter().map(|account| u128::from(account.power)).sum();
-    let power = |account: &proto::Standing| match (u128::from(account.power) * 1_000).checked_div(total) {
-        Some(part) if account.power > 0 => format!("{}.{} %", part / 10, part % 10),
-        _ => "-".into(),
+    let total: f64 = answer.accounts.iter().map(|account| account.power as f64).sum();
+    let power = |account: &proto::Standing| match account.power {
+        0 => "-".to_owned(),
+        power => percent(power as f64 / total),
     };
 
     let missed = |account: &proto::Standing| match max_missed_slots {
@@ -191,14 +198,14 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
     let table = Table::new(&answer.accounts)
         .address("ACCOUNT", names, |account| &account.account)
         .number("POWER", power)
-        .number("ROOT STAKE(τ)", |account| amount(account.stake))
+        .number("ROOT STAKE(τ)", |account| rounded(account.stake))
         .number("MISSED", missed)
         .text("STATUS", |account| standing(account, answer.height))
         .drop_first(&["MISSED", "ROOT STAKE(τ)"]);
 
     let mut text = format!("{}\n{table}", lines.0);
     if answer.accounts.iter().any(|account| account.jail.is_some()) {
-        text += "\nJail ends only on request: taonet authorities unjail\n";
+        text += &legend("\nJail ends only on request: taonet authorities unjail -k ACCOUNT\n");
     }
     text
 }

@@ -1,4 +1,4 @@
-//! Formats subnets: their pools, neurons, weights and parameters.
+//! Formats subnets: their pools, neurons and weights.
 //!
 //! `queries.rs` calls the functions that take a node's answer, and `taonet explain` those that take validators' scores.
 //! `incentive` and `is_withheld` are shared with other views, such as the explorer, so that all agree.
@@ -10,17 +10,46 @@ use crate::cli::{
     chain::market_note::MarketNote,
     input::names::Names,
     output::{
-        amount, compact, grouped, printable, ratio, rounded, share,
+        figures, grouped, legend, percent, printable, rounded, share,
         table::{Fields, Table},
         wrap,
     },
 };
-use taonet_chain::params::Param;
-use taonet_node::{proto, roles::MinerScore};
+use taonet_chain::params::ParamId;
+use taonet_node::{ApiError, Client, proto, roles::MinerScore};
 use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
 use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
 
-pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
+/// The network's rules about root. A subnet's figures depend on them, but a node does not send them along.
+#[derive(Clone, Copy)]
+pub(crate) struct RootRules {
+    /// Whether a slot on root is bought. Otherwise it is free, although root stores a price.
+    pub(super) has_priced_slots: bool,
+    /// How much one TAO on root adds to a stake weight.
+    pub(super) tao_weight: f64,
+}
+
+impl RootRules {
+    pub(crate) async fn read(client: &Client) -> Result<RootRules, ApiError> {
+        let parameters = client.parameters(None).await?;
+        Ok(RootRules {
+            has_priced_slots: parameters.runtime()?.priced_root_slots,
+            tao_weight: figures::ratio(parameters.value(ParamId::tao_weight)?, u64::MAX),
+        })
+    }
+
+    fn registration_cost(self, subnet: &proto::Subnet) -> u64 {
+        if subnet.netuid != 0 || self.has_priced_slots { subnet.burn } else { 0 }
+    }
+
+    /// The definition of a stake weight, as the end of a sentence.
+    pub(crate) fn stake_weight(self) -> String {
+        let factor = figures::exact_percent(self.tao_weight);
+        format!("the stake plus {factor} of the hotkey's TAO on root, adjusted for any child keys")
+    }
+}
+
+pub(crate) fn subnets((answer, rules): &(proto::Subnets, RootRules), _: &Names) -> String {
     let note = MarketNote::of(&answer.subnets);
     // A low moving price means a small share of the new TAO, unless this subnet receives all of it anyway.
     let gets_little_tao =
@@ -35,21 +64,25 @@ pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
         (_, false, _) => "off",
     };
 
+    // Root has no pool and no epochs.
+    let unless_root =
+        |subnet: &proto::Subnet, cell: String| if subnet.netuid == 0 { "-".into() } else { cell };
+
     let table = Table::new(&answer.subnets)
         .number("NETUID", |subnet| subnet.netuid)
         .text("NAME", name)
-        .number("PRICE(τ)", |subnet| amount(pool(subnet).price))
-        .number("MOVING(τ)", |subnet| amount(pool(subnet).moving_price))
-        .number("POOL(τ)", |subnet| compact(pool(subnet).tao))
-        .number("POOL(α)", |subnet| compact(pool(subnet).alpha))
+        .number("PRICE(τ)", |subnet| unless_root(subnet, figures::price(pool(subnet).price)))
+        .number("MOVING(τ)", |subnet| unless_root(subnet, figures::price(pool(subnet).moving_price)))
+        .number("POOL(τ)", |subnet| unless_root(subnet, rounded(pool(subnet).tao)))
+        .number("POOL(α)", |subnet| unless_root(subnet, rounded(pool(subnet).alpha)))
         .number("NEURONS", |subnet| format!("{}/{}", subnet.neurons, subnet.max_neurons))
-        .number("REGISTER(τ)", |subnet| amount(if subnet.netuid == 0 { 0 } else { subnet.burn }))
-        .number("TEMPO", |subnet| subnet.tempo)
+        .number("REGISTER(τ)", |subnet| rounded(rules.registration_cost(subnet)))
+        .number("TEMPO", |subnet| unless_root(subnet, subnet.tempo.to_string()))
         .text("EMISSION", emission)
         .drop_first(&["TEMPO", "POOL(α)", "REGISTER(τ)", "MOVING(τ)"]);
 
     if answer.subnets.iter().any(gets_little_tao) {
-        format!("{table}{}", wrap("little TAO: ", 12, SLOW_MOVING_PRICE))
+        format!("{table}{}", legend(wrap("little TAO: ", 12, SLOW_MOVING_PRICE)))
     } else {
         table.to_string()
     }
@@ -71,49 +104,57 @@ fn pool(subnet: &proto::Subnet) -> proto::Pool {
 }
 
 /// Formats a subnet's pool, emissions and settings, followed by its metagraph.
-pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
-    let Some(subnet) = &metagraph.subnet else { return String::new() };
+pub(crate) fn subnet(answer: &(proto::Metagraph, RootRules), names: &Names) -> String {
+    let (proto::Metagraph { subnet: Some(subnet), .. }, rules) = answer else { return String::new() };
 
-    let owner = if subnet.owner.is_empty() { "nobody" } else { &subnet.owner };
-    let pool = pool(subnet);
-    let last = subnet.last_block.unwrap_or_default();
-    let price = amount(pool.price);
-    let moving_price = amount(pool.moving_price);
-    let tao_in = amount(last.tao_in);
-    let alpha_in = amount(last.alpha_in);
-    let bought = amount(last.bought);
-    let alpha_out = amount(last.alpha_out);
-    let last_block = format!(
-        "the chain added {tao_in} τ and {alpha_in} α to the pool, bought alpha for {bought} τ, and emitted \
-         {alpha_out} α for miners, validators and the owner"
-    );
-
-    let mut lines = Fields::new(names)
-        .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
-        .add("owner", owner)
-        .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
-        .add("pool", format_args!("{} τ, {} α", amount(pool.tao), amount(pool.alpha)))
-        .add("alpha out", format_args!("{} α are outside the pool, mostly as stake", amount(pool.alpha_out)))
-        .add_wrapped("last block", &last_block)
-        .add("epochs", epochs(subnet))
-        .add("registration", format_args!("{} τ", rounded(subnet.burn)))
+    let mut lines = Fields::new(names).add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)));
+    if subnet.netuid != 0 {
+        lines = with_economy(lines, subnet);
+    }
+    lines = lines
+        .add("registration", format_args!("{} τ", rounded(rules.registration_cost(subnet))))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
 
     for reason in why_no_emission(subnet) {
         lines = lines.add("no emission", reason);
     }
     if moving_price_lags(subnet) {
-        lines = lines.add_wrapped("moving price", SLOW_MOVING_PRICE);
+        lines.0 += &legend(Fields::new(names).add_wrapped("moving price", SLOW_MOVING_PRICE).0);
     }
 
-    format!("{}\n{}", lines.0, self::metagraph(metagraph, names))
+    format!("{}\n{}", lines.0, metagraph(answer, names))
+}
+
+/// Adds what every subnet but root has: an owner, a pool, emissions and epochs.
+fn with_economy(lines: Fields, subnet: &proto::Subnet) -> Fields {
+    let owner = if subnet.owner.is_empty() { "nobody" } else { &subnet.owner };
+    let pool = pool(subnet);
+    let last = subnet.last_block.unwrap_or_default();
+    let price = figures::price(pool.price);
+    let moving_price = figures::price(pool.moving_price);
+    let tao_in = rounded(last.tao_in);
+    let alpha_in = rounded(last.alpha_in);
+    let bought = rounded(last.bought);
+    let alpha_out = rounded(last.alpha_out);
+    let last_block = format!(
+        "the chain added {tao_in} τ and {alpha_in} α to the pool, bought alpha for {bought} τ, and emitted \
+         {alpha_out} α for miners, validators and the owner"
+    );
+
+    lines
+        .add("owner", owner)
+        .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
+        .add("pool", format_args!("{} τ, {} α", rounded(pool.tao), rounded(pool.alpha)))
+        .add("alpha out", format_args!("{} α are outside the pool, mostly as stake", rounded(pool.alpha_out)))
+        .add_wrapped("last block", &last_block)
+        .add("epochs", epochs(subnet))
 }
 
 /// Summarizes a subnet's epochs: how many have run, when the next one is, and how much alpha waits for it.
 fn epochs(subnet: &proto::Subnet) -> String {
     let pending = subnet.pending.unwrap_or_default();
     let parts = [pending.miners, pending.validators, pending.root, pending.owner];
-    let pending = amount(parts.into_iter().fold(0, u64::saturating_add));
+    let pending = rounded(parts.into_iter().fold(0, u64::saturating_add));
     let next = match subnet.next_epoch_block {
         Some(block) => {
             format!("next at block {} (in {})", grouped(block), block.saturating_sub(subnet.height))
@@ -138,13 +179,26 @@ pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
 const METAGRAPH_LEGEND: &str = "\
 VAL marks a validator permit, which a miner with stake can hold too. VTRUST is the share of a validator's weights \
 that counted. CONSENSUS is the weight that the validators agreed on for a miner. INCENTIVE and DIVIDENDS are shares \
-of the miners' and the validators' emissions. EMISSION covers the whole last epoch. UPDATED counts the blocks since \
-the neuron set weights or registered. To see why a neuron earns what it does: taonet explain neuron NAME";
+of the miners' and the validators' emissions. EMISSION is what the last epoch assigned to the neuron; a validator's \
+actual rewards also depend on its stake on root. UPDATED counts the blocks since the neuron set weights or registered. \
+To see what a neuron was paid, and why: taonet explain neuron NAME";
 
-const ROOT_LEGEND: &str = "Root has no epochs: its STAKE is TAO, and its members earn on the other subnets.";
+/// Formats the members of root, which have only a stake.
+fn root_members(members: &[proto::Neuron], names: &Names) -> String {
+    let table = Table::new(members)
+        .number("UID", |member| member.uid)
+        .address("HOTKEY", names, |member| &member.hotkey)
+        .address("COLDKEY", names, |member| &member.coldkey)
+        .number("STAKE(τ)", |member| rounded(member.tao_stake));
+    format!("{table}{}", legend("\nRoot has no epochs: its members earn on the other subnets.\n"))
+}
 
 /// Formats the neurons of a subnet as a table, with a legend.
-pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
+pub(crate) fn metagraph((metagraph, rules): &(proto::Metagraph, RootRules), names: &Names) -> String {
+    if metagraph.subnet.as_ref().is_some_and(|subnet| subnet.netuid == 0) {
+        return root_members(&metagraph.neurons, names);
+    }
+
     let height = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.height);
     // For an axon on this computer, show only the port.
     let axon = |axon: &proto::Axon| match axon.ip.as_str() {
@@ -154,32 +208,33 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
     };
 
     let split = metagraph.subnet.as_ref().map_or(&[][..], |subnet| &subnet.mechanism_split);
-    let is_root = metagraph.subnet.as_ref().is_some_and(|subnet| subnet.netuid == 0);
-    let (stake, legend) = if is_root { ("STAKE(τ)", ROOT_LEGEND) } else { ("STAKE(α)", METAGRAPH_LEGEND) };
 
     let table = Table::new(&metagraph.neurons)
         .number("UID", |neuron| neuron.uid)
         .address("HOTKEY", names, |neuron| &neuron.hotkey)
         .address("COLDKEY", names, |neuron| &neuron.coldkey)
-        .number(stake, |neuron| compact(neuron.stake))
+        .number("STAKE(α)", |neuron| rounded(neuron.alpha_stake))
+        .number("STAKE_WEIGHT", |neuron| rounded(neuron.stake))
         .text("VAL", |neuron| if neuron.validator_permit { "*" } else { "" })
         .number("VTRUST", |neuron| share(neuron.validator_trust))
         .number("CONSENSUS", |neuron| share(neuron.consensus))
         .number("INCENTIVE", |neuron| share(incentive(neuron, split)))
         .number("DIVIDENDS", |neuron| share(neuron.dividends))
-        .number("EMISSION(α)", |neuron| compact(neuron.emission))
+        .number("EMISSION(α)", |neuron| rounded(neuron.emission))
         .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
         .address("AXON", names, |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default())
-        .drop_first(&["AXON", "COLDKEY", "UPDATED", "CONSENSUS", "VTRUST"]);
+        .drop_first(&["AXON", "COLDKEY", "UPDATED", "CONSENSUS", "VTRUST", "STAKE_WEIGHT"]);
 
-    let mut text = format!("{table}\n{}", wrap("", 0, legend));
+    let mut text = wrap("", 0, &format!("STAKE_WEIGHT is {}. {METAGRAPH_LEGEND}", rules.stake_weight()));
     if split.len() > 1 {
         let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the actual rewards, \
                     because each mechanism's share is applied twice, as on mainnet. `taonet explain epoch` shows \
                     the actual rewards.";
         text += &wrap(&format!("{} mechanisms: ", split.len()), 14, note);
     }
-    text + &withheld(metagraph, |_| true)
+    text += &withheld(metagraph, |_| true);
+
+    format!("{table}{}", legend(format!("\n{text}")))
 }
 
 /// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
@@ -221,7 +276,9 @@ pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>),
 
     let line = |row: &proto::WeightsRow| {
         let total: u64 = row.values.iter().map(|&value| u64::from(value)).sum();
-        let part = |(uid, value): (&u32, &u32)| format!("{}:{} ", name(*uid), ratio((*value).into(), total));
+        let part = |(uid, value): (&u32, &u32)| {
+            format!("{}:{} ", name(*uid), figures::share(figures::ratio((*value).into(), total)))
+        };
         wrap(
             &format!("{} → ", name(row.uid)),
             8,
@@ -230,7 +287,7 @@ pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>),
     };
 
     if weights.rows.is_empty() {
-        "no weights; `taonet weights commits` lists weights that are not revealed yet".into()
+        format!("no weights{}", legend("; `taonet weights commits` lists weights that are not revealed yet"))
     } else {
         weights.rows.iter().map(line).collect()
     }
@@ -302,79 +359,18 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
     } else {
         ""
     };
-    format!(
-        "{table}SCORE is an average over the rounds; an honest validator bases its weights on this score.\n{baseline}"
-    )
-}
-
-/// The readable form of a parameter's value. `text` is the value as a node sends it.
-pub(crate) fn parameter_value(name: &str, text: &str) -> String {
-    Param::by_name(name).map_or_else(|| text.to_owned(), |param| param.display_shown(text))
-}
-
-/// Formats several parameters as a table, or a single parameter in detail.
-pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
-    let shown = |parameter: &proto::Parameter, text: &str| parameter_value(&parameter.name, text);
-    let range = |parameter: &proto::Parameter| {
-        format!("{}..{}", shown(parameter, &parameter.min), shown(parameter, &parameter.max))
-    };
-    // A raw number needs its unit beside it. Shares and amounts are formatted with their units already.
-    let is_raw = |parameter: &proto::Parameter| {
-        shown(parameter, &parameter.max) == parameter.max && !parameter.max.contains('.')
-    };
-
-    let [parameter] = answer.parameters.as_slice() else {
-        return Table::new(&answer.parameters)
-            .uncut()
-            .text("NAME", |parameter| &parameter.name)
-            .number("VALUE", |parameter| shown(parameter, &parameter.value))
-            .number("DEFAULT", |parameter| shown(parameter, &parameter.default_value))
-            .text("RANGE", range)
-            .text("UNIT", |parameter| if is_raw(parameter) { parameter.unit.as_str() } else { "" })
-            .text("SET BY", |parameter| &parameter.who)
-            .drop_first(&["RANGE", "DEFAULT"])
-            .to_string();
-    };
-
-    // The subnet's owner may be limited to a narrower range than root.
-    let set_by = match (&parameter.owner_min, &parameter.owner_max) {
-        (Some(min), Some(max)) if (min, max) != (&parameter.min, &parameter.max) => {
-            format!(
-                "{}, from {} to {}; root, in the full range",
-                parameter.who,
-                shown(parameter, min),
-                shown(parameter, max)
-            )
-        }
-        _ => parameter.who.clone(),
-    };
-    let steps = Param::by_name(&parameter.name).map_or(parameter.unit.as_str(), |param| param.unit.text());
-    let (label, unit) = if is_raw(parameter) {
-        ("unit", parameter.unit.clone())
-    } else if parameter.value.contains('.') {
-        ("on the chain", format!("a number with {steps}"))
-    } else {
-        ("on the chain", format!("{}, in {steps}", parameter.value))
-    };
-
-    Fields::new(names)
-        .add(
-            "parameter",
-            format_args!("{} (number {}, {})", parameter.name, parameter.number, parameter.r#type),
-        )
-        .add("value", shown(parameter, &parameter.value))
-        .add(label, unit)
-        .add("default", shown(parameter, &parameter.default_value))
-        .add("range", range(parameter))
-        .add("set by", set_by)
-        .add("meaning", &parameter.doc)
-        .0
+    let score = "SCORE is an average over the rounds; an honest validator bases its weights on this score.";
+    format!("{table}{}", legend(format!("{score}\n{baseline}")))
 }
 
 pub(crate) fn price(subnet: &proto::Subnet, _: &Names) -> String {
+    if subnet.netuid == 0 {
+        return "root has no pool and no price: stake on root stays TAO".to_owned();
+    }
+
     let pool = pool(subnet);
-    let price = amount(pool.price);
-    let moving_price = amount(pool.moving_price);
+    let price = figures::price(pool.price);
+    let moving_price = figures::price(pool.moving_price);
     format!("1 α of subnet {} = {price} τ   (moving {moving_price} τ)", subnet.netuid)
 }
 
@@ -385,8 +381,15 @@ pub(crate) fn lock_cost(economy: &proto::Economy, _: &Names) -> String {
 }
 
 pub(crate) fn mechanisms(subnet: &proto::Subnet, _: &Names) -> String {
+    if subnet.netuid == 0 {
+        return "root has no epochs, and so no mechanisms".to_owned();
+    }
+
     let rows: Vec<_> = subnet.mechanism_split.iter().enumerate().collect();
-    Table::new(&rows).number("MECHANISM", |row| row.0).number("EMISSION", |row| share(*row.1)).to_string()
+    Table::new(&rows)
+        .number("MECHANISM", |row| row.0)
+        .number("EMISSION", |row| percent(figures::of_u16(*row.1)))
+        .to_string()
 }
 
 pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: &Names) -> String {

@@ -8,6 +8,8 @@ const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const BOB: &str = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E";
 const CAROL: &str = "5FLSigC9HGRKVhB9FiEo4Y3koPsNmBmLJbpXg2mp1hXcS59Y";
 
+const RULES: RootRules = RootRules { has_priced_slots: true, tao_weight: 0.1825 };
+
 fn names() -> Names {
     Names::new(&[])
 }
@@ -43,6 +45,7 @@ fn example() -> proto::Metagraph {
         uid: 0,
         hotkey: ALICE.into(),
         coldkey: BOB.into(),
+        alpha_stake: 4_200_000_000_000,
         stake: 6_000_000_000_000,
         validator_permit: true,
         validator_trust: 65_535,
@@ -72,8 +75,7 @@ fn narrow(text: &str) {
 
 #[test]
 fn a_subnet_with_its_metagraph() {
-    let text = subnet(&example(), &names());
-    narrow(&text);
+    let text = subnet(&(example(), RULES), &names());
     insta::assert_snapshot!(text, @r"
     subnet        1 tour α
     owner         5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
@@ -86,15 +88,17 @@ fn a_subnet_with_its_metagraph() {
     registration  0.1000 τ
     neurons       2 of 256
 
-    UID HOTKEY    COLDKEY   STAKE(α) VAL VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION(α) UPDATED AXON
-      0 5FA9…TTpu 5GoN…gN3E 6,000.00 *   1.0000    0.0000    0.0000    0.6667        5.46       4
-      1 5GoN…gN3E 5FA9…TTpu     0.00     0.0000    0.5000    1.0000    0.0000        8.20     143 :41233
+    UID HOTKEY   COLDKEY    STAKE(α) STAKE_WEIGHT VAL VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION(α) UPDATED AXON
+      0 5FA9…Tpu 5GoN…N3E 4,200.0000   6,000.0000 *   1.0000    0.0000    0.0000    0.6667      5.4660       4
+      1 5GoN…N3E 5FA9…Tpu     0.0000       0.0000     0.0000    0.5000    1.0000    0.0000      8.2000     143 :41233
 
-    VAL marks a validator permit, which a miner with stake can hold too. VTRUST is the share of a
+    STAKE_WEIGHT is the stake plus 18.25 % of the hotkey's TAO on root, adjusted for any child keys. VAL
+    marks a validator permit, which a miner with stake can hold too. VTRUST is the share of a
     validator's weights that counted. CONSENSUS is the weight that the validators agreed on for a miner.
-    INCENTIVE and DIVIDENDS are shares of the miners' and the validators' emissions. EMISSION covers the
-    whole last epoch. UPDATED counts the blocks since the neuron set weights or registered. To see why a
-    neuron earns what it does: taonet explain neuron NAME
+    INCENTIVE and DIVIDENDS are shares of the miners' and the validators' emissions. EMISSION is what
+    the last epoch assigned to the neuron; a validator's actual rewards also depend on its stake on
+    root. UPDATED counts the blocks since the neuron set weights or registered. To see what a neuron was
+    paid, and why: taonet explain neuron NAME
     UID 1 is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.
     ");
 }
@@ -104,8 +108,7 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
     let mut example = example();
     let one = example.subnet.as_mut().expect("a subnet");
     (one.started, one.emits, one.emission_enabled) = (false, false, false);
-    let text = subnet(&example, &names());
-    narrow(&text);
+    let text = subnet(&(example, RULES), &names());
     assert!(text.contains("not started: its owner can run `taonet subnets start -u 1`"), "{text}");
     assert!(text.contains("taonet hparams set emission_enabled true --netuid 1"), "{text}");
 }
@@ -116,19 +119,21 @@ fn the_metagraph_marks_exactly_the_neurons_with_a_permit() {
     example.neurons[0].validator_permit = false;
     example.neurons[1].validator_permit = true;
 
-    let text = metagraph(&example, &names());
+    let text = metagraph(&(example, RULES), &names());
     let marks = Vec::from_iter(text.lines().skip(1).take(2).map(|row| row.contains('*')));
     assert_eq!(marks, [false, true], "{text}");
 }
 
 #[test]
 fn the_list_of_subnets() {
-    let text =
-        subnets(&proto::Subnets { height: 143, subnets: example().subnet.into_iter().collect() }, &names());
+    let text = subnets(
+        &(proto::Subnets { height: 143, subnets: example().subnet.into_iter().collect() }, RULES),
+        &names(),
+    );
     narrow(&text);
     insta::assert_snapshot!(text, @r"
-    NETUID NAME   PRICE(τ) MOVING(τ)  POOL(τ) POOL(α) NEURONS REGISTER(τ) TEMPO EMISSION
-         1 tour α   0.0213    0.0210 1,000.00  47.00k   2/256      0.1000    20 on
+    NETUID NAME   PRICE(τ) MOVING(τ)    POOL(τ)     POOL(α) NEURONS REGISTER(τ) TEMPO EMISSION
+         1 tour α   0.0213    0.0210 1,000.0000 47,000.0000   2/256      0.1000    20 on
     ");
 }
 
@@ -185,9 +190,8 @@ fn an_account_with_stakes() {
     balance       1,000,000.0000 τ
     nonce         3
 
-    NETUID HOTKEY                                           STAKE(α) IF SOLD NOW(τ)
-         1 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E   5.0000         0.1050
-    For the cost and history of these stakes: taonet explain stake ACCOUNT
+    NETUID HOTKEY                                              STAKE IF SOLD NOW(τ)
+         1 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E 5.0000 α         0.1050
     ");
 }
 
@@ -230,13 +234,13 @@ fn authorities_candidates_and_jailed_accounts() {
         "authority (changes to stake in the next era)",
         "3, from block 1,201",
         "in block 1,240 (in 6)",
-        "66.6 %",
-        "33.3 %",
+        "66.67 %",
+        "33.33 %",
         "appointed, candidate, jailed until 8,400 (missed slots)",
     ] {
         assert!(text.contains(line), "{line} is not in\n{text}");
     }
-    let first = text.lines().find(|line| line.contains("66.6 %")).expect("a row");
+    let first = text.lines().find(|line| line.contains("66.67 %")).expect("a row");
     assert!(first.ends_with("authority, appointed, candidate"), "{first}");
 
     let at = |height| authorities(&proto::Authorities { height, ..answer.clone() }, 10, &names());
@@ -289,8 +293,8 @@ fn a_coldkey_with_all_its_settings() {
     github repo   https://code.example
     name          alice
 
-    NETUID LOCKED BY                   FOR HOTKEY                 LOCKED(α) FREE(α) CONVICTION MODE
-         1 5FA9nQDVg267D…ndqSYGiN9TTpu 5GoNkf6WdbxCF…wTh6DGg6gN3E    5.0000 20.0000     1.2500 perpetual
+    NETUID LOCKED BY                  FOR HOTKEY                   LOCKED      FREE CONVICTION MODE
+         1 5FA9nQDVg267D…dqSYGiN9TTpu 5GoNkf6WdbxCF…wTh6DGg6gN3E 5.0000 α 20.0000 α   1.2500 α perpetual
     "#);
 }
 
@@ -336,15 +340,15 @@ fn a_hotkey_with_children_and_parents() {
     insta::assert_snapshot!(text, @r#"
     hotkey        5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E
     owned by      5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
-    take          the owner keeps 0.1800 of the dividends
+    take          the owner keeps 18.00 % of the dividends
     new subnets   if it is on root, this hotkey lends its stake weight to the owners of new subnets
 
     subnet        1, UID 3, 1,500.0000 α staked
-    childkey take 0.0900
-    child         0.2500 to 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
-    parent        1.0000 from 5FLSigC9HGRKVhB9FiEo4Y3koPsNmBmLJbpXg2mp1hXcS59Y
+    childkey take 9.00 %
+    child         25.00 % to 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
+    parent        100.00 % from 5FLSigC9HGRKVhB9FiEo4Y3koPsNmBmLJbpXg2mp1hXcS59Y
     new children  from the first epoch after block 7,300
-                  1.0000 to 5FLSigC9HGRKVhB9FiEo4Y3koPsNmBmLJbpXg2mp1hXcS59Y
+                  100.00 % to 5FLSigC9HGRKVhB9FiEo4Y3koPsNmBmLJbpXg2mp1hXcS59Y
     committed     "hi", 01ff, reset of bonds in block 12
     "#);
 }
@@ -364,11 +368,11 @@ fn locks_with_their_conviction() {
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
-    HOTKEY                                           CONVICTION(α)
-    5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E        1.2500
+    HOTKEY                                           CONVICTION
+    5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E   1.2500 α
 
-    NETUID LOCKED BY                   FOR HOTKEY                 LOCKED(α) FREE(α) CONVICTION MODE
-         1 5FA9nQDVg267D…ndqSYGiN9TTpu 5GoNkf6WdbxCF…wTh6DGg6gN3E    5.0000 20.0000     1.2500 perpetual
+    NETUID LOCKED BY                  FOR HOTKEY                   LOCKED      FREE CONVICTION MODE
+         1 5FA9nQDVg267D…dqSYGiN9TTpu 5GoNkf6WdbxCF…wTh6DGg6gN3E 5.0000 α 20.0000 α   1.2500 α perpetual
     "#);
     let none = locks(&proto::Locks { netuid: 1, ..proto::Locks::default() }, &names());
     assert_eq!(none, "nothing is locked on subnet 1\n");
@@ -440,8 +444,8 @@ fn mechanisms_and_identities() {
     };
     insta::assert_snapshot!(mechanisms(&subnet, &names()), @r#"
     MECHANISM EMISSION
-            0   0.7500
-            1   0.2500
+            0  75.00 %
+            1  25.00 %
     "#);
     assert_eq!(subnet_identity(&subnet, &names()), "subnet        1\nname          tour\n");
 }
@@ -500,5 +504,6 @@ fn an_ipv6_axon_has_brackets_before_its_port() {
     let mut example = example();
     example.neurons.remove(0);
     example.neurons[0].axon.as_mut().expect("an axon").ip = "::1".into();
-    assert!(metagraph(&example, &names()).contains("[::1]:41233"), "{}", metagraph(&example, &names()));
+    let text = metagraph(&(example, RULES), &names());
+    assert!(text.contains("[::1]:41233"), "{text}");
 }

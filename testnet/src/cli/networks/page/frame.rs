@@ -24,7 +24,7 @@ use super::read::{Network, Subnet};
 use crate::{
     cli::{
         chain::screens::safe_mode_notice,
-        output::{grouped, shorten, without_control_codes},
+        output::{figures, grouped, shorten, without_control_codes},
     },
     screen::wrapping::{rewrapped, wrap_fields, wrapped},
 };
@@ -537,7 +537,7 @@ fn header(overview: &Overview, width: usize) -> Vec<Line> {
         lines.push(plain(format!("subnet {netuid} {}   {epoch}, {next}", shorten(name, 20, false))));
 
         // A narrow terminal leaves out the oldest prices.
-        let label = format!("price  {price:.4} τ  ");
+        let label = format!("price  {} τ  ", figures::price_of_whole(*price));
         let hidden = (layout::display_width(&label) + overview.prices.len()).saturating_sub(width);
 
         // The sparkline spans at least 1 % of the price, so that tiny changes do not look large.
@@ -547,7 +547,7 @@ fn header(overview: &Overview, width: usize) -> Vec<Line> {
         let sparkline: String =
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(label + &sparkline));
-        if note.is_some() {
+        if note.is_some() && !layout::is_quiet() {
             lines.push(plain("       this subnet takes all new TAO here; on mainnet it would get far less"));
         }
     }

@@ -23,7 +23,7 @@ use crate::{
             market_note::MarketNote,
         },
         input::{globals, lookup, names::address_book, shared_network},
-        output::system,
+        output::{rounded, system},
     },
     network::{record::Record, time::mode_name},
 };
@@ -415,7 +415,7 @@ fn describe_calls(events: &[Event], has_failed: bool, name_of: &dyn Fn(&AccountI
 
     let transfer = |event: &Event| match event {
         Event::Transfer { from, to, amount } if *amount >= SMALLEST_TRANSFER => {
-            Some(format!("{} sends {:.2} τ to {}", name_of(from), whole(amount.units()), name_of(to)))
+            Some(format!("{} sends {} τ to {}", name_of(from), rounded(amount.units()), name_of(to)))
         }
         _ => None,
     };

@@ -73,6 +73,13 @@ enum KeyAction {
 
 impl Top {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
+        if self.netuid == Some(0) {
+            return Err(CliError::new(
+                "root has no epochs to show",
+                "See its members with `taonet subnets show -u 0`.",
+            ));
+        }
+
         let live = Live::open(global)?;
         let mut view = View::default();
         view.overview.netuid = self.netuid.unwrap_or_default();
@@ -410,8 +417,8 @@ mod tests {
             (",,,,,,,,,,,,", ["epoch 1, not live", "[1:Neurons]"]),
             (".i", ["In epoch 2,", "[2:Weights]"]),
             ("\n", ["2 of 5", "VOTE"]),
-            ("\n", ["friend gave 1.000 to crony", "1.00>0.00"]),
-            ("\n", ["4 of 5", "EARNED"]),
+            ("\n", ["friend gave 1.0000 to crony", "1.00>0.00"]),
+            ("\n", ["4 of 5", "MINED"]),
             ("\na", ["✘ Stake gives", "Owner"]),
             ("b", ["✔ Yes", "5 of 5"]),
             ("⎋", ["epoch 0, no next", "q quit"]),

@@ -5,7 +5,7 @@
 //!    it is too late for a block.
 //! 2. A problem that may be temporary counts only if it is still there after [`PASSING_TIME`].
 
-use crate::cli::output::{CliError, Output, failure_if, grouped, wrap};
+use crate::cli::output::{CliError, Output, failure_if, grouped, legend, wrap};
 use serde_json::{Value, json};
 use std::{
     process::ExitCode,
@@ -111,7 +111,7 @@ pub(super) fn with_json(verdict: &Verdict, mut value: Value) -> Value {
 pub(super) fn text(verdict: &Verdict) -> String {
     let mut text = String::new();
     for note in &verdict.notes {
-        text += &wrap("", 2, note);
+        text += &legend(wrap("", 2, note));
     }
 
     for problem in &verdict.problems {

@@ -9,7 +9,10 @@ use crate::{
         networks::status::substrate,
         output::{CliError, system},
     },
-    network::record::{Home, NetworkRecord},
+    network::{
+        plan::Preset,
+        record::{Home, NetworkRecord},
+    },
     screen::{
         Screen, program,
         wrapping::{progress_width, stderr_width, wrapped},
@@ -59,6 +62,10 @@ impl Up {
         let rows = commands.iter().map(|(words, effect)| format!("{margin}{program} {words:<17}  {effect}"));
         let rows = stack_descriptions(&Vec::from_iter(rows).join("\n"), stderr_width().unwrap_or(usize::MAX));
         screen.line(format!(" Try      {}", rows.trim_start()));
+
+        if record.preset == Preset::Dev.name() && !start.resumed {
+            screen.line(format!(" Demo     to see prices steer emissions: {program} up --preset demo"));
+        }
 
         let has_name = self.name.is_some();
         let stop = if detach && has_name {

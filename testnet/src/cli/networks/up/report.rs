@@ -7,7 +7,7 @@ use crate::{
         output::{CliError, Output, failure_if},
     },
     network::{epochs::Report, record::Record},
-    screen::{program, wrapping::print_stderr},
+    screen::{program, wrapping::print_even_if_quiet},
 };
 use serde_json::json;
 use std::{
@@ -46,7 +46,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
         let _ = write!(stderr, "{}", CliError::new(problem, &hint));
     }
     for reason in &reasons {
-        print_stderr(&format!("why:   {reason}"));
+        print_even_if_quiet(&format!("why:   {reason}"));
     }
 
     failure_if(!report.problems.is_empty())

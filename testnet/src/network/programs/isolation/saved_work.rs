@@ -14,7 +14,7 @@ use crate::{
         programs::user_home::{self, entries},
         stored::layout::{IsolationDir, NetworkDir, NeuronDir, NodeDir},
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     collections::BTreeSet,
@@ -91,7 +91,7 @@ impl SavedWork {
                     )));
                 }
             }
-            print_stderr(&place.sentence(&target));
+            print_even_if_quiet(&place.sentence(&target));
         }
         Ok(())
     }

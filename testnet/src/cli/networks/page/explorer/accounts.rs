@@ -14,7 +14,7 @@ use super::{
 use crate::{
     cli::{
         chain::market_note::MarketNote,
-        output::{amount, exact, grouped},
+        output::{figures, grouped, rounded},
     },
     network::calls::{Calls, Row, Wanted},
 };
@@ -31,7 +31,7 @@ impl Explorer<'_> {
 
         let fields = Section::fields([
             ("Address", Some(text(id))),
-            ("Balance", Some(text(format!("{} τ", exact(account.balance))))),
+            ("Balance", Some(text(format!("{} τ", rounded(account.balance))))),
             ("Nonce", Some(text(grouped(account.nonce)))),
             ("Coldkey", (!account.owner.is_empty()).then(|| self.to_account(&account.owner))),
             ("As of block", Some(to_block(account.height))),
@@ -39,8 +39,8 @@ impl Explorer<'_> {
 
         let columns = &["Subnet", "Hotkey", "Stake", "Value if sold now"];
         let mut stakes = self.table(&path, "Stakes", columns, &account.stakes, |stake| {
-            let size = text(format!("{} {}", amount(stake.alpha), if stake.netuid == 0 { 'τ' } else { 'α' }));
-            let proceeds = text(format!("{} τ", amount(stake.proceeds)));
+            let size = text(figures::stake(stake.netuid, stake.alpha));
+            let proceeds = text(format!("{} τ", rounded(stake.proceeds)));
             vec![to_subnet(stake.netuid), self.to_account(&stake.hotkey), size, proceeds]
         });
 

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::cli::{
     chain::screens,
-    output::{amount, exact, printable, shorten},
+    output::{figures, printable, rounded, shorten},
 };
 use serde_json::Value;
 use std::{
@@ -28,8 +28,6 @@ const TEMPLATES: &str = include_str!("sentences.txt");
 const MAX_ITEMS: usize = 4;
 /// The most characters of a name that a sentence quotes.
 const MAX_QUOTED: usize = 100;
-/// The smallest amount that is rounded to four decimals, in rao. A smaller one would keep too few digits.
-const MIN_ROUNDED: u64 = 1_000_000;
 const WEI_PER_RAO: u128 = 1_000_000_000;
 
 /// A call as a node reports it.
@@ -131,12 +129,12 @@ fn subnet(netuid: &Value) -> Option<Text> {
 }
 
 fn tokens(rao: u64, unit: char) -> Text {
-    let number = if rao < MIN_ROUNDED { exact(rao) } else { amount(rao) };
+    let number = rounded(rao);
     text(format!("{number}\u{a0}{unit}"))
 }
 
 fn percent(part: u64, whole: u64) -> Text {
-    text(format!("{:.1}\u{a0}%", 100.0 * part as f64 / whole.max(1) as f64))
+    text(figures::percent(figures::ratio(part, whole)).replace(' ', "\u{a0}"))
 }
 
 /// A value that the chain stores as a fraction of 65,535.
@@ -215,13 +213,13 @@ mod tests {
             ("serve_axon", axon(json!(2_130_706_433), 4), "Serve an axon at 127.0.0.1:80 on subnet 1"),
             ("serve_axon", axon(json!(1), 6), "Serve an axon at [::1]:80 on subnet 1"),
             ("serve_axon", axon(json!("fd00::2"), 6), "Serve an axon at [fd00::2]:80 on subnet 1"),
-            ("increase_take", json!({ "hotkey": ann, "take": 11_796 }), "Raise the take of ann to 18.0 %"),
+            ("increase_take", json!({ "hotkey": ann, "take": 11_796 }), "Raise the take of ann to 18.00 %"),
             ("set_guardian", json!({ "guardian": ann }), "Make ann the guardian"),
             ("set_guardian", json!({ "guardian": null }), "Remove the guardian"),
             (
                 "set_weights",
                 json!({ "netuid": 1, "uids": [1, 2, 3, 4, 5], "values": [0, 1, 2, 3, 4] }),
-                "Set weights on subnet 1: 40.0 % to UID 5, 30.0 % to UID 4, 20.0 % to UID 3, 10.0 % to UID 2, \
+                "Set weights on subnet 1: 40.00 % to UID 5, 30.00 % to UID 4, 20.00 % to UID 3, 10.00 % to UID 2, \
                  and 1 more",
             ),
             (

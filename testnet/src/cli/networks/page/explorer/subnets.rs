@@ -10,19 +10,23 @@ use super::{
 };
 use crate::cli::{
     chain::{explain::roles, screens},
-    output::{amount, grouped, share},
+    output::{figures, grouped, rounded, share},
 };
 use std::collections::BTreeSet;
 use taonet_chain::Code;
 use taonet_node::{ApiError, proto};
 
 fn tao(units: u64) -> Text {
-    text(format!("{} τ", amount(units)))
+    text(format!("{} τ", rounded(units)))
 }
 
 /// An amount of a subnet's token. On root, that is TAO.
 fn alpha(subnet: &proto::Subnet, units: u64) -> Text {
-    if subnet.netuid == 0 { tao(units) } else { text(format!("{} α", amount(units))) }
+    text(figures::stake(subnet.netuid, units))
+}
+
+fn alpha_price(rao: u64) -> Text {
+    text(format!("{} τ", figures::price(rao)))
 }
 
 /// The TAO that the subnet received in the last block: added to its pool, or used to buy its alpha.
@@ -41,12 +45,12 @@ impl Explorer<'_> {
         let columns = &["Subnet", "Name", "Owner", "Price", "Emission per block", "Neurons"];
         let table = self.table(&path, "Subnets", columns, &all, |subnet| {
             let owner = self.owner(subnet).unwrap_or_default();
-            let price = subnet.pool.as_ref().map_or(0, |pool| pool.price);
+            let pool = subnet.pool.as_ref().filter(|_| subnet.netuid != 0);
             vec![
                 to_subnet(subnet.netuid),
                 text(&subnet.name),
                 owner,
-                tao(price),
+                pool.map(|pool| alpha_price(pool.price)).unwrap_or_default(),
                 new_tao(subnet),
                 text(subnet.neurons),
             ]
@@ -88,8 +92,8 @@ impl Explorer<'_> {
 
         let fields = Section::fields([
             ("Owner", self.owner(&subnet)),
-            ("Alpha price", pool.map(|pool| tao(pool.price) + price)),
-            ("Moving price", pool.map(|pool| tao(pool.moving_price))),
+            ("Alpha price", pool.map(|pool| alpha_price(pool.price) + price)),
+            ("Moving price", pool.map(|pool| alpha_price(pool.moving_price))),
             ("Pool", pool.map(|pool| tao(pool.tao) + " and " + alpha(&subnet, pool.alpha))),
             ("Emission per block", pool.map(|_| new_tao(&subnet))),
             ("No emission", (!stopped.is_empty()).then(|| text(&stopped))),
@@ -98,23 +102,57 @@ impl Explorer<'_> {
             ("As of block", Some(to_block(subnet.height))),
         ]);
 
-        let validators = roles::validators(&self.members, netuid, &neurons);
-        let columns = &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Emission"];
-        let table = self.table(&path, "Neurons", columns, &neurons, |neuron| {
-            vec![
-                to_neuron(subnet.netuid, neuron.uid),
+        let table = self.neurons(&path, &subnet, &neurons).await?;
+        let title = format!("Subnet {netuid} {}", subnet.name);
+        Ok(View { path, title, sections: vec![fields, table], continued: None })
+    }
+
+    /// The table of a subnet's neurons. Root has no epochs, so its table ends with the stake.
+    async fn neurons(
+        &self,
+        path: &str,
+        subnet: &proto::Subnet,
+        neurons: &[proto::Neuron],
+    ) -> Result<Section, ApiError> {
+        let netuid = subnet.netuid;
+        let validators = roles::validators(&self.members, netuid as u16, neurons);
+        let columns: &[&str] = if netuid == 0 {
+            &["Neuron", "Hotkey", "Coldkey", "Role", "Stake"]
+        } else {
+            &[
+                "Neuron",
+                "Hotkey",
+                "Coldkey",
+                "Role",
+                "Stake",
+                "Stake weight",
+                "Incentive",
+                "Dividends",
+                "Emission",
+            ]
+        };
+
+        let mut table = self.table(path, "Neurons", columns, neurons, |neuron| {
+            let mut cells = vec![
+                to_neuron(netuid, neuron.uid),
                 link(self.name(&neuron.hotkey), format!("neuron/{netuid}/{}", neuron.uid)),
                 self.to_account(&neuron.coldkey),
                 role(&validators, neuron),
-                alpha(&subnet, neuron.stake),
+                alpha(subnet, neuron.alpha_stake),
+                text(rounded(neuron.stake)),
                 text(share(screens::incentive(neuron, &subnet.mechanism_split))),
                 text(share(neuron.dividends)),
-                alpha(&subnet, neuron.emission),
-            ]
+                alpha(subnet, neuron.emission),
+            ];
+            cells.truncate(columns.len());
+            cells
         });
 
-        let title = format!("Subnet {netuid} {}", subnet.name);
-        Ok(View { path, title, sections: vec![fields, table], continued: None })
+        if netuid != 0 {
+            let definition = screens::RootRules::read(self.client).await?.stake_weight();
+            table.footer = table.footer + " Stake weight is " + definition.as_str() + ".";
+        }
+        Ok(table)
     }
 
     pub(super) async fn neuron(&self, netuid: u16, uid: u16) -> Result<View, ApiError> {
@@ -136,17 +174,20 @@ impl Explorer<'_> {
         };
         let validators = roles::validators(&self.members, netuid, &metagraph.neurons);
         let was_in_epoch = has_had_epoch(subnet) && neuron.registered_at < last;
+        let unless_root = |value: Text| (netuid != 0).then_some(value);
 
         let fields = Section::fields([
             ("Subnet", Some(to_subnet(netuid) + " " + subnet.name.as_str())),
             ("Hotkey", Some(self.to_account(&neuron.hotkey))),
             ("Coldkey", Some(self.to_account(&neuron.coldkey))),
             ("Role", Some(role(&validators, neuron))),
-            ("Stake", Some(alpha(subnet, neuron.stake))),
+            ("Stake", Some(alpha(subnet, neuron.alpha_stake))),
+            ("Stake on root", unless_root(tao(neuron.tao_stake))),
+            ("Stake weight", unless_root(text(rounded(neuron.stake)))),
             ("Emission, last epoch", was_in_epoch.then(|| alpha(subnet, neuron.emission) + note + why)),
-            ("Incentive", Some(text(share(screens::incentive(neuron, &subnet.mechanism_split))))),
-            ("Dividends", Some(text(share(neuron.dividends)))),
-            ("Vtrust", Some(text(share(neuron.validator_trust)))),
+            ("Incentive", unless_root(text(share(screens::incentive(neuron, &subnet.mechanism_split))))),
+            ("Dividends", unless_root(text(share(neuron.dividends)))),
+            ("Vtrust", unless_root(text(share(neuron.validator_trust)))),
             ("Registered in block", (neuron.registered_at > 0).then(|| to_block(neuron.registered_at))),
             ("As of block", Some(to_block(subnet.height))),
         ]);

@@ -4,7 +4,10 @@ use super::{COLUMN, Line, Overview, View, cell, heading, light, plain};
 use crate::{
     cli::{
         networks::page::read::{Network, Proposal, Subnet},
-        output::grouped,
+        output::{
+            figures::{price_of_whole, rounded_whole},
+            grouped, percent,
+        },
     },
     screen::wrapping::{NARROW, wrapped},
 };
@@ -41,7 +44,7 @@ fn neurons(overview: &Overview, bar_length: usize) -> Vec<Line> {
     let mut miners = overview.miners();
     miners.sort_by(|a, b| b.mined.total_cmp(&a.mined));
     let mut lines =
-        vec![heading(format!("MINER       METHOD       EARNED(α)  {:bar_length$}  BY EPOCH", ""))];
+        vec![heading(format!("MINER       METHOD        MINED(α)  {:bar_length$}  BY EPOCH", ""))];
     let total: f64 = miners.iter().map(|miner| miner.mined).sum();
     let earned = overview.history(|neuron| neuron.mined);
     let trusted = overview.history(|neuron| neuron.validator_trust);
@@ -50,12 +53,15 @@ fn neurons(overview: &Overview, bar_length: usize) -> Vec<Line> {
         let method = overview.network.participants.get(&miner.name).and_then(|known| known.method.as_deref());
         let method = cell(if miner.withheld { "(withheld)" } else { method.unwrap_or_default() });
         let bar = bar(miner.mined / total, bar_length);
-        lines.push(overview.row(miner, &format!("{method}{:10.4}  {bar}  {}", miner.mined, earned(miner))));
+        lines.push(
+            overview
+                .row(miner, &format!("{method}{:>10}  {bar}  {}", rounded_whole(miner.mined), earned(miner))),
+        );
     }
 
     lines.extend([plain(""), heading("VALIDATOR   VOTE            VTRUST")]);
     for validator in overview.validators() {
-        let vote = cell(&format!("{:.1} %", validator.vote * 100.0));
+        let vote = cell(&percent(validator.vote));
         let trust = validator.validator_trust;
         lines.push(overview.row(
             validator,
@@ -115,8 +121,10 @@ fn subnets(overview: &Overview, bar_length: usize) -> Vec<Line> {
     let row = |Subnet { netuid, name, price, emission, .. }: &Subnet| Line {
         command: Some(format!("explain emission --block {height}")),
         ..plain(format!(
-            "{}{netuid:6}{price:12.4}{emission:13.4}  {}",
+            "{}{netuid:6}{:>12}{:>13}  {}",
             cell(name),
+            price_of_whole(*price),
+            rounded_whole(*emission),
             bar(emission / total, bar_length)
         ))
     };
@@ -161,7 +169,7 @@ fn payments(overview: &Overview, bar_length: usize) -> Vec<Line> {
     let total: f64 = paid.clone().map(|(_, alpha, _)| alpha).sum();
     let rows = paid.map(|(title, alpha, word)| Line {
         command: overview.explain_command(&format!("payment {word}"), &[]),
-        ..plain(format!("{title:24}{alpha:10.4}  {}", bar(alpha / total, bar_length)))
+        ..plain(format!("{title:24}{:>10}  {}", rounded_whole(*alpha), bar(alpha / total, bar_length)))
     });
     [heading("PAID TO                      ALPHA")].into_iter().chain(rows).collect()
 }
@@ -182,11 +190,12 @@ fn governance(overview: &Overview) -> Vec<Line> {
         row("safe-mode show", cell("safe mode") + safe_mode_until.map_or("off", |_| "on")),
         plain(cell("guards") + "press g to show the guard of a coldkey"),
         plain(""),
-        heading("PROPOSAL    STATUS           AYES(τ)     NAYS(τ)  CALLS"),
+        heading("PROPOSAL    STATUS              AYES(τ)        NAYS(τ)  CALLS"),
     ];
 
     for Proposal { number, status, calls, ayes, nays } in proposals {
-        let text = format!("{number:<COLUMN$}{}{ayes:12.0}{nays:12.0}  {}", cell(status), calls.join(", "));
+        let [ayes, nays] = [*ayes, *nays].map(rounded_whole);
+        let text = format!("{number:<COLUMN$}{}{ayes:>15}{nays:>15}  {}", cell(status), calls.join(", "));
         lines.push(row(&format!("governance show {number}"), text));
     }
     if proposals.is_empty() {

@@ -1,0 +1,114 @@
+//! Reads many past epochs at once, for `taonet history` and for the Python package.
+//!
+//! A node of an earlier release cannot send them in bulk. It is asked for the state of each epoch instead.
+
+use crate::screen::Screen;
+use taonet_chain::Code;
+use taonet_node::{
+    ApiError,
+    client::{BlockingClient, history::PastEpoch},
+    proto,
+};
+use taonet_simulator::explain::{grouped, payout::Payout};
+
+/// How long a read may take before it shows its progress, in seconds.
+const SILENT_SECONDS: f64 = 2.0;
+
+/// A status line, which disappears when this value is dropped.
+pub(crate) struct Progress(Screen);
+
+impl Progress {
+    pub(crate) fn new() -> Progress {
+        Progress(Screen::new(false))
+    }
+
+    pub(crate) fn show(&mut self, done: u64, all: u64, unit: &str) {
+        if self.0.seconds() >= SILENT_SECONDS {
+            self.0.long_progress(&format!("taonet: read {} of {} {unit}", grouped(done), grouped(all)));
+        }
+    }
+}
+
+impl Drop for Progress {
+    fn drop(&mut self) {
+        self.0.end_status();
+    }
+}
+
+pub(crate) fn if_kept<T>(answer: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+    match answer {
+        Err(error) if error.code == Code::NotFound => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+/// The blocks of a subnet's last `count` epochs, oldest first. If the node lacks some of them, the list begins with the
+/// newest of those.
+pub(crate) fn epoch_blocks(
+    client: &BlockingClient,
+    subnet: &proto::Subnet,
+    count: usize,
+) -> Result<Vec<u64>, ApiError> {
+    let netuid = subnet.netuid as u16;
+    let mut oldest = subnet.last_epoch_block;
+    let mut blocks = vec![oldest];
+
+    while blocks.len() < count && oldest > subnet.registered_at {
+        let page = match client.ask(|client| client.list_epochs(netuid, oldest, count - blocks.len()))? {
+            Some(page) => page,
+            None => {
+                let before = client.ask(|client| async move { client.at(oldest - 1).subnet(netuid).await });
+                Vec::from_iter(if_kept(before)?.map(|subnet| subnet.last_epoch_block))
+            }
+        };
+
+        let Some(last) = page.last().copied().filter(|last| *last < oldest) else { break };
+        oldest = last;
+        blocks.extend(page);
+    }
+
+    // Earlier epochs are those of another subnet that had this netuid.
+    blocks.retain(|block| *block > subnet.registered_at);
+    blocks.truncate(count);
+    blocks.reverse();
+    Ok(blocks)
+}
+
+/// Calls `visit` with the epoch in each of `blocks`. Returns the last block whose epoch the node no longer has.
+pub(crate) fn for_each_epoch(
+    client: &BlockingClient,
+    netuid: u16,
+    blocks: &[u64],
+    mut visit: impl FnMut(PastEpoch),
+) -> Result<Option<u64>, ApiError> {
+    let mut progress = Progress::new();
+    let mut lost = None;
+    let mut done = 0;
+
+    while done < blocks.len() {
+        progress.show(done as u64, blocks.len() as u64, "epochs");
+        let rest = &blocks[done..];
+        let page = match client.ask(|client| client.read_epochs(netuid, rest))? {
+            Some(page) if !page.is_empty() => page,
+            _ => vec![if_kept(epoch_from_states(client, netuid, rest[0]))?],
+        };
+
+        done += page.len();
+        for (block, epoch) in rest.iter().zip(page) {
+            match epoch {
+                Some(epoch) => visit(epoch),
+                None => lost = Some(*block),
+            }
+        }
+    }
+    Ok(lost)
+}
+
+fn epoch_from_states(client: &BlockingClient, netuid: u16, block: u64) -> Result<PastEpoch, ApiError> {
+    let before = client.state_after(block - 1);
+    let payout = Payout::of_next_block(&before, block - 1, netuid).unwrap_or_default();
+    before.finish()?;
+
+    let metagraph = client.ask(|client| async move { client.at(block).metagraph(netuid).await })?;
+    Ok(PastEpoch { metagraph, payout })
+}
