@@ -59,6 +59,8 @@ mod task_limits;
 #[cfg(test)]
 mod tests;
 mod traders;
+#[doc(hidden)]
+pub mod unscored;
 mod view;
 
 pub use crate::HarnessError;
