@@ -18,7 +18,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, as_completed
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -32,6 +32,10 @@ SECONDS = 900
 SDK_PORT = 9944
 MAIN = "main"
 OTHER_SUITES = ["alone", "exhaustive"]
+# What Python's version managers, Git and package managers look for in the user's home.
+TOOL_FILES = [".asdf", ".config", ".gitconfig", ".local", ".npmrc", ".pyenv", ".tool-versions"]
+# Cargo records paths in these folders, so they must not lead through a temporary link.
+TOOL_VARIABLES = {"CARGO_HOME": ".cargo", "RUSTUP_HOME": ".rustup", "XDG_CACHE_HOME": ".cache"}
 
 
 class Test(NamedTuple):
@@ -83,6 +87,25 @@ def select(tests: list[Test], suite: str, parts: list[str]) -> list[Test]:
     return selected
 
 
+@contextmanager
+def temporary_home() -> Iterator[None]:
+    """Replaces `HOME`, because taonet puts a cache, the logs of failures and what programs save there."""
+    real = Path.home()
+    for variable, default in TOOL_VARIABLES.items():
+        os.environ.setdefault(variable, str(real / default))
+
+    with tempfile.TemporaryDirectory(prefix="home") as home:
+        for name in TOOL_FILES:
+            if (real / name).exists():
+                Path(home, name).symlink_to(real / name)
+
+        os.environ["HOME"] = home
+        try:
+            yield
+        finally:
+            os.environ["HOME"] = str(real)
+
+
 def run(test: Test) -> tuple[Test, float, str | None]:
     """Also returns the seconds, and the output if the test has failed."""
     begun = time.monotonic()
@@ -92,6 +115,7 @@ def run(test: Test) -> tuple[Test, float, str | None]:
         return test, time.monotonic() - begun, f"{output.read()}exit code {code}" if code != 0 else None
 
 
+@temporary_home()
 def run_all(tests: list[Test], side_by_side: int, times: dict[str, float]) -> list[str]:
     """Notes the times, and returns the names of the tests that have failed."""
     failed, begun, said = [], time.monotonic(), 0.0
