@@ -32,7 +32,7 @@ use super::{
     blocks::block_hold::{Held, mode_name},
     faults::{links::Quorum, neuron_links},
     node::NodeState,
-    programs::crashes,
+    programs::{crashes, missing_shim},
     stored::{
         record::{NetworkRecord, NodeRecord},
         seats::Vacancy,
@@ -240,6 +240,7 @@ impl Health {
             }
         }
 
+        verdict.notes.extend(missing_shim::warning(&self.record));
         verdict.notes.extend(neuron_links::notes(&self.record));
         verdict.notes.extend(self.record.sharing().note_if_moved());
         verdict

@@ -42,7 +42,8 @@ use super::{
 use neuron_facts::{Hindrance, Look, has_submitted};
 use state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State};
 use std::{env, time::Duration};
-use taonet_node::{ApiError, Client};
+use taonet_chain::CallError;
+use taonet_node::{ApiError, Client, ErrorName};
 use taonet_subnets::values;
 use tokio::time::{Instant, sleep};
 
@@ -98,6 +99,8 @@ pub(crate) struct Pending {
     asked_at: Option<Instant>,
     /// The number of epochs of its subnet at the first such check.
     epochs: Option<u64>,
+    /// When the wait last asked for its refused weights.
+    refusals_asked_at: Instant,
     /// The height at which it was first seen to have finished.
     finished_at: Option<u64>,
 }
@@ -106,7 +109,27 @@ impl Pending {
     pub(crate) fn new(neuron: &NeuronRecord, nonce: Option<u64>) -> Pending {
         let name = neuron.name.clone();
         let netuid = neuron.netuid;
-        Pending { name, netuid, nonce, asked_at: None, epochs: None, finished_at: None }
+        Pending {
+            name,
+            netuid,
+            nonce,
+            asked_at: None,
+            epochs: None,
+            refusals_asked_at: Instant::now(),
+            finished_at: None,
+        }
+    }
+
+    /// Whether the chain has refused the validator's weights for lack of the shim, which no later attempt can change.
+    async fn needs_shim(&mut self, neuron: &NeuronRecord) -> bool {
+        if !neuron.is_validator() || self.refusals_asked_at.elapsed() < refused_weights::POLL_INTERVAL {
+            return false;
+        }
+        self.refusals_asked_at = Instant::now();
+
+        let Ok(record) = neuron.network() else { return false };
+        let refusal = Box::pin(refused_weights::latest(&record, neuron)).await;
+        refusal.is_some_and(|error| error.is(ErrorName::Call(CallError::TimelockNeedsShim)))
     }
 }
 
@@ -253,6 +276,10 @@ impl Wait<'_> {
             }
             // The check for crashes reports it, or the next round finds the new process of a restart.
             State::Ended | State::Dead => Ok(true),
+            _ if entry.needs_shim(neuron).await => {
+                let cause = CallError::TimelockNeedsShim.name();
+                Err(of_program(neuron, format!("the chain refuses its weights with {cause}")))
+            }
             _ => self.has_time(neuron, &facts).await,
         }
     }

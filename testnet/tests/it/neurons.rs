@@ -274,3 +274,34 @@ fn a_run_in_which_nobody_earned_says_why() {
     assert_eq!((done.status.code(), report["reasons"][0].as_str()), (Some(1), Some(reason)));
     assert!(String::from_utf8_lossy(&done.stderr).contains(reason));
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_program_that_needs_the_shim_and_runs_without_it_gets_a_warning() {
+    const LIMIT: &str = "max_sleep = '1s'";
+    crate::home::require_python();
+
+    for (setting, command, warns) in [
+        (LIMIT, "sh replaces_path.sh", true),
+        (LIMIT, "python3 -uE plain.py", true),
+        ("", "env -u PYTHONPATH python3 with_sdk.py", true),
+        ("", "sh replaces_path.sh", false),
+        (LIMIT, "PYTHONPATH=$PYTHONPATH:. python3 plain.py -E", false),
+    ] {
+        let user =
+            User::with(FAST, &format!("{setting}\nminers = [{{ name = 'ann', command = '{command}' }}]"));
+        user.write(
+            "plain.py",
+            "import os, signal\nos.system('taonet axon commit -u 120 --data x')\nsignal.pause()",
+        );
+        user.write("with_sdk.py", "import plain\nimport bittensor");
+        user.write("replaces_path.sh", "export PYTHONPATH=src\npython3 plain.py");
+
+        for line in [UP, "status"] {
+            let output = user.taonet(line);
+            let said = crate::home::said(&output);
+            assert!(output.status.success(), "{said}");
+            assert_eq!(said.contains("ann runs without taonet's shim"), warns, "{command}: {said}");
+        }
+    }
+}

@@ -16,6 +16,7 @@ import bittensor as bt
 import pytest
 from bittensor.wallets import Keypair
 from conftest import until
+from taonet import TaonetError
 
 BODY = b'{"question": [[0, 1, 4, 9, 16]]}'
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -272,3 +273,10 @@ def test_the_programs_import_nothing_of_taonet_and_the_scoring_no_chain():
     check = "import sys, scoring; assert 'bittensor' not in sys.modules\n"
     check += "import miner, validator; assert 'taonet' not in sys.modules"
     subprocess.run([sys.executable, "-c", check], check=True)
+
+
+def test_a_validator_without_the_shim_fails_at_its_first_commit(taonet):
+    command = "PYTHONPATH=. python3 validator.py --allow-private-ips"
+    with pytest.raises(TaonetError, match="judge: the chain refuses its weights with TimelockNeedsShim") as caught:
+        taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": command})
+    assert "PYTHONPATH=$PYTHONPATH:" in caught.value.remedy

@@ -152,11 +152,12 @@ def test_uv_run_leaves_the_environment_working(
     subprocess.run([project / folder / venv / "bin/python", "-c", "import mysubnet"], check=True)
 
 
-def test_uv_sync_in_a_command_gets_another_environment(project: Path) -> None:
+@pytest.mark.parametrize("run", ["uv sync --offline && uv run", "uv run --isolated", "UV_ISOLATED=1 uv run"])
+def test_a_command_that_asks_uv_for_packages_gets_another_environment(project: Path, run: str) -> None:
     write_package(project)
     subprocess.run(["uv", "sync", "--offline"], cwd=project, check=True)
     with Taonet(project) as taonet:
-        taonet.up(isolated("uv sync --offline && uv run --offline python -c 'import mysubnet'"))
+        taonet.up(isolated(f"{run} --offline python -c 'import mysubnet'"))
     subprocess.run([project / ".venv/bin/python", "-c", "import mysubnet"], check=True)
 
 
@@ -177,7 +178,7 @@ def test_a_change_through_an_editable_install_is_reported(home: Path, project: P
     save = "~/env/bin/python -m mysubnet.save"
 
     with Taonet(project / "neurons") as taonet:
-        taonet.up(isolated(f"PYTHONPATH=../src {save}"))
+        taonet.up(isolated(f"PYTHONPATH=$PYTHONPATH:../src {save}"))
     assert not (project / "src/mysubnet/scores.txt").exists()
 
     with pytest.warns(UserWarning, match="scores.txt.*PYTHONPATH"), Taonet(project / "neurons") as taonet:

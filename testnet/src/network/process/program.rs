@@ -24,6 +24,16 @@ impl Process {
         groups.into_iter().filter_map(|group| Pid::from_raw(group.try_into().ok()?)).collect()
     }
 
+    /// The processes of a neuron's program. The list is empty on other systems than Linux.
+    pub(crate) fn pids_of_program(&self) -> Vec<u32> {
+        if !cfg!(target_os = "linux") || !self.is_running() {
+            return Vec::new();
+        }
+
+        let all = tree::of(self.pid).unwrap_or_else(all_stats);
+        started_by(self.pid, &all).into_iter().map(|(pid, _)| pid).collect()
+    }
+
     /// For how long the living threads of a neuron's program have waited for a processor, in all. Only Linux tells.
     pub(crate) fn time_without_processor(&self) -> Duration {
         let threads = |(pid, _)| fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();

@@ -32,6 +32,10 @@ const KEPT_IN: &str = "the logs are kept in";
 /// The variable with another folder for them. The Python package sets it, because its networks have temporary homes.
 const KEPT_VARIABLE: &str = "TAONET_KEPT_LOGS";
 
+/// Tools such as Poetry find a project's environment by the project's path.
+const RAN_IN_COPY: &str = "it ran in a copy of your project, with its own home; if it cannot find a package, \
+    activate its environment before you run taonet";
+
 /// How many lines from the end of a log are searched.
 const SEARCHED_LINES: usize = 5_000;
 
@@ -84,8 +88,16 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
         None => section("its last lines", last(run, if refused.is_empty() { SHOWN_LINES } else { 5 })),
     }
 
-    let text = workdir::with_original_paths(&neuron.folder().network().isolation(), &text);
-    with_remedy(neuron, failure(&neuron.name, text), &refused)
+    let isolation = neuron.folder().network().isolation();
+    let text = workdir::with_original_paths(&isolation, &text);
+    let mut diagnosis = with_remedy(neuron, failure(&neuron.name, text), &refused);
+
+    // This is no part of the remedy, which some commands replace.
+    let ran_in_copy = workdir::of(&isolation, &neuron.workdir).is_ok_and(|folder| folder != neuron.workdir);
+    if ran_in_copy && diagnosis.blames_program && (trouble.is_some() || !neuron.is_running()) {
+        diagnosis.error.sentence += &format!("\n  {RAN_IN_COPY}");
+    }
+    diagnosis
 }
 
 /// The last lines of a program's log.
@@ -121,7 +133,7 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Di
     let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
 
     let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
-        (Some(remedy), ..) => remedy.to_owned(),
+        (Some(remedy), ..) => remedy,
         (_, _, Some(other)) => format!(
             "the program uses subnet {other}, but {} is on subnet {}; write `netuid = {other}` under [[subnet]] in \
              the network file, or give the program the other netuid",

@@ -7,6 +7,7 @@ pub(crate) mod exit_reason;
 pub(crate) mod failure;
 mod imports;
 pub(crate) mod isolation;
+pub(crate) mod missing_shim;
 mod process_tree;
 pub(crate) mod proxy;
 pub(crate) mod sdk;

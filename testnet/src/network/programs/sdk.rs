@@ -21,7 +21,7 @@
 //!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
 //!    issuance.
 
-use super::{imports, wallet};
+use super::{imports, shim, wallet};
 use crate::network::{
     faults::neuron_links::ports::OwnLink,
     key::{self, account},
@@ -207,13 +207,11 @@ fn copy_balances(genesis: &mut Genesis, copies: &[(AccountId, AccountId)]) {
 }
 
 /// Returns a remedy if a program's log shows that the SDK ran without the shim.
-pub(crate) fn remedy(log: &str) -> Option<&'static str> {
+pub(crate) fn remedy(log: &str) -> Option<String> {
     let refusal = CallError::TimelockNeedsShim;
     let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", refusal.name(), refusal.sentence()];
-    signs.iter().any(|words| log.contains(words)).then_some(
-        "the program ran without taonet's shim, which Python loads from PYTHONPATH; add to that variable instead of \
-         replacing it (PYTHONPATH=$PYTHONPATH:src), and do not start Python with -I, -E or -S",
-    )
+    let lacks_shim = signs.iter().any(|words| log.contains(words));
+    lacks_shim.then(|| format!("the program ran without taonet's shim. {}", shim::HOW_TO_LOAD))
 }
 
 /// The variables in which the releases of the SDK and of btcli look for their network.

@@ -35,6 +35,15 @@ const FILES: [(&str, &str); 18] = [
 /// The variable that names the network's endpoint for the SDK.
 pub(crate) const URL: &str = "TAONET_SDK_URL";
 
+/// The advice for a program that runs without the shim.
+pub(super) const HOW_TO_LOAD: &str = "Python loads the shim from PYTHONPATH; add to that variable instead of replacing \
+    it (PYTHONPATH=$PYTHONPATH:src), and do not start Python with -I, -E or -S";
+
+/// Whether a folder holds the shim.
+pub(super) fn is_in(folder: &Path) -> bool {
+    folder.join("taonet_shim.py").is_file()
+}
+
 /// Writes the shim into a folder, unless it is there already. Returns its absolute path.
 pub(crate) fn write(folder: &Path) -> io::Result<PathBuf> {
     let folder = path::absolute(folder)?;

@@ -4,6 +4,7 @@ use super::outdated_sdk;
 use crate::{
     network::{
         health::node_requests::in_time,
+        programs::missing_shim,
         stored::record::{NetworkRecord, NeuronRecord},
     },
     screen::Screen,
@@ -28,11 +29,16 @@ pub(crate) async fn of(record: &NetworkRecord) -> Vec<String> {
     warnings
 }
 
-/// Prints those warnings, and those about outdated SDKs, unless this command has printed them already.
+/// Prints those warnings, and those about outdated SDKs and the shim, unless this command has printed them already.
 pub(crate) async fn print_new(record: &NetworkRecord, screen: &mut Screen) {
+    print_once(missing_shim::warning(record), screen);
+    print_once([outdated_sdk::warnings(record), of(record).await].concat(), screen);
+}
+
+pub(super) fn print_once(warnings: impl IntoIterator<Item = String>, screen: &mut Screen) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
-    for warning in [outdated_sdk::warnings(record), of(record).await].concat() {
+    for warning in warnings {
         if PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(warning.clone()) {
             screen.end_status();
             Screen::new(false).line(format!("warning: {warning}"));

@@ -17,7 +17,7 @@ use crate::{
         node::NodeState,
         programs::{
             failure::{last_words, of_program},
-            watchdog,
+            missing_shim, watchdog,
         },
         stored::record::{NetworkRecord, NeuronRecord},
     },
@@ -188,6 +188,8 @@ pub(crate) async fn saying<T>(
     let say = async {
         loop {
             sleep(NOTICE_INTERVAL).await;
+            program_warnings::print_once(missing_shim::warning(record), screen);
+
             let awaited = Awaited::of(record).await;
             let summary = awaited.summary().unwrap_or_else(|| "its next block".into());
             screen.progress(&format!(

@@ -181,3 +181,16 @@ fn exhaustive_a_drill_names_its_links_before_the_programs_start_and_keeps_nothin
     assert!(fs::read_to_string(told.with_extension("early")).expect("the miner has run").contains("old.pt"));
     assert!(!user.stored("networks.trash").exists());
 }
+
+#[test]
+fn a_program_that_fails_is_told_that_it_ran_in_a_copy() {
+    let user = User::new();
+    user.write("miner.sh", "exit 3");
+
+    for isolate in [true, false] {
+        user.write("subnet.toml", &format!("isolate = {isolate}{NETWORK}"));
+        let error = said(&user.try_run(&format!("{UP} lab")));
+        assert!(error.contains("exit status: 3"), "{error}");
+        assert_eq!(error.contains("it ran in a copy"), isolate, "{error}");
+    }
+}

@@ -206,7 +206,8 @@ pub(crate) fn change_warning(record: &NetworkRecord) -> Result<Option<String>, A
         WorkdirKind::Watched => RECOMMENDATION,
         WorkdirKind::Copy => {
             "The programs run in a copy, but links, absolute paths and packages from `pip install -e` or uv lead to \
-             the original. To import the copy, begin the command with `PYTHONPATH=.` or `PYTHONPATH=src`."
+             the original. To import the copy, begin the command with `PYTHONPATH=$PYTHONPATH:.` or \
+             `PYTHONPATH=$PYTHONPATH:src`."
         }
     };
     Ok(Some(format!(

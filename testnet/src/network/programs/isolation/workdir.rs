@@ -49,6 +49,7 @@ const MAX_BYTES: u64 = 1 << 30;
 /// The words with which a command asks uv for packages that the user's environment may lack.
 const UV_INSTALLS: &[&str] = &[
     "sync",
+    "--isolated",
     "--extra",
     "--all-extras",
     "--group",
@@ -57,6 +58,9 @@ const UV_INSTALLS: &[&str] = &[
     "--package",
     "--all-packages",
 ];
+
+/// The variable that stands for `--isolated`.
+const UV_ISOLATED: &str = "UV_ISOLATED";
 
 /// What the copy has in the place of an original path.
 enum Entry {
@@ -107,7 +111,9 @@ pub(crate) fn environment(dir: &IsolationDir, neuron: &NeuronRecord) -> Option<(
 
     // The user's environment is the better one otherwise, because it also has what was installed by hand.
     let mut arguments = words_of(neuron).skip_while(|word| !Path::new(word).ends_with("uv"));
-    if arguments.any(|word| UV_INSTALLS.contains(&word)) && !words_of(neuron).any(|word| word == "--active") {
+    let is_isolated = env::var_os(UV_ISOLATED).is_some() || words_of(neuron).any(|word| word == UV_ISOLATED);
+    let installs = is_isolated || arguments.any(|word| UV_INSTALLS.contains(&word));
+    if installs && !words_of(neuron).any(|word| word == "--active") {
         return Some(("UV_PROJECT_ENVIRONMENT", dir.uv_environment(&neuron.name).into()));
     }
     Some(("UV_NO_SYNC", "1".into()))
