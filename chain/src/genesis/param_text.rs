@@ -14,7 +14,11 @@ pub struct ParamText(pub String);
 
 impl<T: fmt::Display> From<T> for ParamText {
     fn from(value: T) -> ParamText {
-        ParamText(value.to_string())
+        // `Display` prints 1.0 as `1`, which means the chain's raw integer. Only a float gains a decimal from a
+        // precision: an integer ignores it, and a text is cut.
+        let text = value.to_string();
+        let has_lost_point = text.parse::<i128>().is_ok() && format!("{value:.1}").ends_with(".0");
+        ParamText(if has_lost_point { text + ".0" } else { text })
     }
 }
 

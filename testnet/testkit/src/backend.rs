@@ -2,11 +2,8 @@
 
 use crate::neuron::Neuron;
 use std::path::PathBuf;
-use taonet_chain::{AccountId, Call};
-use taonet_simulator::{
-    HarnessError,
-    harness::{Done, View},
-};
+use taonet_chain::{AccountId, Call, Hash, Keypair};
+use taonet_simulator::{HarnessError, explain::Record, harness::View};
 
 /// Where a [`Testnet`](crate::Testnet) runs its chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,8 +47,16 @@ pub(crate) trait Ledger: Send {
     /// Makes a block, and waits until the neurons have handled it.
     fn make_block(&mut self, neurons: &mut [Neuron]) -> Result<(), HarnessError>;
 
-    /// Sends a call, and makes blocks until it has succeeded or failed.
-    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<Done, HarnessError>;
+    /// The last block that [`Ledger::make_block`] has made.
+    fn last_record(&self) -> Option<&Record>;
+
+    /// Whether a node is down or cut off.
+    fn has_fault(&self) -> bool {
+        false
+    }
+
+    /// Gives a call to the mempool, and returns its id.
+    fn send(&mut self, key: &Keypair, call: Call) -> Result<Hash, HarnessError>;
 
     fn name(&mut self, account: AccountId, name: &str);
 

@@ -39,6 +39,7 @@ mod log;
 mod network_file;
 mod neuron;
 mod nodes;
+mod round_check;
 mod runtime;
 mod sim;
 mod testnet;

@@ -17,10 +17,12 @@ use taonet_neuron::{
     roles::{
         Activity,
         chain::Chain,
-        hosted::{Hosted, Role},
+        hosted::{Hosted, Role, RoundReport},
     },
+    system::connections::locked,
 };
 use taonet_simulator::HarnessError;
+use taonet_subnets::neurons::Policy;
 use tokio::{
     runtime::Handle,
     sync::{oneshot, watch},
@@ -116,9 +118,23 @@ impl Neuron {
         }
     }
 
-    /// The last block that the neuron has seen.
-    pub(crate) fn height(&self) -> Option<u64> {
-        self.running.as_ref()?.activity.borrow().height
+    pub(crate) fn is_running(&self) -> bool {
+        self.running.is_some()
+    }
+
+    /// The policy of a running validator, if that lets it ask miners after this block.
+    pub(crate) fn asking_policy(&self, height: u64) -> Option<&Policy> {
+        let Role::Validator { policy, .. } = &self.hosted.role else { return None };
+        (self.is_running() && policy.asks() && !policy.is_offline(height)).then_some(policy)
+    }
+
+    pub(crate) fn report(&self) -> RoundReport {
+        locked(&self.hosted.report).clone()
+    }
+
+    /// Adds a warning to its log.
+    pub(crate) fn warn(&self, text: &str) {
+        dispatcher::with_default(&log::to_file(&self.name, self.log.clone()), || tracing::warn!("{text}"));
     }
 
     /// Whether a validator's weights keep failing. One failure is normal after a change of the rules.
@@ -154,9 +170,18 @@ impl Neuron {
     /// Waits until the neuron has seen this block, and can do nothing more before the next. If it has panicked, so does
     /// the test.
     pub(crate) fn wait_until_idle(&mut self, height: u64) -> Result<(), HarnessError> {
+        self.wait_until_idle_and(height, || true)
+    }
+
+    /// Like [`Neuron::wait_until_idle`], once `holds` is true.
+    pub(crate) fn wait_until_idle_and(
+        &mut self,
+        height: u64,
+        holds: impl Fn() -> bool,
+    ) -> Result<(), HarnessError> {
         let began = Instant::now();
 
-        while self.running.as_ref().is_some_and(|running| !running.is_idle(height)) {
+        while self.running.as_ref().is_some_and(|running| !holds() || !running.is_idle(height)) {
             self.check()?;
             if began.elapsed() > WORK_TIME {
                 let name = &self.name;

@@ -14,22 +14,24 @@ use futures::{
     future::{select_ok, try_join_all},
 };
 use std::{
+    collections::BTreeMap,
     path::{Path, PathBuf},
     sync::Arc,
     thread,
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Hash, Sr25519Keypair, state::MemoryState};
+use taonet_chain::{AccountId, Call, Hash, Keypair, Sr25519Keypair, state::MemoryState};
 use taonet_neuron::{
     api_error::ApiError,
     client::{Access, Client},
     proto::Production,
-    roles::chain::GrpcChain,
+    roles::chain::{GrpcChain, Pacing},
 };
 use taonet_simulator::{
     HarnessError,
+    explain::Record,
     harness::{
-        Done, NetworkSpec, RemoteChain, SubnetSpec, View,
+        NetworkSpec, RemoteChain, SubnetSpec, View,
         keys::{KeyName, uri},
     },
 };
@@ -41,9 +43,6 @@ const SLOT_MS: u64 = 20;
 
 /// How long a block may take. After that, too few nodes are taken to hear each other.
 const BLOCK_TIME: Duration = Duration::from_secs(30);
-
-/// How many blocks a test's call may wait, because it has to reach a proposer first.
-const CALL_BLOCKS: usize = 16;
 
 struct Node {
     name: String,
@@ -62,6 +61,9 @@ pub(crate) struct Nodes {
     source: Client,
     height: u64,
     state: MemoryState,
+    last_record: Option<Record>,
+    /// For each validator, by name.
+    pacings: BTreeMap<String, Pacing>,
     requests: Runtime,
 }
 
@@ -74,8 +76,11 @@ impl Nodes {
         early: bool,
     ) -> Result<Nodes, HarnessError> {
         setup.network.slot_ms.get_or_insert(SLOT_MS);
-        let file = network_file::text(&setup)?;
         let names = names_of(&setup)?;
+
+        // The test sends a market's sales, so `taonet up` must not send them again.
+        setup.take_sellers();
+        let file = network_file::text(&setup)?;
         let requests = Runtime::new("nodes", log::to_output("nodes"))?;
 
         let mut up = Up::start(program, folder, &file).map_err(HarnessError::backend)?;
@@ -96,6 +101,8 @@ impl Nodes {
             source,
             height: 0,
             state: MemoryState::default(),
+            last_record: None,
+            pacings: BTreeMap::new(),
             requests,
         };
         if !early {
@@ -104,36 +111,48 @@ impl Nodes {
         Ok(started)
     }
 
-    fn read_state(&mut self) -> Result<(), HarnessError> {
+    fn state_after(&self, height: u64) -> Result<MemoryState, HarnessError> {
         let entries =
-            self.requests.run(self.source.entries(self.height, Vec::new()..Vec::new())).map_err(failure)?;
+            self.requests.run(self.source.entries(height, Vec::new()..Vec::new())).map_err(failure)?;
 
-        self.state = MemoryState::default();
-        self.state.apply(&entries.into_iter().map(|(key, value)| (key, Some(value))).collect());
-        Ok(())
+        let mut state = MemoryState::default();
+        state.apply(&entries.into_iter().map(|(key, value)| (key, Some(value))).collect());
+        Ok(state)
+    }
+
+    fn record(&self, height: u64) -> Result<Record, HarnessError> {
+        let raw = self.requests.run(self.source.raw_block(height)).map_err(failure)?;
+        Ok(Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events })
     }
 
     /// Sends the trades, sales and registrations of the description.
     fn send_due_calls(&mut self, height: u64) -> Result<(), HarnessError> {
         let sales = self.names.due_sales(&self.state, height);
         for (key, call) in self.names.due_calls(&self.state, height).into_iter().chain(sales) {
-            self.requests.run(self.source.signer(key).submit(call)).map_err(failure)?;
+            // As on a `Sim`, a participant that cannot pay does not stop the test.
+            if self.view().admit(&key, call.clone()).is_ok() {
+                self.send(&key, call)?;
+            }
         }
         Ok(())
     }
 
-    /// The result of a call, if the last block has it.
-    fn outcome(&self, who: &str, id: &Hash) -> Result<Option<Done>, HarnessError> {
-        let height = self.height;
-        let block = self.requests.run(self.source.raw_block(height)).map_err(failure)?;
-        let Some(&receipt) = block.receipts.iter().find(|receipt| receipt.transaction == *id) else {
-            return Ok(None);
-        };
+    fn show_last_block(&self, validator: &mut Neuron) -> Result<(), HarnessError> {
+        let pacing = &self.pacings[&validator.name];
+        let receipts = || self.last_record.iter().flat_map(|record| &record.receipts);
+        let has_unread_result =
+            || receipts().any(|receipt| *pacing.awaited.borrow() == Some(receipt.transaction));
 
-        match receipt.result {
-            Ok(()) => Ok(Some(Done { height, receipt, events: receipt.events(&block.events).to_vec() })),
-            Err(error) => Err(HarnessError::Failed { who: who.to_owned(), height, error, receipt }),
+        if !self.is_partitioned {
+            validator.wait_until_idle_and(0, || !has_unread_result())?;
         }
+        pacing.shown.send_replace(self.height);
+        Ok(())
+    }
+
+    fn wait_for(&self, neuron: &mut Neuron) -> Result<(), HarnessError> {
+        // Behind a partition, a neuron may never see the last block.
+        neuron.wait_until_idle(if self.is_partitioned { 0 } else { self.height })
     }
 
     fn running(&self) -> Vec<Client> {
@@ -146,7 +165,8 @@ fn names_of(setup: &NetworkSpec) -> Result<RemoteChain, HarnessError> {
     let mut names = RemoteChain::new(setup.clone())?;
 
     for name in setup.subnets.iter().flat_map(SubnetSpec::neurons) {
-        if let Some(key) = uri(name, KeyName::Hot).and_then(|uri| Sr25519Keypair::from_uri(&uri).ok()) {
+        let uris = [KeyName::Hot, KeyName::Cold].into_iter().filter_map(|which| uri(name, which));
+        for key in uris.filter_map(|uri| Sr25519Keypair::from_uri(&uri).ok()) {
             names.name(key.account(), name);
         }
     }
@@ -184,13 +204,16 @@ impl Ledger for Nodes {
                 .collect::<Result<Vec<_>, _>>()
         };
         let chain = GrpcChain::new(self.requests.run(connect).map_err(failure)?, &neuron.hosted.key);
+        if !neuron.is_miner() {
+            self.pacings.insert(neuron.name.clone(), chain.paced(self.height));
+        }
 
         let waiting_calls = Arc::clone(&chain.waiting_calls);
         neuron.start(chain, waiting_calls)?;
         if !self.is_ready {
             return Ok(());
         }
-        neuron.wait_until_idle(if self.is_partitioned { 0 } else { self.height })
+        self.wait_for(neuron)
     }
 
     fn finish_start(&mut self, miners: &mut [Neuron]) -> Result<(), HarnessError> {
@@ -205,7 +228,7 @@ impl Ledger for Nodes {
         self.is_ready = true;
 
         self.height = self.requests.run(self.source.status()).map_err(failure)?.height;
-        self.read_state()?;
+        self.state = self.state_after(self.height)?;
         for height in 0..=self.height {
             self.send_due_calls(height)?;
         }
@@ -218,32 +241,30 @@ impl Ledger for Nodes {
             .run(decide(self.height + 1, self.running(), self.is_partitioned))
             .map_err(failure)?;
         self.height += 1;
-        self.read_state()?;
+        self.state = self.state_after(self.height)?;
+        self.last_record = Some(self.record(self.height)?);
         self.send_due_calls(self.height)?;
 
-        for neuron in neurons {
-            // Behind a partition, a neuron may never see this block.
-            let height = if self.is_partitioned { neuron.height().unwrap_or(0) } else { self.height };
-            neuron.wait_until_idle(height)?;
+        // The order is that of a `Sim`: the miners see the block, then each validator its result, and then the block.
+        for miner in neurons.iter_mut().filter(|neuron| neuron.is_miner()) {
+            self.wait_for(miner)?;
         }
-        Ok(())
+        for validator in neurons.iter_mut().filter(|neuron| !neuron.is_miner()) {
+            self.show_last_block(validator)?;
+        }
+        neurons.iter_mut().try_for_each(|neuron| self.wait_for(neuron))
     }
 
-    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<Done, HarnessError> {
-        // After a fault, only a new block shows which nodes still take part.
-        if self.is_partitioned || self.nodes.iter().any(|node| !node.is_running) {
-            self.make_block(neurons)?;
-        }
+    fn last_record(&self) -> Option<&Record> {
+        self.last_record.as_ref()
+    }
 
-        let signer = self.source.signer(self.names.signer(who, &call)?);
-        let id = self.requests.run(signer.submit(call)).map_err(failure)?.id;
-        for _ in 0..CALL_BLOCKS {
-            self.make_block(neurons)?;
-            if let Some(done) = self.outcome(who, &id)? {
-                return Ok(done);
-            }
-        }
-        Err(HarnessError::NotExecuted { who: who.to_owned(), height: self.height })
+    fn has_fault(&self) -> bool {
+        self.is_partitioned || self.nodes.iter().any(|node| !node.is_running)
+    }
+
+    fn send(&mut self, key: &Keypair, call: Call) -> Result<Hash, HarnessError> {
+        Ok(self.requests.run(self.source.signer(key.clone()).submit(call)).map_err(failure)?.id)
     }
 
     fn name(&mut self, account: AccountId, name: &str) {
@@ -251,8 +272,10 @@ impl Ledger for Nodes {
     }
 
     fn explain_epoch(&self, subnet: &str) -> Result<String, HarnessError> {
-        let netuid = self.view().netuid(subnet)?.to_string();
-        self.up.run(&["explain", "epoch", "--netuid", &netuid]).map_err(HarnessError::backend)
+        let height = self.view().last_epoch_height(subnet)?;
+        let before = self.state_after(height - 1)?;
+        let after = self.state_after(height)?;
+        self.view().explain_epoch(subnet, &self.record(height)?, &before, &after)
     }
 
     fn apply(&mut self, fault: Fault<'_>) -> Result<(), HarnessError> {

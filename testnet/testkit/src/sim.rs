@@ -20,7 +20,7 @@ use std::{
     },
 };
 use taonet_chain::{
-    AccountId, Call, Domain, Hash, beacon,
+    AccountId, Call, Domain, Hash, Keypair, beacon,
     ledger::{channels::Channel, children, identities, params::settings, stakes},
     roles::{self, Rules, Subnet, payments::ChannelView},
     state::MemoryState,
@@ -31,7 +31,8 @@ use taonet_neuron::{
 };
 use taonet_simulator::{
     HarnessError,
-    harness::{Done, Sim, View},
+    explain::Record,
+    harness::{Sim, View},
 };
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
 use tokio::sync::{oneshot, watch};
@@ -143,7 +144,14 @@ impl Ledger for SimLedger {
         let chain =
             SimChain { blocks: blocks.subscribe(), calls: sender, waiting_calls: Arc::clone(&waiting_calls) };
         neuron.start(chain, Arc::clone(&waiting_calls))?;
-        self.links.insert(neuron.name.clone(), Link { blocks, calls, waiting_calls, sent: Vec::new() });
+
+        // As on a node, a restart does not take back what the neuron has sent. Nobody waits for the results.
+        let link = Link { blocks, calls, waiting_calls, sent: Vec::new() };
+        if let Some(earlier) = self.links.insert(neuron.name.clone(), link) {
+            for (call, _) in earlier.calls.try_iter() {
+                let _ = self.sim.send(&neuron.name, call);
+            }
+        }
         neuron.wait_until_idle(self.sim.height())
     }
 
@@ -167,12 +175,12 @@ impl Ledger for SimLedger {
         validators.into_iter().try_for_each(|validator| validator.wait_until_idle(height))
     }
 
-    fn execute(&mut self, who: &str, call: Call, neurons: &mut [Neuron]) -> Result<Done, HarnessError> {
-        let id = self.sim.send(who, call)?;
-        self.make_block(neurons)?;
+    fn last_record(&self) -> Option<&Record> {
+        self.sim.last_block()
+    }
 
-        let not_executed = HarnessError::NotExecuted { who: who.to_owned(), height: self.sim.height() };
-        self.sim.outcome(who, &id)?.ok_or(not_executed)
+    fn send(&mut self, key: &Keypair, call: Call) -> Result<Hash, HarnessError> {
+        self.sim.send_as(key, call)
     }
 
     fn name(&mut self, account: AccountId, name: &str) {

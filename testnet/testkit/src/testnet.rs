@@ -6,6 +6,7 @@ use crate::{
     log,
     neuron::Neuron,
     nodes::Nodes,
+    round_check::RoundCheck,
     runtime::Runtime,
     sim::SimLedger,
 };
@@ -27,6 +28,9 @@ use tempfile::TempDir;
 
 /// What an added miner gets, like every participant of a description.
 const BALANCE: Tao = Tao::whole(1_000);
+
+/// How many blocks a test's call may wait, because it has to reach a proposer first.
+const CALL_BLOCKS: usize = 16;
 
 /// How many miners get a runtime of their own. Each takes four of the files that a process may open.
 const MAX_MINER_RUNTIMES: usize = 32;
@@ -62,6 +66,7 @@ pub struct Testnet {
     folder: TempDir,
     subnet: Subnet,
     netuid: u16,
+    round_check: RoundCheck,
 }
 
 impl Testnet {
@@ -85,7 +90,9 @@ impl Testnet {
         };
         let netuid = ledger.view().netuid(subnet.name())?;
 
-        let mut net = Testnet { neurons: Vec::new(), runtime, axons, ledger, folder, subnet, netuid };
+        let round_check = RoundCheck::new(netuid);
+        let mut net =
+            Testnet { neurons: Vec::new(), runtime, axons, ledger, folder, subnet, netuid, round_check };
         for (name, policy) in own.miners {
             net.start_miner(&name, policy)?;
         }
@@ -115,7 +122,7 @@ impl Testnet {
             netuid: self.netuid,
             role,
             axons: Arc::clone(&self.axons),
-            first_failure: Arc::default(),
+            report: Arc::default(),
         };
         let log = self.folder.path().join(format!("{name}.log"));
         let mut neuron = Neuron::new(name, hosted, log, shares_runtime.then(|| self.runtime.handle.clone()));
@@ -127,7 +134,13 @@ impl Testnet {
 
     /// Makes a number of blocks.
     pub fn run_blocks(&mut self, blocks: u64) -> Result<(), HarnessError> {
-        (0..blocks).try_for_each(|_| self.ledger.make_block(&mut self.neurons))
+        for _ in 0..blocks {
+            self.ledger.make_block(&mut self.neurons)?;
+            if let Some(record) = self.ledger.last_record() {
+                self.round_check.observe(self.ledger.view(), &record.events, &self.neurons);
+            }
+        }
+        Ok(())
     }
 
     /// Makes blocks until your subnet has run this many more epochs.
@@ -150,10 +163,29 @@ impl Testnet {
     /// Sends a call as the participant `who`, and makes blocks until it is executed: one on a `Sim`, and a few on real
     /// nodes. The kind of call determines whether the hotkey or the coldkey signs.
     pub fn submit(&mut self, who: &str, call: Call) -> Result<Done, HarnessError> {
-        self.ledger.execute(who, call, &mut self.neurons)
+        // After a fault, only a new block shows which nodes still take part.
+        if self.ledger.has_fault() {
+            self.run_blocks(1)?;
+        }
+
+        // A mempool does not try a call that waits behind another of its signer, and later drops it without a receipt.
+        let key = self.view().signer(who, &call)?;
+        let refused = |reason| HarnessError::Refused { who: who.to_owned(), reason };
+        self.view().admit(&key, call.clone()).map_err(refused)?;
+        let id = self.ledger.send(&key, call.clone())?;
+
+        for _ in 0..CALL_BLOCKS {
+            self.run_blocks(1)?;
+            if let Some(result) = self.ledger.last_record().and_then(|record| Done::find(record, who, &id)) {
+                return result;
+            }
+            self.view().admit(&key, call.clone()).map_err(refused)?;
+        }
+        Err(HarnessError::NotExecuted { who: who.to_owned(), height: self.view().height() })
     }
 
-    /// Sets a parameter of a subnet by governance.
+    /// Sets a parameter of a subnet by governance. A float such as `1.0` means 100 % or one whole token, and an
+    /// integer is the chain's raw value.
     pub fn set_param(
         &mut self,
         subnet: &str,
@@ -161,12 +193,12 @@ impl Testnet {
         value: impl fmt::Display,
     ) -> Result<Done, HarnessError> {
         let netuid = Some(self.view().netuid(subnet)?);
-        self.submit(keys::SUDO, keys::set_param(netuid, name, &value.to_string())?)
+        self.submit(keys::SUDO, keys::set_param(netuid, name, value)?)
     }
 
     /// Sets a parameter of the network by governance.
     pub fn set_network_param(&mut self, name: &str, value: impl fmt::Display) -> Result<Done, HarnessError> {
-        self.submit(keys::SUDO, keys::set_param(None, name, &value.to_string())?)
+        self.submit(keys::SUDO, keys::set_param(None, name, value)?)
     }
 
     /// Restarts a validator with other code. As after a real upgrade, that code must be able to load the saved state.
@@ -184,21 +216,20 @@ impl Testnet {
     }
 
     /// Fails if any round so far has returned an error or invalid weights, or could not save its state. It also fails
-    /// if the chain keeps refusing a validator's weights. The chain goes on with older weights in all these cases, so
-    /// other assertions may still hold.
+    /// as long as one of these holds:
+    ///
+    /// - The chain keeps refusing a validator's weights, or has dropped its last ones at their reveal.
+    /// - A validator's weights for the last epoch were all zero, or named no registered hotkey but its own.
+    /// - A validator has not run a round within about half a tempo, or no epoch has given anybody a permit.
+    /// - An epoch has run, and one of the subnet's mechanisms has no weights although another has.
+    ///
+    /// The chain goes on with older weights in these cases, so other assertions may still hold. It is no failure if a
+    /// validator is killed, returns `None`, or has a policy that keeps it from asking.
     pub fn check_rounds(&self) -> Result<(), HarnessError> {
-        for neuron in &self.neurons {
-            if let Some(failure) = neuron.hosted.first_failure.get() {
-                return Err(HarnessError::Backend(format!("{}: {failure}", neuron.name)));
-            }
-            if neuron.cannot_set_weights() {
-                let name = &neuron.name;
-                return Err(HarnessError::Backend(format!(
-                    "{name} cannot set its weights; its log says why"
-                )));
-            }
+        match self.round_check.failure(self.view(), &self.neurons) {
+            Some(failure) => Err(HarnessError::Backend(failure)),
+            None => Ok(()),
         }
-        Ok(())
     }
 
     /// The neurons of your subnet, with their names and shares.
@@ -251,9 +282,11 @@ impl Testnet {
 
     fn register(&mut self, name: &str, uid: Option<u16>) -> Result<(), HarnessError> {
         let hotkey = key(name, KeyName::Hot)?.account();
-        let coldkey = key(name, KeyName::Cold)?.account();
         self.ledger.name(hotkey, name);
-        self.ledger.name(coldkey, name);
+        self.ledger.name(key(name, KeyName::Cold)?.account(), name);
+
+        // If the miner is on another subnet too, its owner there pays.
+        let coldkey = self.view().account(name)?;
         self.submit(keys::SUDO, Call::DevFund { account: coldkey, amount: BALANCE })?;
 
         let view = self.view();

@@ -4,12 +4,14 @@ mod calls;
 #[expect(dead_code, reason = "the example's `main` is not called")]
 #[path = "../../testkit/examples/commitments.rs"]
 mod commitments;
+mod differential;
 #[expect(dead_code, reason = "the example's `main` is not called")]
 #[path = "../../testkit/examples/forecast.rs"]
 mod forecast;
 mod hosting;
 mod neurons;
 mod results;
+mod rounds;
 mod three_ways;
 mod traits;
 

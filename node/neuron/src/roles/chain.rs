@@ -34,7 +34,7 @@ use taonet_chain::{
     roles::payments::{ChannelView, customer_key},
 };
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};
-use tokio::time::Instant;
+use tokio::{sync::watch, time::Instant};
 
 /// The delay before the first attempt to reconnect to the node. The delay doubles after each failed attempt, up to
 /// [`LONGEST_PAUSE`].
@@ -157,6 +157,16 @@ pub struct GrpcChain {
     in_use: Cell<usize>,
     /// How many calls a node has accepted that are in no block yet.
     pub waiting_calls: Arc<AtomicUsize>,
+    pacing: Pacing,
+}
+
+/// Lets a test decide when a role sees a block.
+#[derive(Clone)]
+pub struct Pacing {
+    /// Later blocks are held back.
+    pub shown: watch::Sender<u64>,
+    /// The call whose result the role is waiting for, if it sends one at a time.
+    pub awaited: watch::Sender<Option<Hash>>,
 }
 
 /// The connection to one node.
@@ -183,7 +193,14 @@ impl GrpcChain {
         };
 
         let nodes = clients.into_iter().map(node).collect();
-        GrpcChain { nodes, in_use: Cell::new(0), waiting_calls: Arc::default() }
+        let pacing = Pacing { shown: watch::Sender::new(u64::MAX), awaited: watch::Sender::default() };
+        GrpcChain { nodes, in_use: Cell::new(0), waiting_calls: Arc::default(), pacing }
+    }
+
+    /// Holds back the blocks after `height`, until the caller shows them.
+    pub fn paced(&self, height: u64) -> Pacing {
+        self.pacing.shown.send_replace(height);
+        self.pacing.clone()
     }
 
     fn node(&self) -> Result<&Node, ApiError> {
@@ -225,6 +242,8 @@ impl Chain for GrpcChain {
                         let is_past = next.as_ref().is_ok_and(|next| next.height <= now.height);
                         std::future::ready(is_past)
                     });
+                    let shown = self.pacing.shown.subscribe();
+                    let later = later.then(move |next| when_shown(next, shown.clone()));
                     return Ok(Box::pin(stream::iter([Ok(now)]).chain(later)));
                 }
                 Err(error) => last_error = error,
@@ -306,12 +325,25 @@ impl Chain for GrpcChain {
         let Node { client, signer, .. } = self.node()?;
         let submitted = signer.submit(call).await?;
 
+        self.pacing.awaited.send_replace(Some(submitted.id));
         self.waiting_calls.fetch_add(1, Ordering::SeqCst);
         let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until).await;
         self.waiting_calls.fetch_sub(1, Ordering::SeqCst);
+        self.pacing.awaited.send_replace(None);
 
         executed?.into_result().map(drop)
     }
+}
+
+/// Returns a block as soon as [`Pacing::shown`] has reached it.
+async fn when_shown(head: Result<Head, ApiError>, mut shown: watch::Receiver<u64>) -> Result<Head, ApiError> {
+    let head = head?;
+
+    // `wait_for` may yield although the block is shown, which would keep a follower from skipping old blocks.
+    if *shown.borrow() < head.height {
+        shown.wait_for(|shown| *shown >= head.height).await.map_err(|_| ApiError::stopping())?;
+    }
+    Ok(head)
 }
 
 /// Fails a read that takes longer than [`READ_TIME`].

@@ -1,6 +1,6 @@
 //! Runs an author's neurons inside a test, with the loops and the server of their processes.
 
-pub use super::axons::Axons;
+pub use super::{axons::Axons, own::RoundReport};
 
 use super::{
     activity::Activity,
@@ -15,7 +15,7 @@ use std::{
     io,
     net::SocketAddr,
     path::PathBuf,
-    sync::{Arc, OnceLock},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 use taonet_chain::Keypair;
@@ -40,8 +40,7 @@ pub struct Hosted {
     pub netuid: u16,
     pub role: Role,
     pub axons: Arc<Axons>,
-    /// A validator's first round that has failed, and why.
-    pub first_failure: Arc<OnceLock<String>>,
+    pub report: Arc<Mutex<RoundReport>>,
 }
 
 #[derive(Clone)]
@@ -69,7 +68,7 @@ impl Hosted {
 
     /// Returns only if the neuron cannot start.
     pub async fn run(self, chain: &impl Chain, activity: watch::Sender<Activity>) -> Result<(), Error> {
-        let Hosted { subnet, key, netuid, role, axons, first_failure } = self;
+        let Hosted { subnet, key, netuid, role, axons, report } = self;
 
         match role {
             Role::Miner { policy, address } => {
@@ -86,7 +85,7 @@ impl Hosted {
                 let mut validator =
                     ValidatorLoop::own(chain, &subnet, state, query, policy, watch::Sender::default())?;
                 validator.activity = activity;
-                validator.first_failure = first_failure;
+                validator.report = report;
                 validator.run().await;
             }
         }

@@ -9,6 +9,8 @@ mod validator;
 pub(crate) use miner::{Failure, StartedMiner};
 pub use miner::{Miner, Request};
 pub use round::{AskError, Commitment, Neuron, Round};
+#[doc(hidden)]
+pub use validator::RoundReport;
 pub use validator::Validator;
 pub(crate) use validator::{Rounds, scaled};
 

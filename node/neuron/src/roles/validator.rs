@@ -25,7 +25,7 @@ use super::{
     activity::{self, Activity},
     chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, name, open, subnet_name},
     customer::Customer,
-    own::{self, AskError, Round, Rounds, Weights},
+    own::{self, AskError, Round, RoundReport, Rounds, Weights},
     protocol::{self, HttpRequest, Question},
     query::{MAX_ERROR, Query, Response},
     questions::Questions,
@@ -36,7 +36,7 @@ use crate::{
     client::Access,
     error::Error,
     system::{
-        connections::listen,
+        connections::{listen, locked},
         files::{MAX_DATA_BYTES, read_text},
     },
 };
@@ -52,7 +52,7 @@ use std::{
     collections::BTreeMap,
     net::SocketAddr,
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
@@ -199,8 +199,8 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     doing: Activity,
     /// The author's own round, if that replaces the judge.
     own: Option<Rounds>,
-    /// The first of those rounds that has failed, and why. Tests read it.
-    pub(super) first_failure: Arc<OnceLock<String>>,
+    /// How those rounds have gone. Tests read it.
+    pub(super) report: Arc<Mutex<RoundReport>>,
     /// The seed for a round that begins after the last block.
     seed: u64,
     /// The height at which the last round began.
@@ -263,7 +263,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             role: ValidatorRole::new(judge, policy),
             doing: Activity::default(),
             own: None,
-            first_failure: Arc::default(),
+            report: Arc::default(),
             seed: 0,
             subnet: Subnet::default(),
             rules: None,
@@ -348,12 +348,16 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
                 if let Err(error) = &weights {
                     let failure = format!("the round at block {} failed: {error}", self.asked_at);
                     tracing::warn!("{failure}");
-                    self.first_failure.get_or_init(|| failure);
+                    locked(&self.report).first_failure.get_or_insert(failure);
                 }
 
                 let restored = self.own.as_mut().and_then(|own| own.restored.take());
                 let newest = weights.unwrap_or(None).or(restored);
                 let scaled = newest.map(|weights| own::scaled(weights, &self.subnet));
+                if let Some(weights) = &scaled {
+                    let validator = self.query.key.account();
+                    locked(&self.report).note_weights(weights, validator, &self.subnet, self.asked_at);
+                }
                 self.end_round(|role, actions| role.end_own_round(scaled, actions));
             }
             JobResult::WeightsSet { accepted } => {
@@ -466,6 +470,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let subnet = self.subnet.clone();
         let query = self.query.clone();
         let seed = self.seed;
+        let report = Arc::clone(&self.report);
         let blank = Question { round, ..Question::new(self.task, query.netuid, "null", query.timeout) };
 
         async move {
@@ -480,6 +485,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
                 return JobResult::OwnRound { weights: Ok(None), errors: BTreeMap::new() };
             };
 
+            locked(&report).has_run = true;
             let weights = own.run(round.clone()).await;
             if let Ok(Some(weights)) = &weights {
                 round.warn_of_lost_weights(weights);

@@ -253,7 +253,7 @@ impl Cluster {
         value: impl fmt::Display,
     ) -> Result<Done, HarnessError> {
         let netuid = subnet.map(|subnet| self.directory.netuid(subnet)).transpose()?;
-        let call = keys::set_param(netuid, name, &value.to_string())?;
+        let call = keys::set_param(netuid, name, value)?;
         let node = (0..self.world.len()).find(|node| self.world.is_up(*node)).unwrap_or(0);
         self.submit(&format!("n{node}"), keys::SUDO, call)
     }

@@ -13,9 +13,10 @@
 //!    contains the sr25519 key.
 
 use super::HarnessError;
-use std::{cell::RefCell, collections::BTreeMap};
+use std::{cell::RefCell, collections::BTreeMap, fmt};
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Hash, Keypair, Transaction,
+    genesis::ParamText,
     keys::DEV_ACCOUNTS,
     params::{Param, names},
 };
@@ -111,11 +112,20 @@ pub(super) fn signs(call: &Call) -> KeyName {
     if call.is_signed_by_hotkey() { KeyName::Hot } else { KeyName::Cold }
 }
 
+/// The text of a value that a builder or a setter has got for the parameter `name`.
+pub(super) fn param_text(name: &str, value: impl fmt::Display) -> ParamText {
+    // A whole float keeps its point only where that matters, because a flag or a netuid would refuse it.
+    let one = Param::by_name(names::own(name)).and_then(|param| param.read("1.0").ok());
+    let is_scaled = one.is_some_and(|raw| raw != 1);
+    if is_scaled { ParamText::from(value) } else { ParamText(value.to_string()) }
+}
+
 /// The call that sets a parameter of a subnet, or of the network.
 #[doc(hidden)]
-pub fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<Call, HarnessError> {
-    let invalid = || HarnessError::Param(value.to_owned(), name.to_owned());
-    let (name, value) = names::own_setting(name, value);
+pub fn set_param(netuid: Option<u16>, name: &str, value: impl fmt::Display) -> Result<Call, HarnessError> {
+    let ParamText(text) = param_text(name, value);
+    let invalid = || HarnessError::Param(text.clone(), name.to_owned());
+    let (name, value) = names::own_setting(name, &text);
     let param = Param::by_name(name).ok_or_else(invalid)?;
     let value = param.read(value).ok().filter(|value| param.allows(*value)).ok_or_else(invalid)?;
     Ok(Call::SetParam { netuid, param: param.id, value })

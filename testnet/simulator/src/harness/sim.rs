@@ -30,8 +30,8 @@ use crate::explain::{
 use ndarray::{Array1, Array2};
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 use taonet_chain::{
-    AccountId, Call, Event, Hash, Keypair, execute::build_observed, genesis::ParamText,
-    ledger::epochs::EpochFunction, memory::MemoryChain, query, state::MemoryState, step::StepObserver,
+    AccountId, Call, Event, Hash, Keypair, execute::build_observed, ledger::epochs::EpochFunction,
+    memory::MemoryChain, query, state::MemoryState, step::StepObserver,
 };
 use taonet_consensus::{Mempool, Time};
 use taonet_subnets::{
@@ -256,7 +256,7 @@ impl Sim {
         value: impl fmt::Display,
     ) -> Result<Done, HarnessError> {
         let netuid = Some(self.netuid(subnet)?);
-        self.submit(keys::SUDO, keys::set_param(netuid, name, &value.to_string())?)
+        self.submit(keys::SUDO, keys::set_param(netuid, name, value)?)
     }
 
     /// Sets a parameter of the network by governance, in the next block.
@@ -264,7 +264,7 @@ impl Sim {
     /// # Errors
     /// The parameter does not exist, or the value is not allowed.
     pub fn set_network_param(&mut self, name: &str, value: impl fmt::Display) -> Result<Done, HarnessError> {
-        self.submit(keys::SUDO, keys::set_param(None, name, &value.to_string())?)
+        self.submit(keys::SUDO, keys::set_param(None, name, value)?)
     }
 
     /// Saves the current state as a checkpoint.
@@ -485,13 +485,14 @@ impl Builder {
         self
     }
 
-    /// Sets a parameter of the last subnet, or of the network if there is no subnet yet.
+    /// Sets a parameter of the last subnet, or of the network if there is no subnet yet. A float such as `1.0` means
+    /// 100 % or one whole token, and an integer is the chain's raw value.
     pub fn param(mut self, name: &str, value: impl fmt::Display) -> Builder {
         let params = match self.setup.subnets.last_mut() {
             Some(subnet) => &mut subnet.params,
             None => &mut self.setup.network.params,
         };
-        params.insert(name.to_owned(), ParamText::from(value));
+        params.insert(name.to_owned(), keys::param_text(name, value));
         self
     }
 

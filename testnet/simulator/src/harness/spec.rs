@@ -37,7 +37,7 @@ pub(crate) use roster::Roster;
 
 use super::{
     HarnessError,
-    keys::{KeyName, cold, hot, key, uri},
+    keys::{KeyName, cold, hot, key, param_text, uri},
 };
 use crate::sim::{Link, START_MS};
 use serde::Deserialize;
@@ -49,7 +49,7 @@ use std::{
 use taonet_chain::{
     AccountId, ConsensusMode, DevOptions, Genesis, MainnetOptions, Timing,
     genesis::{
-        GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText, ParamTexts,
+        GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamTexts,
         SubnetHistory,
     },
     keys::DEV_ACCOUNTS,
@@ -348,7 +348,9 @@ impl SubnetSpec {
 
     /// Sets a parameter.
     pub fn param(mut self, name: impl Into<String>, value: impl fmt::Display) -> SubnetSpec {
-        self.params.insert(name.into(), ParamText::from(value));
+        let name = name.into();
+        let text = param_text(&name, value);
+        self.params.insert(name, text);
         self
     }
 

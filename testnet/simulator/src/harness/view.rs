@@ -10,7 +10,7 @@
 
 use super::{
     HarnessError,
-    keys::{KeyName, account, key, node, signs},
+    keys::{KeyName, account, key, node, sign, signs},
     spec::{NetworkSpec, Roster, SubnetSpec},
 };
 use crate::explain::{
@@ -26,11 +26,12 @@ use std::{
 };
 use taonet_chain::{
     AccountId, Call, Event, Genesis, Hash, Keypair, Network, Receipt,
-    ledger::{stakes, subnets},
+    ledger::{accounts, params::settings, stakes, subnets},
     query::{self, NeuronInfo, PoolInfo},
     state::{Changes, Overlay, StateRead},
     violations,
 };
+use taonet_consensus::Mempool;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// A network after some block.
@@ -134,6 +135,20 @@ impl<'a> View<'a> {
             self.metagraph(subnet)?.get(neuron).map(|later| later.info.hotkey).ok_or(unknown)
         })?;
         Ok(stakes::stake(self.state, netuid, &hotkey, &self.account(who)?))
+    }
+
+    /// The key with which a participant signs a call.
+    #[doc(hidden)]
+    pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, HarnessError> {
+        self.directory.signer(who, call)
+    }
+
+    /// Fails if a mempool would refuse this call as the next one of `key`.
+    #[doc(hidden)]
+    pub fn admit(&self, key: &Keypair, call: Call) -> Result<(), taonet_consensus::Error> {
+        let nonce = accounts::nonce(self.state, &key.account());
+        let transaction = sign(settings(self.state).genesis, self.height, key, call, nonce, Tao::ZERO);
+        Mempool::default().insert(self.state, self.height + 1, transaction).map(drop)
     }
 
     /// Checks the invariants of the ledger (economics.md section 5).
@@ -261,6 +276,20 @@ pub struct Done {
     pub events: Vec<Event>,
 }
 
+impl Done {
+    /// The result of a transaction of `who`, if this block has it.
+    #[doc(hidden)]
+    pub fn find(record: &Record, who: &str, id: &Hash) -> Option<Result<Done, HarnessError>> {
+        let height = record.block.header.height;
+        let receipt = *record.receipts.iter().find(|receipt| receipt.transaction == *id)?;
+
+        Some(match receipt.result {
+            Ok(()) => Ok(Done { height, receipt, events: receipt.events(&record.events).to_vec() }),
+            Err(error) => Err(HarnessError::Failed { who: who.to_owned(), height, error, receipt }),
+        })
+    }
+}
+
 /// A block, and the previous value of each state entry that the block changed.
 #[derive(Debug)]
 struct PastBlock {
@@ -268,11 +297,11 @@ struct PastBlock {
     undo: Changes,
 }
 
-/// An explained epoch, with the trace of its block and the state before that block.
-struct ReplayedEpoch<'s> {
-    epoch: Epoch,
-    trace: BlockTrace,
+/// The block of an epoch, with the states before and after it.
+struct EpochBlock<'s> {
+    record: &'s Record,
     before: Overlay<'s>,
+    after: Overlay<'s>,
 }
 
 /// The last blocks by height. Clones of the history share the blocks.
@@ -299,47 +328,31 @@ impl History {
 
     /// The result of a transaction; `None` if the transaction is not in any stored block up to `height`.
     pub(super) fn outcome(&self, who: &str, id: &Hash, height: u64) -> Result<Option<Done>, HarnessError> {
-        let found = self.0.range(..=height).rev().find_map(|(height, past)| {
-            let receipt = past.record.receipts.iter().find(|receipt| receipt.transaction == *id)?;
-            Some((*height, *receipt, receipt.events(&past.record.events).to_vec()))
-        });
-
-        let Some((height, receipt, events)) = found else { return Ok(None) };
-        match receipt.result {
-            Ok(()) => Ok(Some(Done { height, receipt, events })),
-            Err(error) => Err(HarnessError::Failed { who: who.to_owned(), height, error, receipt }),
-        }
+        self.0.range(..=height).rev().find_map(|(_, past)| Done::find(&past.record, who, id)).transpose()
     }
 
     /// Explains a subnet's most recent epoch, as of the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
-        Ok(self.replay_epoch(view, subnet)?.epoch)
+        let EpochBlock { record, before, after } = self.epoch_block(view, subnet)?;
+        View { state: &after, height: record.block.header.height, ..*view }.epoch(subnet, record, &before)
     }
 
     /// The text of `taonet explain epoch`, as of the block of `view`.
     pub(super) fn explain_epoch(&self, view: &View<'_>, subnet: &str) -> Result<String, HarnessError> {
-        let ReplayedEpoch { epoch, trace, before } = self.replay_epoch(view, subnet)?;
-        let last = Some((&epoch, &trace, &before as &dyn StateRead));
-        let pay = Pay::new(epoch.netuid, last, (view.state, view.height), &view.directory.names);
-        Ok(screen::with_causes(&screen::epoch(&epoch, false), &screen::told(&pay.shortfalls(None))))
+        let EpochBlock { record, before, after } = self.epoch_block(view, subnet)?;
+        view.explain_epoch(subnet, record, &before, &after)
     }
 
-    /// Executes the block of a subnet's most recent epoch again.
-    fn replay_epoch<'s>(&self, view: &View<'s>, subnet: &str) -> Result<ReplayedEpoch<'s>, HarnessError> {
-        let netuid = view.netuid(subnet)?;
-        let dissolved = || HarnessError::Dissolved(subnet.to_owned());
-        let height = subnets::state_of(view.state, netuid).ok_or_else(dissolved)?.clock.last_step_block;
-        if height == 0 {
-            return Err(HarnessError::NoEpochYet(subnet.to_owned()));
-        }
-
+    /// The block of a subnet's most recent epoch.
+    fn epoch_block<'s>(&'s self, view: &View<'s>, subnet: &str) -> Result<EpochBlock<'s>, HarnessError> {
+        let height = view.last_epoch_height(subnet)?;
         let forgotten = || HarnessError::Forgotten(height, KEPT);
-        let record = self.get(height).ok_or_else(forgotten)?;
-        let before = self.state_after(view, height - 1).ok_or_else(forgotten)?;
-        let after = self.state_after(view, height).ok_or_else(forgotten)?;
 
-        let (epoch, trace) = View { state: &after, height, ..*view }.traced(subnet, record, &before)?;
-        Ok(ReplayedEpoch { epoch, trace, before })
+        Ok(EpochBlock {
+            record: self.get(height).ok_or_else(forgotten)?,
+            before: self.state_after(view, height - 1).ok_or_else(forgotten)?,
+            after: self.state_after(view, height).ok_or_else(forgotten)?,
+        })
     }
 
     /// The state after the block at `height`; `None` if a later block is no longer kept.
@@ -368,6 +381,34 @@ impl View<'_> {
         self.traced(subnet, block, before).map(|(epoch, _)| epoch)
     }
 
+    /// The height of a subnet's most recent epoch.
+    #[doc(hidden)]
+    pub fn last_epoch_height(&self, subnet: &str) -> Result<u64, HarnessError> {
+        let dissolved = || HarnessError::Dissolved(subnet.to_owned());
+        match subnets::state_of(self.state, self.netuid(subnet)?).ok_or_else(dissolved)?.clock.last_step_block
+        {
+            0 => Err(HarnessError::NoEpochYet(subnet.to_owned())),
+            height => Ok(height),
+        }
+    }
+
+    /// The text of `taonet explain epoch`, from the block of that epoch and the states around it.
+    #[doc(hidden)]
+    pub fn explain_epoch(
+        &self,
+        subnet: &str,
+        record: &Record,
+        before: &dyn StateRead,
+        after: &dyn StateRead,
+    ) -> Result<String, HarnessError> {
+        let then = View { state: after, height: record.block.header.height, ..*self };
+        let (epoch, trace) = then.traced(subnet, record, before)?;
+
+        let last = Some((&epoch, &trace, before));
+        let pay = Pay::new(epoch.netuid, last, (self.state, self.height), &self.directory.names);
+        Ok(screen::with_causes(&screen::epoch(&epoch, false), &screen::told(&pay.shortfalls(None))))
+    }
+
     /// Like [`View::epoch`], and also returns the trace of the block.
     fn traced(
         &self,
@@ -386,7 +427,7 @@ impl View<'_> {
             )));
         }
 
-        let network = Network { genesis: self.directory.id, branch: 0 };
+        let network = Network { genesis: settings(self.state).genesis, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
         Ok((epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?, trace))
     }
@@ -412,7 +453,10 @@ impl Directory {
         let genesis = setup.genesis()?;
         let mut names = Names::default();
         let roster = Roster::of(&setup);
-        for name in setup.participants() {
+
+        // A neuron's own spelling of a name such as `Bob` comes last, and wins.
+        for name in setup.participants().into_iter().chain(setup.subnets.iter().flat_map(SubnetSpec::neurons))
+        {
             names.add(account(name, KeyName::Cold), name);
             names.add(roster.hotkey(name).ok(), name);
         }
@@ -471,7 +515,7 @@ impl Directory {
     /// neuron is that of its owner.
     fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
         if let Some(key) = node(who, self.setup.network.authorities)
-            && !self.setup.participants().contains(who)
+            && !self.is_participant(who)
         {
             return Ok(key);
         }
@@ -482,6 +526,11 @@ impl Directory {
             _ if default == KeyName::Hot => key(who, KeyName::Hot),
             _ => key(self.roster.owner(who), KeyName::Cold),
         }
+    }
+
+    /// Whether the description has this name, or a neuron has got it since.
+    fn is_participant(&self, name: &str) -> bool {
+        self.roster.hotkey(name).is_ok_and(|hotkey| self.names.of(&hotkey) == name)
     }
 
     /// The hotkey of a neuron of a subnet.

@@ -117,13 +117,13 @@ impl Up {
         Vec::deserialize(&status["nodes"]).ok()
     }
 
-    /// Runs another command, and returns what it prints.
-    pub(super) fn run(&self, words: &[&str]) -> io::Result<String> {
+    /// Runs another command.
+    pub(super) fn run(&self, words: &[&str]) -> io::Result<()> {
         let output = command(&self.program, &self.folder).args(words).output()?;
         if !output.status.success() {
             return Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim()));
         }
-        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+        Ok(())
     }
 }
 

@@ -8,6 +8,7 @@ use taonet_testkit::{
         Event,
         ledger::{neurons, params},
     },
+    harness::View,
 };
 
 on_both_backends!(
@@ -85,6 +86,46 @@ fn parameters_can_change(backend: Backend) -> Result<()> {
 
     net.run_epochs(2)?;
     assert_shares(&net, &[("ann", 0.5), ("cleo", 0.5)]);
+    Ok(())
+}
+
+#[test]
+fn a_float_keeps_its_meaning_in_every_builder_and_setter() -> Result<()> {
+    let spec = || SubnetSpec::named("colours");
+    let bare = || Sim::builder().authorities(1).subnet(spec());
+    let of_subnet = |view: View<'_>| params::subnet(view.state(), 1);
+
+    for (name, float, text) in [
+        ("bonds_moving_average", 1.0, "100%"),
+        ("kappa", 1.0, "65535"),
+        ("kappa", 0.25, "25%"),
+        ("max_burn", 5.0, "5 TAO"),
+        ("immunity_period", 700.0, "700"),
+        ("commit_reveal_enabled", 1.0, "true"),
+        ("yuma_version", 2.0, "2"),
+    ] {
+        let expected = of_subnet(bare().param(name, text).build()?.view());
+        let by_builder = bare().param(name, float).build()?;
+        let by_spec = Sim::builder().subnet(spec().param(name, float as f32)).build()?;
+
+        let mut sim = bare().build()?;
+        sim.set_param("colours", name, Box::new(float))?;
+        let mut net = Testnet::start(Backend::Sim, colours(), bare())?;
+        net.set_param("colours", name, float)?;
+
+        for view in [by_builder.view(), by_spec.view(), sim.view(), net.view()] {
+            assert_eq!(of_subnet(view), expected, "{name} = {float}");
+        }
+    }
+
+    let mut sim = bare().build()?;
+    sim.set_network_param("stake_threshold", 1.0)?;
+    assert_eq!(params::network(sim.state()).stake_threshold, Alpha::whole(1).units());
+    assert!(sim.set_param("colours", "kappa", 2.0).is_err());
+
+    // An integer is still the chain's raw value.
+    sim.set_param("colours", "kappa", 1)?;
+    assert_eq!(of_subnet(sim.view()).kappa, 1);
     Ok(())
 }
 

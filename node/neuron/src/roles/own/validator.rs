@@ -1,6 +1,6 @@
 //! A validator that is an async function, and the files with its state and its newest weights.
 
-use super::{Result, Weights, round::Round, thread::on_thread};
+use super::{Hotkey, Result, Weights, round::Round, thread::on_thread};
 use crate::{error::Error, system::files};
 use futures::{FutureExt, future::LocalBoxFuture};
 use serde::{Serialize, de::DeserializeOwned};
@@ -137,6 +137,35 @@ impl Rounds {
         let ended = on_thread(async move || validator.run(round).await).await;
 
         ended.unwrap_or_else(|error| panic::resume_unwind(error.try_into_panic()?))
+    }
+}
+
+/// What a test can check about a validator's rounds. It outlasts a restart.
+#[derive(Clone, Default)]
+pub struct RoundReport {
+    /// Whether the author's function has been called.
+    pub has_run: bool,
+    /// The first round that has failed, and why.
+    pub first_failure: Option<String>,
+    /// The block since which all new weights have been unable to pay anybody.
+    pub empty_since: Option<u64>,
+}
+
+impl RoundReport {
+    /// Notes the [`scaled`] weights that `validator` has returned from its round at `block`.
+    pub(crate) fn note_weights(
+        &mut self,
+        weights: &BTreeMap<[u8; 32], u16>,
+        validator: Hotkey,
+        subnet: &Subnet,
+        block: u64,
+    ) {
+        let counts = |hotkey| hotkey != validator.0 || subnet.owner == Some(validator);
+        if weights.iter().any(|(hotkey, weight)| *weight > 0 && counts(*hotkey)) {
+            self.empty_since = None;
+        } else {
+            self.empty_since.get_or_insert(block);
+        }
     }
 }
 

@@ -1,0 +1,180 @@
+//! Follows the blocks of a test, to find the validators whose weights do not count.
+//!
+//! Only a failed round is remembered for good. The other findings end when the weights count again, and concern only
+//! running validators, so that a test can stage an outage.
+
+use crate::neuron::Neuron;
+use std::collections::BTreeMap;
+use taonet_chain::{
+    CallError, Event,
+    query::{self, EpochInfo},
+    roles::Subnet,
+};
+use taonet_simulator::harness::{View, unscored};
+use taonet_subnets::neurons::validator::lead;
+
+/// A validator gets half a tempo for its first round, within these limits. Miners first need a few blocks to publish
+/// their addresses.
+const MIN_BLOCKS_TO_ROUND: u64 = 8;
+const MAX_BLOCKS_TO_ROUND: u64 = 100;
+
+pub(crate) struct RoundCheck {
+    netuid: u16,
+    validators: BTreeMap<String, ValidatorHistory>,
+    /// The mechanisms without weights in the last epoch.
+    unscored: Vec<u8>,
+    /// Whether any epoch has given a neuron a permit. The permits of the genesis end with the first epoch.
+    has_given_permit: bool,
+}
+
+#[derive(Default)]
+struct ValidatorHistory {
+    /// The number of blocks in which it was meant to ask miners.
+    active_blocks: u64,
+    /// Set while its newest revealed weights are ones that the chain has dropped.
+    dropped: Option<Dropped>,
+}
+
+/// Reveals that have failed in a row.
+#[derive(Clone, Copy)]
+struct Dropped {
+    first_block: u64,
+    last_block: u64,
+    error: CallError,
+}
+
+impl Dropped {
+    /// Whether a change of the rules or of the permits may have overtaken sound weights.
+    fn is_excused(&self) -> bool {
+        use CallError::{IncorrectWeightVersionKey, NeuronNoValidatorPermit, TimelockExpired};
+
+        self.first_block == self.last_block
+            && matches!(self.error, IncorrectWeightVersionKey | NeuronNoValidatorPermit | TimelockExpired)
+    }
+
+    fn sentence(&self) -> String {
+        let Dropped { last_block, error, .. } = self;
+        format!(
+            "the chain dropped its weights at their reveal in block {last_block}: {}: {} {}",
+            error.name(),
+            error.sentence(),
+            error.remedy()
+        )
+    }
+}
+
+impl RoundCheck {
+    pub(crate) fn new(netuid: u16) -> RoundCheck {
+        RoundCheck { netuid, validators: BTreeMap::new(), unscored: Vec::new(), has_given_permit: false }
+    }
+
+    /// Must see every block.
+    pub(crate) fn observe(&mut self, view: View<'_>, events: &[Event], neurons: &[Neuron]) {
+        let Some(subnet) = Subnet::read(view.state(), view.height(), self.netuid) else { return };
+
+        self.update_unscored(view);
+        let has_had_epoch = self.epochs(view).is_some_and(|epochs| epochs.ran > 0);
+        self.has_given_permit |= has_had_epoch && subnet.neurons.iter().any(|neuron| neuron.permit);
+
+        for validator in neurons.iter().filter(|neuron| !neuron.is_miner()) {
+            let history = self.validators.entry(validator.name.clone()).or_default();
+            history.active_blocks += u64::from(validator.asking_policy(view.height()).is_some());
+            history.note_reveals(validator, self.netuid, &subnet, events);
+        }
+    }
+
+    /// A mechanism is added by an epoch, and removed as soon as it has weights.
+    fn update_unscored(&mut self, view: View<'_>) {
+        if self.epochs(view).is_some_and(|epochs| epochs.last_block == view.height()) {
+            self.unscored = unscored::mechanisms(view.state(), self.netuid);
+        } else if !self.unscored.is_empty() {
+            let now = unscored::mechanisms(view.state(), self.netuid);
+            self.unscored.retain(|mechanism| now.contains(mechanism));
+        }
+    }
+
+    fn epochs(&self, view: View<'_>) -> Option<EpochInfo> {
+        query::epoch_info(view.state(), self.netuid)
+    }
+
+    /// The first reason why weights do not count.
+    pub(crate) fn failure(&self, view: View<'_>, neurons: &[Neuron]) -> Option<String> {
+        if let Some(failure) = neurons.iter().find_map(|neuron| self.failure_of(neuron, view)) {
+            return Some(failure);
+        }
+
+        let mechanism = self.unscored.first()?;
+        Some(format!(
+            "no validator has set weights for mechanism {mechanism}, so no miner gets its share of the emission. A \
+             `Validator` scores only mechanism 0; submit `Call::SetMechanismWeights`, or lower `mechanism_count`"
+        ))
+    }
+
+    fn failure_of(&self, validator: &Neuron, view: View<'_>) -> Option<String> {
+        let name = &validator.name;
+        let report = validator.report();
+        if let Some(failure) = report.first_failure {
+            return Some(format!("{name}: {failure}"));
+        }
+        if validator.cannot_set_weights() {
+            return Some(format!("{name} cannot set its weights; its log says why"));
+        }
+
+        let history = self.validators.get(name).filter(|_| validator.is_running())?;
+        if let Some(dropped) = history.dropped.filter(|dropped| !dropped.is_excused()) {
+            return Some(format!("{name}: {}", dropped.sentence()));
+        }
+
+        let policy = validator.asking_policy(view.height())?;
+        let epochs = self.epochs(view)?;
+        let tempo = u64::from(epochs.tempo);
+
+        // A lazy validator also pauses after it has found no miner.
+        let pause = tempo.saturating_mul(policy.lazy);
+        let allowed = (tempo / 2).clamp(MIN_BLOCKS_TO_ROUND, MAX_BLOCKS_TO_ROUND).saturating_add(pause);
+        let blocks = history.active_blocks;
+        if !report.has_run && blocks >= allowed {
+            return Some(format!(
+                "{name} has not run a round in {blocks} blocks; it needs a validator permit, and a miner that has \
+                 published an address or a commitment"
+            ));
+        }
+
+        if epochs.ran > 0 && blocks > 0 && !self.has_given_permit {
+            return Some(format!(
+                "no epoch has given {name} or any other neuron a validator permit; add more stake"
+            ));
+        }
+
+        // Empty weights do no harm until an epoch misses the ones that were due.
+        let since =
+            report.empty_since.filter(|since| epochs.ran > 0 && since + lead(tempo) <= epochs.last_block)?;
+        Some(format!(
+            "{name} has given no miner a weight above 0 since block {since}; weights must name the hotkeys of other \
+             registered neurons. To keep the last weights on purpose, return `None`"
+        ))
+    }
+}
+
+impl ValidatorHistory {
+    fn note_reveals(&mut self, validator: &Neuron, own_netuid: u16, subnet: &Subnet, events: &[Event]) {
+        let Some(own) = subnet.neuron(&validator.hosted.key.account()) else { return };
+
+        for event in events {
+            match *event {
+                Event::WeightsSet { netuid, mechanism: 0, uid } if netuid == own_netuid && uid == own.uid => {
+                    self.dropped = None;
+                }
+                Event::TimelockedWeightsDropped { netuid, mechanism: 0, hotkey, error, .. }
+                    if netuid == own_netuid && hotkey == own.hotkey =>
+                {
+                    let first_block = self.dropped.map_or(subnet.height, |dropped| dropped.first_block);
+                    let dropped = Dropped { first_block, last_block: subnet.height, error };
+                    validator.warn(&dropped.sentence());
+                    self.dropped = Some(dropped);
+                }
+                _ => {}
+            }
+        }
+    }
+}
