@@ -24,10 +24,7 @@ mod selection;
 use super::{members::Members, status::why_no_blocks};
 use crate::{
     cli::{
-        input::{
-            lookup::{find, find_only},
-            old_forms,
-        },
+        input::{lookup::find, old_forms},
         output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
     },
     network::{
@@ -162,7 +159,7 @@ impl Processes {
     /// Runs `taonet kill`, `pause`, `resume` or `restart`. Here `all` includes the neurons, whereas in `taonet net` it
     /// means only the nodes.
     pub(crate) fn run(self, global: &Global) -> CommandResult {
-        let record = find_only(global.network.as_deref())?;
+        let record = find(global.network.as_deref())?;
         let command = Net::Processes(self);
         block_on(command.execute(record, Output::from(global), Scope::NodesAndNeurons))
             .map(|()| ExitCode::SUCCESS)
@@ -205,7 +202,6 @@ impl Net {
             return recover::run(global);
         }
 
-        let find = if matches!(self, Net::Members(Members::Add(_))) { find } else { find_only };
         let record = find(global.network.as_deref())?;
         block_on(self.execute(record, Output::from(global), Scope::Nodes)).map(|()| ExitCode::SUCCESS)
     }

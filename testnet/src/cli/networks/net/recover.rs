@@ -22,7 +22,7 @@ use taonet_node::{
 
 pub(super) fn run(global: &Global) -> CommandResult {
     let record = if global.rpc.is_empty() || global.network.is_some() {
-        Some(lookup::find_only(global.network.as_deref())?)
+        Some(lookup::find(global.network.as_deref())?)
     } else {
         lookup::record(global)
     };
