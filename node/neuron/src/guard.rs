@@ -118,11 +118,9 @@ impl Guard {
         }
 
         if self.has_foreign_host(request) {
-            let sentence =
-                "this node has no token, so the host in the URL must be an IP address or localhost";
-            let remedy = "Use 127.0.0.1 or localhost in the URL, or give the node a token ([rpc] token).";
-            let error = ApiError::named(Code::NotAuthorized, ErrorName::ForeignName, sentence, remedy);
-            return Err((StatusCode::FORBIDDEN, error));
+            let remedy = "Use localhost or an IP address (from a container, the host's), or give the node a token \
+                          ([rpc] token).";
+            return Err((StatusCode::FORBIDDEN, foreign_host(request, remedy)));
         }
 
         if self.token.is_none() && is_foreign_page(request) {
@@ -135,8 +133,11 @@ impl Guard {
     /// must either be absent or refer to this computer.
     pub fn check_upgrade<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         self.check_token_or_path(request)?;
-        if foreign_origin(request).is_some() || self.has_foreign_host(request) {
+        if foreign_origin(request).is_some() {
             return Err(foreign_page());
+        }
+        if self.has_foreign_host(request) {
+            return Err(foreign_host(request, "Use an IP address or localhost in the URL."));
         }
         Ok(())
     }
@@ -145,15 +146,27 @@ impl Guard {
     pub fn check_json_rpc<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         self.check_token_or_path(request)?;
 
-        let is_foreign = is_foreign_page(request) || self.has_foreign_host(request);
-        if is_foreign && !self.allows_all_origins {
-            let mut error = foreign_page();
-            error.remedy += " To let all sites in, start again with `--rpc-cors all` after `taonet up`, `start`, \
-                             `localnet` or `node`.";
-            log_refusal(foreign_origin(request), &error);
-            return Err(error);
+        if self.allows_all_origins {
+            return Ok(());
         }
-        Ok(())
+
+        let allow = "start again with `--rpc-cors all` after `taonet up`, `start`, `localnet` or `node`.";
+        let error = if self.has_foreign_host(request) && !is_page_of_other_host(request) {
+            let remedy = format!(
+                "From a container, use the host's IP address. To accept every host name, which also lets all \
+                 websites in, {allow}"
+            );
+            foreign_host(request, &remedy)
+        } else if is_foreign_page(request) {
+            let mut error = foreign_page();
+            error.remedy += &format!(" To let all sites in, {allow}");
+            error
+        } else {
+            return Ok(());
+        };
+
+        log_refusal(foreign_origin(request), &error);
+        Err(error)
     }
 
     /// Tools that cannot send a header write the token into the path of the URL.
@@ -201,9 +214,25 @@ fn log_refusal(origin: Option<&str>, error: &ApiError) {
     let mut logged = locked(&LOGGED);
     if logged.is_none_or(|at| at.elapsed() > LOG_PAUSE) {
         *logged = Some(Instant::now());
-        let origin = origin.unwrap_or("a client with another host name").escape_debug().to_string();
+        let origin = origin.unwrap_or("a client").escape_debug().to_string();
         tracing::warn!("refused {origin:.100}: {}. {}", error.sentence, error.remedy);
     }
+}
+
+/// Whether a request comes from a page of another host than the one that it addresses. Some WebSocket libraries send
+/// the server's own address as their origin.
+fn is_page_of_other_host<T>(request: &http::Request<T>) -> bool {
+    let origin = foreign_origin(request).and_then(|origin| origin.split_once("://"));
+    is_foreign_page(request) && origin.map(|(_, host)| host) != addressed_host(request)
+}
+
+fn foreign_host<T>(request: &http::Request<T>, remedy: &str) -> ApiError {
+    let host = addressed_host(request).unwrap_or_default().escape_debug().to_string();
+    let sentence = format!(
+        "the host name `{host:.100}` is refused: this node has no token, so the host in the URL must be an IP \
+         address or localhost"
+    );
+    ApiError::named(Code::NotAuthorized, ErrorName::ForeignName, sentence, remedy)
 }
 
 fn foreign_page() -> ApiError {
@@ -231,10 +260,14 @@ pub fn is_json(request: &Request) -> bool {
 /// Whether the host in a request is an IP address or `localhost`. A request without a host passes, because it cannot
 /// come from a browser.
 fn is_addressed_locally<T>(request: &http::Request<T>) -> bool {
-    // HTTP/2 has the host in the URI, and HTTP/1 in a header.
-    let header = request.headers().get(HOST).map(|host| host.to_str().unwrap_or_default().parse());
-    let named = request.uri().authority().cloned().map(Ok).or(header);
-    named.is_none_or(|authority| authority.is_ok_and(|authority: Authority| is_local_host(authority.host())))
+    let is_local = |authority: Authority| is_local_host(authority.host());
+    addressed_host(request).is_none_or(|host| host.parse().is_ok_and(is_local))
+}
+
+/// The host of a request, with its port. HTTP/2 has it in the URI, and HTTP/1 in a header.
+fn addressed_host<T>(request: &http::Request<T>) -> Option<&str> {
+    let header = request.headers().get(HOST).map(|host| host.to_str().unwrap_or_default());
+    request.uri().authority().map(Authority::as_str).or(header)
 }
 
 /// Whether a host is an IP address or `localhost`. DNS rebinding does not work with these hosts.
