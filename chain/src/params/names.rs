@@ -37,9 +37,9 @@ pub fn own(name: &str) -> &str {
 
 /// Like [`own`], but also translates the value. For two flags, the SDK uses other values than true and false.
 pub fn own_setting<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
-    let value = match (name, value) {
-        ("yuma_version", "3") | ("recycle_or_burn", "Recycle" | "recycle") => "true",
-        ("yuma_version", "1" | "2") | ("recycle_or_burn", "Burn" | "burn") => "false",
+    let value = match (name, value.to_ascii_lowercase().as_str()) {
+        ("yuma_version", "3") | ("recycle_or_burn", "recycle") => "true",
+        ("yuma_version", "1" | "2") | ("recycle_or_burn", "burn") => "false",
         _ => value,
     };
     (own(name), value)

@@ -324,7 +324,7 @@ impl FromStr for Policy<String> {
         let mut report = None;
 
         for part in parts(text) {
-            match part.name {
+            match part.name.to_ascii_lowercase().as_str() {
                 "lazy" => part.set(&mut policy.lazy, part.number(), "lazy:3")?,
                 "late" => part.set(&mut policy.late, part.number(), "late:1")?,
                 "pays" => part.set(&mut policy.pays, part.number(), "pays:8")?,
@@ -388,7 +388,10 @@ impl FromStr for MinerPolicy {
             customers:METHOD, offline:FROM..UNTIL";
         let mut policy = MinerPolicy::default();
         for part in parts(text) {
-            match part.name {
+            // A word without a value may be a subnet's own method, whose case counts.
+            let name =
+                if part.value.is_some() { part.name.to_ascii_lowercase() } else { part.name.to_owned() };
+            match name.as_str() {
                 "drift" => {
                     let change = part.value.and_then(MethodChange::parse);
                     policy.drift.push(change.ok_or_else(|| invalid(part.text, "drift:100=sweep"))?);
@@ -461,7 +464,8 @@ impl FromStr for TraderPolicy {
 
     fn from_str(text: &str) -> Result<TraderPolicy, Error> {
         let read = || {
-            let (tao, when) = text.trim().strip_prefix("whale:")?.split_once('@')?;
+            let lower = text.trim().to_ascii_lowercase();
+            let (tao, when) = lower.strip_prefix("whale:")?.split_once('@')?;
             let rao = tao.trim().parse::<Tao>().ok()?.units();
 
             // A single block, as in `whale:2000@100`, means that the trader never sells.

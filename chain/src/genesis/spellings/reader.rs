@@ -201,12 +201,16 @@ impl<'t> Deserializer<'t> for ValueDeserializer<'t> {
     fn deserialize_enum<V: Visitor<'t>>(
         self,
         _: &str,
-        _: &[&str],
+        variants: &[&str],
         visitor: V,
     ) -> Result<V::Value, ReadError> {
         let span = self.value.span();
         let read = match self.value.into_inner() {
-            DeValue::String(name) => visitor.visit_enum(name.into_deserializer()),
+            DeValue::String(name) => {
+                // A choice may be written in any case.
+                let known = variants.iter().copied().find(|known| known.eq_ignore_ascii_case(name.trim()));
+                visitor.visit_enum(known.unwrap_or(&name).into_deserializer())
+            }
             DeValue::Table(table) if table.len() == 1 => {
                 visitor.visit_enum(MapAccessDeserializer::new(Entries::of(table)))
             }

@@ -336,7 +336,8 @@ impl TryFrom<String> for When {
     type Error = String;
 
     fn try_from(text: String) -> Result<When, String> {
-        match (text.as_str(), text.strip_prefix("block ").map(taonet_subnets::values::count)) {
+        let lower = text.trim().to_ascii_lowercase();
+        match (lower.as_str(), lower.strip_prefix("block ").map(taonet_subnets::values::count)) {
             ("end", _) => Ok(When::End),
             ("every block", _) => Ok(When::EveryBlock),
             ("every epoch", _) => Ok(When::EveryEpoch),
