@@ -59,13 +59,13 @@ pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
 }
 
 /// Wraps a text into lines of at most 100 columns. The first line begins with `start`, and the other lines are
-/// indented. Control characters become escapes.
+/// indented. Control characters become escapes. A command in backticks stays on one line, even if it is longer.
 pub fn wrap(start: &str, indent: usize, text: &str) -> String {
     let mut lines = String::new();
     let mut line = start.to_owned();
     let mut is_first_word = true;
 
-    for word in text.split_whitespace().map(printable) {
+    for word in unbreakable_words(text) {
         if !is_first_word && line.chars().count() + word.chars().count() >= WIDTH {
             lines = lines + line.trim_end() + "\n";
             line = " ".repeat(indent);
@@ -75,6 +75,20 @@ pub fn wrap(start: &str, indent: usize, text: &str) -> String {
     }
 
     lines + line.trim_end() + "\n"
+}
+
+/// The words of a text. A command in backticks counts as one word.
+fn unbreakable_words(text: &str) -> Vec<String> {
+    let is_open_command = |word: &str| word.contains("`taonet") && word.matches('`').count() == 1;
+
+    let mut words = Vec::<String>::new();
+    for word in text.split_whitespace().map(printable) {
+        match words.last_mut() {
+            Some(last) if is_open_command(last) => *last += &format!(" {word}"),
+            _ => words.push(word.into_owned()),
+        }
+    }
+    words
 }
 
 /// What to try if a process cannot listen.

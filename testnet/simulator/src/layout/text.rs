@@ -13,13 +13,14 @@ const PROGRAMS: [&str; 5] = ["taonet ", "cd ", "mv ", "pip ", "cargo "];
 const MIN_TEXT_WIDTH: usize = 24;
 const SMALL_INDENT: usize = 4;
 
-/// Wraps a text behind its label, and indents the other lines by `indent`. The result ends with a newline.
+/// Wraps a text behind its label, and indents the other lines by `indent`. Commands stay whole. The result
+/// ends with a newline.
 pub fn paragraph(label: &str, indent: usize, text: &str) -> String {
     let lines = match terminal_width() {
         Some(width) => fit_line(&format!("{label}{text}"), indent, width.min(WIDTH)),
-        None => wrap(label, indent, text, WIDTH),
+        None => wrap(label, indent, &bind_commands(text), WIDTH),
     };
-    lines.join("\n") + "\n"
+    lines.join("\n").replace(NO_BREAK, " ") + "\n"
 }
 
 /// Wraps a text behind its label, at any space. Returns at least one line. Repeated spaces inside a line are kept.

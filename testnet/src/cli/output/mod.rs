@@ -9,7 +9,7 @@
 //! 1. A result is printed to stdout as text, or as one JSON document if `--json` is given. Nothing else goes to stdout:
 //!    progress and notes go to stderr.
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
-//! 3. Every error comes with a hint.
+//! 3. An error comes with a hint, unless its sentence already says what to do.
 //! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON and the results of `Output::verbatim` are
 //!    never wrapped.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
@@ -67,7 +67,9 @@ impl Display for CliError {
         if !rest.is_empty() {
             writeln!(f, "{}", fit_stderr(&printable_lines(rest)))?;
         }
-        f.write_str(&for_stderr(log_marks::HINT, remedy))?;
+        if !remedy.is_empty() {
+            f.write_str(&for_stderr(log_marks::HINT, remedy))?;
+        }
 
         match paid {
             Some(paid) => {
@@ -91,7 +93,8 @@ pub(crate) fn for_stderr(label: &str, text: &str) -> String {
     let text = on_one_line(text);
     let lines = match stderr_width() {
         Some(width) => layout::fit_line(&format!("{label}{text}"), label.len(), width.min(WIDTH)),
-        None => layout::wrap(label, label.len(), &text, WIDTH),
+        // No-break spaces keep even a long first word beside the label, where scripts look for it.
+        None => layout::fit_line(&(label.replace(' ', "\u{a0}") + &text), label.len(), WIDTH),
     };
     lines.join("\n") + "\n"
 }
