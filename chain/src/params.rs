@@ -24,6 +24,8 @@ pub mod rules;
 pub mod runtimes;
 mod table;
 mod text;
+#[doc(hidden)]
+pub mod unused;
 
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};

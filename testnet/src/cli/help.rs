@@ -67,8 +67,18 @@ const REPEATS: [&str; 8] = [
     "stake process-claim",
 ];
 
+const UNSTAKE: &str = "`taonet stake remove --help` shows how to unstake alpha and receive TAO.";
+
 /// Words of other tools, and the commands that they mean here.
-const TIPS: [(&str, &str); 9] = [
+const TIPS: [(&str, &str); 14] = [
+    (
+        "yuma",
+        "`taonet playground` lets you try Yuma consensus. `taonet explain epoch` shows it on a network.",
+    ),
+    ("unstake", UNSTAKE),
+    ("sell", UNSTAKE),
+    ("buy", "`taonet stake add --help` shows how to buy alpha and stake it."),
+    ("mint", "`taonet dev fund ACCOUNT AMOUNT` creates TAO."),
     ("faucet", "`taonet dev fund ACCOUNT AMOUNT` creates TAO. `taonet accounts` lists the funded accounts."),
     ("explorer", "`taonet page` prints the address of the live page, which has an explorer."),
     (
@@ -270,7 +280,11 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
     // The candidates are the group's commands. At the top, so are the words of other tools, and all commands one level
     // down.
     let is_top = path.is_empty();
-    let tips = if is_top { &TIPS[..] } else { &[] };
+    let tips: &[(&str, &str)] = match group.get_name() {
+        _ if is_top => &TIPS,
+        "stake" | "tx" => &[("unstake", UNSTAKE), ("sell", UNSTAKE)],
+        _ => &[],
+    };
     let own = group.get_subcommands().filter(|command| !(is_top && command.is_hide_set()));
     let mut candidates = Vec::from_iter(own.flat_map(spellings));
     candidates.extend(tips.iter().map(|(word, _)| *word));

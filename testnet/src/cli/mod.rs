@@ -27,7 +27,7 @@ use crate::{
 };
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
-use input::{globals, names::Names, old_forms};
+use input::{globals, names::Names, old_forms, subnet_argument};
 use networks::{dev, down, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{CommandResult, Output, stdout};
@@ -172,25 +172,7 @@ pub fn run() -> ExitCode {
 
     let names = &Names::new(&words);
 
-    // Try the short grammar first. Only help and errors need the full one.
-    let parse = || {
-        match short_grammar(&words, names).try_get_matches_from(&words) {
-            Ok(matches) => return matches,
-            Err(version) if version.kind() == ErrorKind::DisplayVersion => stdout::exit_with(&version),
-            Err(_) => {}
-        }
-
-        let mut line = grammar(&commands, &words, names);
-        line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
-            let Some(tip) = help::tip(&line, &commands, &error) else {
-                stdout::exit_with(&help::without_far_suggestion(error))
-            };
-            Output { json: words.iter().any(|word| word == "--json"), quiet: false, yes: false }.error(&tip);
-            std::process::exit(tip.exit_code.into())
-        })
-    };
-
-    let matches = parse();
+    let matches = parse(&commands, &words, names);
     old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     // The Python package passes `--quiet`, and yet shows the remarks on input.
@@ -200,10 +182,34 @@ pub fn run() -> ExitCode {
     use_names_from(move |account| for_logs.of_account(account));
 
     // The name of a subnet can be resolved only once the network is known, which needs a second parse.
-    let matches = if names.use_network(&global) { parse() } else { matches };
+    let matches = if names.use_network(&global) { parse(&commands, &words, names) } else { matches };
 
     let outcome = execute(&commands, &matches, names);
     stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
+}
+
+/// Parses the command line. For help or wrong usage, prints it and exits.
+fn parse(commands: &[commands::ChainCommand], words: &[OsString], names: &Names) -> ArgMatches {
+    // Try the short grammar first. Only help and errors need the full one.
+    let error = match short_grammar(words, names).try_get_matches_from(words) {
+        Ok(matches) => return matches,
+        Err(version) if version.kind() == ErrorKind::DisplayVersion => stdout::exit_with(&version),
+        Err(error) => error,
+    };
+
+    // Names without a network accept any subnet, so a misspelled one gets its own error afterwards.
+    if let Some(words) = subnet_argument::rewrite(short_grammar(words, &Names::new(&[])), words, &error) {
+        return parse(commands, &words, names);
+    }
+
+    let mut line = grammar(commands, words, names);
+    line.try_get_matches_from_mut(words).unwrap_or_else(|error| {
+        let Some(tip) = help::tip(&line, commands, &error) else {
+            stdout::exit_with(&help::without_far_suggestion(error))
+        };
+        Output { json: words.iter().any(|word| word == "--json"), quiet: false, yes: false }.error(&tip);
+        std::process::exit(tip.exit_code.into())
+    })
 }
 
 /// Runs a command that has been parsed.

@@ -199,6 +199,7 @@ impl Pipe {
             (Request::Simulate { description }, sim) => {
                 let (text, setup) = check_description(&description)?;
                 spellings::remark_on_file("the description", &text, false);
+                spellings::remark_on_unused("the description", &text);
                 Ok(encode(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons()))
             }
             (Request::Send { words }, sim) => {
@@ -280,7 +281,7 @@ fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
 /// Answers [`Request::Read`].
 fn read(file: &Path) -> Answer {
     let source = Source::read(file).map_err(|error| error.error)?;
-    let invalid = |error| ApiError::invalid(format!("{}: {error}", source.name), "Correct the file.");
+    let invalid = |error| ApiError::invalid(format!("{}: {error}", source.name), "");
     let mut description: Table = source.text.parse().map_err(invalid)?;
 
     // The key `schema` marks a scenario, of which only the network is wanted.
@@ -299,7 +300,7 @@ fn check_description(description: &Table) -> Result<(String, NetworkSpec), ApiEr
     let setup = read_setup(&text).map_err(|error| {
         let (line, _, sentence) = error.in_file();
         let line = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
-        let remedy = "Correct the description; it has the keys of a network file.";
+        let remedy = "A description has the keys of a network file.";
         ApiError::invalid(format!("invalid description at `{line}`: {sentence}"), remedy)
     })?;
     Ok((text, setup))

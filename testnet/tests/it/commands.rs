@@ -120,8 +120,8 @@ fn a_validator_hides_its_weights_and_reveals_them() {
     let kept = || fs::read_dir(user.home.0.path().join("commits")).map_or(0, Iterator::count);
     let open = user.home.taonet(&user.words("weights commit 1 -k //val-a --uids 3 --weights 1"));
     let printed = String::from_utf8_lossy(&open.stdout);
-    assert!(printed.contains("taonet hparams set commit_reveal_enabled true --netuid 1"), "{printed}");
-    user.succeeds("hparams set commit_reveal_enabled true --netuid 1 -k //Alice");
+    assert!(printed.contains("taonet hparams set commit_reveal_enabled true -u 1"), "{printed}");
+    user.succeeds("hparams set commit_reveal_enabled true -u 1 -k //Alice");
     user.refused("weights commit 1 -k //stranger --uids 3 --weights 1");
     assert_eq!(kept(), 0, "a refused commit should leave no file");
     user.succeeds("subnets register 1 -k //Bob -H //judge");

@@ -31,7 +31,7 @@ use crate::{
         extras,
         param_text::{ParamText, ParamTexts},
     },
-    params::{Param, ParamId, SubnetParams, WhoMaySet, names, runtimes::Runtime},
+    params::{Param, ParamId, WhoMaySet, names, runtimes::Runtime, unused},
 };
 use taonet_subnets::values;
 
@@ -149,27 +149,9 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
 
 /// The note on an `activity_cutoff` that is not the cutoff which the subnet gets.
 fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> {
-    let value = |name: &str| Some(read(name, &params.get(name)?.0)?.1);
-    let cutoff = value("activity_cutoff")?;
-    let tempo = tempo.or(value("tempo")).filter(|tempo| *tempo > 0);
-    let factor =
-        value("activity_cutoff_factor").unwrap_or(SubnetParams::DEFAULT.activity_cutoff_factor.into());
-
-    // No note is needed if the factor gives exactly this cutoff.
-    if tempo.is_some_and(|tempo| (factor.saturating_mul(tempo) / 1_000).max(1) == cutoff) {
-        return None;
-    }
-
-    // Suggest the smallest factor that reaches the cutoff.
-    let needed = |tempo: i128| {
-        let factor = cutoff.checked_mul(1_000)?.checked_add(tempo - 1)? / tempo;
-        let is_allowed = is_dump(params) || Param::by_id(ParamId::activity_cutoff_factor)?.allows(factor);
-        is_allowed.then(|| format!("; for this cutoff, write `activity_cutoff_factor = {factor}`"))
+    let value_of = |id: ParamId| match tempo {
+        Some(tempo) if id == ParamId::tempo => Some(tempo),
+        _ => Some(read(id.name(), &params.get(id.name())?.0)?.1),
     };
-
-    Some(format!(
-        "activity_cutoff = {cutoff} has no effect. The SDK and btcli show the cutoff that activity_cutoff_factor \
-         sets, in thousandths of a tempo{}",
-        tempo.and_then(needed).unwrap_or_default()
-    ))
+    unused::note_on_cutoff(&value_of, is_dump(params))
 }

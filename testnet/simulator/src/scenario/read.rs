@@ -26,6 +26,8 @@
 pub mod lints;
 mod places;
 mod syntax;
+#[doc(hidden)]
+pub mod unused;
 
 #[doc(hidden)]
 pub use lints as slips;
@@ -42,7 +44,7 @@ use super::{
 };
 use crate::{
     harness::{
-        HarnessError, NetworkSpec,
+        HarnessError, NetworkSpec, SubnetSpec,
         spec::{entries, file::NetworkFile},
     },
     old_names::renew,
@@ -55,7 +57,7 @@ use taonet_chain::{
     genesis::{ParamText, ParamTexts, dumps, extras, history::unbounded, runtime::KEY},
     params::{Param, Scope, WhoMaySet, names, runtimes::Runtime},
 };
-use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
+use taonet_subnets::neurons::{MinerPolicy, WeightSource, registry::AnyTask};
 use toml::{Table, Value};
 
 /// The maximum length of a run, in blocks. Mainnet makes this many blocks in a day.
@@ -99,6 +101,11 @@ fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
     let mut scenario =
         Scenario::try_from(file).map_err(|wrong| HarnessError::at_value(text, &wrong.key, wrong.sentence))?;
 
+    respell_methods(&mut scenario.subnets);
+    for plot in &mut scenario.report.plots {
+        plot.get_mut().make_ascii_lowercase();
+    }
+
     // Only real processes can run custom programs, so that backend is their default.
     if scenario.setup().has_programs() && !names_backend {
         scenario.on = BackendKind::Processes;
@@ -135,12 +142,29 @@ fn network_file(text: &str) -> Result<NetworkSpec, HarnessError> {
     }
 
     let file: NetworkFile = parse_description(text)?;
-    let setup = NetworkSpec::try_from(file)
+    let mut setup = NetworkSpec::try_from(file)
         .map_err(|wrong| HarnessError::at_value(text, &wrong.key, wrong.sentence))?;
+    respell_methods(&mut setup.subnets);
 
     runtime::check(text, &setup)?;
     located(text, check_network(&setup))?;
     Ok(setup)
+}
+
+/// Lets the policy of a built-in miner be written in any case. One that names any other method stays as it is.
+fn respell_methods(subnets: &mut [SubnetSpec]) {
+    for subnet in subnets {
+        let (_, built_in) = AnyTask::methods_of(&subnet.name);
+        for miner in subnet.miners.iter_mut().filter(|miner| miner.command.is_none()) {
+            let written = miner.policy.to_string();
+            if written.contains(|letter: char| letter.is_ascii_uppercase())
+                && let Ok(policy) = written.to_ascii_lowercase().parse::<MinerPolicy>()
+                && policy.methods().all(|method| method.is_empty() || built_in.contains(&method))
+            {
+                miner.policy = policy;
+            }
+        }
+    }
 }
 
 /// The tables that describe a network.

@@ -100,7 +100,7 @@ impl Buyer {
         let status = client.status().await?;
 
         let output = Output::from(global);
-        let key = names.key(&names.as_ed25519(&signing::key_name(self.key.clone(), &status, output)?))?;
+        let key = names.key(&names.as_ed25519(&signing::key_name(self.key.clone(), &status)?))?;
         let payer = key.account();
 
         // Both checks come before any payment is signed.
@@ -278,7 +278,8 @@ impl Ask {
                 None if experts.is_empty() => Ok(Challenge::draw(random(usize::MAX)? as u64, PLACES)),
                 None => Challenge::new(report.beliefs.chunks(4).map(place).collect()),
             };
-            let challenge = challenge.map_err(|error| ApiError::invalid(error, "Correct the input."))?;
+            let challenge = challenge
+                .map_err(|error| ApiError::invalid(error, "Omit the input to see a random example."))?;
 
             let order = Order::new::<Tour>(&netuid.to_string(), &challenge);
             let purchases = market.buy(&order).await?;

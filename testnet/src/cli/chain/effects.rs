@@ -11,6 +11,7 @@
 //! other transactions.
 
 pub(crate) mod coldkey_swap;
+pub(crate) mod halving;
 mod keys;
 mod stakes;
 
@@ -23,8 +24,11 @@ use taonet_chain::{
     AccountId, BlockContext, Call, ConsensusMode, Hash,
     call::stake_flow::Kind,
     dispatch,
-    ledger::{accounts, children, neurons, stakes as ledger_stakes, subnets},
-    params::ParamId,
+    event::EventKind,
+    ledger::{
+        accounts, added_params, children, governance::governance, neurons, stakes as ledger_stakes, subnets,
+    },
+    params::{ParamId, unused},
     query,
     state::{Overlay, StateRead},
 };
@@ -58,6 +62,8 @@ fn remark_finders(call: &Call) -> [Option<RemarkFinder>; 2] {
         Transfer { .. } | TransferKeepAlive { .. } | TransferAll { .. } => (None, Some(transfers)),
         SetChildren { .. } | RootRegister { .. } | JoinAuthorities { .. } => (None, Some(delegations)),
         SetWeights { .. } | SetMechanismWeights { .. } | ServeAxonTls { .. } => (None, Some(publications)),
+        RegisterNetwork { .. } | RegisterNetworkWithIdentity { .. } => (None, Some(new_subnet)),
+        SetParam { .. } | DevSetParam { .. } | SetAlphaValues { .. } => (None, Some(unused_parameter)),
         _ => (None, None),
     };
     [before, after]
@@ -79,6 +85,9 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
 
     let mut remarks = stakes::of_trade(&executed_call());
     remarks.extend(fixed_remark(call).map(str::to_owned));
+    if matches!(call, Call::DevFund { .. } | Call::ForceSetBalance { .. }) {
+        remarks.extend(halving::note(&session.client, executed.height).await);
+    }
 
     let heights = [executed.height.saturating_sub(1), executed.height];
     for (finder, height) in remark_finders(call).into_iter().zip(heights) {
@@ -139,9 +148,6 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
         Call::TrimNullUids { .. } => {
             "the last neurons took the free UIDs, and all waiting commits were cancelled"
         }
-        Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. } => {
-            "the subnet has no trades and no emission until its owner runs `taonet subnets start`"
-        }
         Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
             ParamId::tempo => "the countdown to the next epoch has restarted",
             ParamId::mechanism_count => "if the number changed, all mechanisms now have equal shares",
@@ -149,6 +155,29 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
         },
         _ => return None,
     })
+}
+
+/// Says how to start a subnet that has just been created.
+fn new_subnet(_: &dyn StateRead, ExecutedCall { actor, names, executed, .. }: &ExecutedCall) -> Vec<String> {
+    let added = executed.events.iter().filter(|event| event.name == EventKind::NetworkAdded.name());
+    let remark = |netuid| {
+        let start = names.signed_command(&format!("subnets start -u {netuid}"), actor);
+        format!("the subnet has no trades and no emission until its owner runs `{start}`")
+    };
+    added.filter_map(|event| event.netuid).map(remark).collect()
+}
+
+/// Remarks on a parameter whose new value has no effect.
+fn unused_parameter(state: &dyn StateRead, ExecutedCall { call, .. }: &ExecutedCall) -> Vec<String> {
+    let (netuid, param) = match *call {
+        Call::SetParam { netuid, param, .. } | Call::DevSetParam { netuid, param, .. } => (netuid, param),
+        Call::SetAlphaValues { netuid, .. } => (Some(netuid), ParamId::alpha_low),
+        _ => return Vec::new(),
+    };
+
+    // Turning Yuma 3 off leaves liquid alpha enabled, but unused.
+    let param = if param == ParamId::yuma3_enabled { ParamId::liquid_alpha_enabled } else { param };
+    Vec::from_iter(unused::note(param, &|id| added_params::value(state, netuid, id)))
 }
 
 /// Remarks about a transfer: the recipient is a hotkey, or the sender has something left or nothing left.
@@ -185,7 +214,7 @@ fn transfers(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &Ex
 }
 
 /// Remarks about setting child hotkeys, registering on root, and applying to become an authority.
-fn delegations(state: &dyn StateRead, ExecutedCall { call, names, .. }: &ExecutedCall) -> Vec<String> {
+fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &ExecutedCall) -> Vec<String> {
     match call {
         Call::SetChildren { hotkey, netuid, .. } => {
             let Some(pending) = children::pending(state, *netuid, hotkey) else { return Vec::new() };
@@ -197,24 +226,24 @@ fn delegations(state: &dyn StateRead, ExecutedCall { call, names, .. }: &Execute
                 let owner = subnets::subnet(state, *netuid).and_then(|subnet| subnet.owner_hotkey);
                 owner.is_some_and(|owner| children::children(state, *netuid, hotkey) == [(u64::MAX, owner)])
             };
-            let count = subnets::netuids(state).into_iter().filter(lends).count();
-            if count == 0 {
-                return Vec::new();
-            }
+            let netuids = Vec::from_iter(subnets::netuids(state).into_iter().filter(lends));
+            let Some(first) = netuids.first() else { return Vec::new() };
 
+            let revoke = format!("stake child revoke -u {first} -H {}", names.argument(hotkey));
             vec![format!(
-                "{} lends all its stake weight to the owners of subnets ({count} of them), and can lose its \
-                 permits there. To take it back: taonet stake child revoke",
-                names.show(hotkey)
+                "{} lends all its stake weight to the owners of subnets ({} of them), and can lose its \
+                 permits there. To take it back on subnet {first}: {}",
+                names.show(hotkey),
+                netuids.len(),
+                names.signed_command(&revoke, actor)
             )]
         }
         // The remaining call is `JoinAuthorities`, which matters only if authorities are elected by stake.
         _ if query::authorities(state).next_mode == ConsensusMode::Stake => Vec::new(),
-        _ => vec![
-            "governance appoints the authorities of this network, so a candidate is not elected. To change that: \
-             taonet authorities set-mode stake"
-                .to_owned(),
-        ],
+        _ => vec![format!(
+            "governance appoints the authorities of this network, so a candidate is not elected. To change that: {}",
+            names.signed_command("authorities set-mode stake", &governance(state).account)
+        )],
     }
 }
 

@@ -41,14 +41,18 @@ pub(super) async fn explain(
     hotkey_flag: Option<&str>,
     error: &ApiError,
 ) -> Result<Option<ApiError>, ApiError> {
+    let line = session.names.command_line();
+    let account = session.names.argument(&actor);
+
     let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
     if is_claim_without_subnets && error.name == CallError::InvalidSubnetNumber.name() {
         return Ok(Some(ApiError {
             sentence: "on this network you must say which subnets to claim dividends from; nothing was sent"
                 .into(),
-            remedy:
-                "Name up to five with -u, as in `-u 1,2`. `taonet root claims ACCOUNT` lists the dividends."
-                    .into(),
+            remedy: format!(
+                "Choose up to five with -u, as in `-u 1,2`. `{}` lists the dividends.",
+                line.other(&format!("root claims {account}"))
+            ),
             ..error.clone()
         }));
     }
@@ -63,7 +67,8 @@ pub(super) async fn explain(
     Ok(Some(ApiError {
         sentence: format!("no hotkey was named, and {name} is not a hotkey; nothing was sent"),
         remedy: format!(
-            "Name the hotkey with {flag}. `taonet subnets show SUBNET` lists a subnet's hotkeys."
+            "Choose the hotkey with {flag}. `{}` lists its hotkeys and stakes.",
+            line.other(&format!("wallet balance {account}"))
         ),
         ..error.clone()
     }))
@@ -95,9 +100,10 @@ async fn missing_stake(
 
     let name = session.names.show(&actor);
     let hotkey = session.names.show(&hotkey);
+    let list = session.names.command_line().other(&format!("stake list {}", session.names.argument(&actor)));
     Ok(Some(ApiError {
         sentence: format!("{name} has no stake with {hotkey} on subnet {netuid}; nothing was sent"),
-        remedy: format!("Check --key and the hotkey. `taonet stake list {name}` shows its stakes."),
+        remedy: format!("Check --key and the hotkey. `{list}` shows its stakes."),
         ..error.clone()
     }))
 }

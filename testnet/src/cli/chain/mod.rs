@@ -7,6 +7,7 @@ pub(crate) mod commands;
 pub(crate) mod effects;
 pub(crate) mod event_names;
 pub(crate) mod explain;
+mod hints;
 pub(crate) mod history;
 pub(crate) mod market_note;
 mod missing_arguments;

@@ -25,9 +25,10 @@ use crate::cli::{
     input::{
         keys,
         names::{self, Names},
+        parameters,
     },
     networks::stall_reports,
-    output::{Output, stdout},
+    output::{Output, remark, stdout},
 };
 use clap::{ArgMatches, Args};
 use serde::Serialize;
@@ -35,6 +36,7 @@ use serde_json::{Value, json};
 use taonet_chain::{
     AccountId, Hash,
     ledger::{added_params::runtime, channels::Channel},
+    params::{ParamId, unused},
     state::StateRead,
 };
 use taonet_node::{ApiError, Client, proto};
@@ -185,12 +187,12 @@ fn about_subnets() -> Vec<ChainCommand> {
             .about("Show a subnet's identity")
             .also("subnets get-identity"),
         query("hyperparameters", screens::parameters, async |client, of: Parameters, _| {
-            client.parameters(of.netuid()).await
+            all_parameters(client, of.netuid()).await
         })
         .about("List the parameters of a subnet or of the network")
         .also("hparams list"),
         query("subnets hyperparameters", screens::parameters, async |client, of: Subnet, names| {
-            client.parameters(Some(of.netuid(names))).await
+            all_parameters(client, Some(of.netuid(names))).await
         })
         .about("List a subnet's hyperparameters"),
         query("hparams get", screens::parameters, parameter).about("Show one parameter"),
@@ -636,15 +638,31 @@ struct Parameter {
     of: Parameters,
 }
 
+/// Fetches all parameters. A list that shows liquid alpha as enabled misleads if it is unused, so that gets a note.
+async fn all_parameters(client: &Client, netuid: Option<u16>) -> Result<proto::Parameters, ApiError> {
+    let answer = client.parameters(netuid).await?;
+    let flag = |id| answer.value::<bool>(id).ok().map(i128::from);
+
+    if let Some(note) = unused::note(ParamId::liquid_alpha_enabled, &flag) {
+        remark(&note);
+    }
+    Ok(answer)
+}
+
 /// Fetches one parameter. The node only returns all of them, so the others are dropped here.
-async fn parameter(client: &Client, wanted: Parameter, _: &Names) -> Result<proto::Parameters, ApiError> {
+async fn parameter(client: &Client, wanted: Parameter, names: &Names) -> Result<proto::Parameters, ApiError> {
     let mut answer = client.parameters(wanted.of.netuid()).await?;
     let name = wanted.name.replace('-', "_");
     answer.parameters.retain(|parameter| parameter.name == taonet_chain::params::names::own(&name));
 
     if answer.parameters.is_empty() {
-        let hint = names::parameter_hint(&name) + " Add --netuid for a subnet.";
-        return Err(ApiError::not_found(format!("unknown parameter `{name}`"), &hint));
+        return Err(match parameters::find(&name, wanted.of.netuid(), names) {
+            Err(error) => ApiError::not_found(error.sentence, &error.remedy),
+            Ok(_) => ApiError::not_found(
+                format!("this network does not have the parameter `{name}`"),
+                "Start a network with --runtime latest.",
+            ),
+        });
     }
     Ok(answer)
 }

@@ -5,7 +5,7 @@ use crate::cli::{
     output::{Output, system},
 };
 use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc, time::Duration};
-use taonet_chain::{Call, Hash, state::StateRead};
+use taonet_chain::{AccountId, Call, Hash, state::StateRead};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto::Production};
 
 /// A connection to a node, together with the command's settings for output and signing.
@@ -17,6 +17,18 @@ pub(crate) struct Session {
     pub(crate) makes_blocks: bool,
     /// The transaction that the command waits for.
     pub(crate) submitted: Rc<OnceCell<Hash>>,
+    /// Set once a transaction command has chosen its key.
+    pub(crate) invocation: OnceCell<Invocation>,
+}
+
+/// What a hint must know about how the user typed a transaction command.
+#[derive(Clone, Copy)]
+pub(crate) struct Invocation {
+    pub(crate) signer: AccountId,
+    /// Whether the user has chosen no key.
+    pub(crate) has_default_key: bool,
+    /// The flag for a hotkey, if the command has one and the user has omitted it.
+    pub(crate) omitted_hotkey: Option<&'static str>,
 }
 
 /// A call that is ready to be signed, and any secrets that the call creates or reveals. A *secret* is the weights and
@@ -67,7 +79,14 @@ impl Session {
         makes_blocks: bool,
         submitted: Rc<OnceCell<Hash>>,
     ) -> Session {
-        Session { client, output: names.global().into(), names: names.clone(), makes_blocks, submitted }
+        Session {
+            client,
+            output: names.global().into(),
+            names: names.clone(),
+            makes_blocks,
+            submitted,
+            invocation: OnceCell::new(),
+        }
     }
 
     /// Calls `read` with the node's latest state and the height of that state.

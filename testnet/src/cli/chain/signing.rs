@@ -1,10 +1,9 @@
 //! Signs and submits the transaction of a command, and waits for its receipt.
 //!
 //! Rules:
-//! 1. A dry run precedes every transaction. Before signing, the user sees what the transaction costs, and is warned if
-//!    a trade has a large price impact.
-//! 2. If a call fails, the hint in the error message gives concrete numbers from the state. Examples are the number of
-//!    blocks to wait, or the allowed range of a value.
+//! 1. A dry run precedes every transaction. Before signing, the user is warned if a trade has a large price impact.
+//!    Where a confirmation is needed, it shows what the transaction costs.
+//! 2. If a call fails, `hints.rs` gives its error a hint for this call, its signer and the current state.
 //! 3. A command that waits for a block warns the user if blocks are made only on request.
 //! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
 //!    networks.
@@ -20,17 +19,17 @@
 
 use super::{
     authority_warnings, effects, missing_arguments, proxy_calls, screens,
-    session::{Plan, PlannedCall, SecretFile, Session},
+    session::{Invocation, Plan, PlannedCall, SecretFile, Session},
 };
 use crate::cli::{
     input::{keys, names::Names},
     networks::{dev, stall_reports},
-    output::{Output, amount, ask, for_stderr},
+    output::{Output, ask, for_stderr},
 };
 use clap::Args;
 use std::fs;
 use taonet_chain::{
-    AccountId, Call, CallError, Code, NetworkKind,
+    AccountId, Call, Code, NetworkKind,
     call::stake_flow::{Kind, MoveKind},
     event::EventKind,
     ledger::subnets::{self, ROOT},
@@ -41,7 +40,6 @@ use taonet_node::{
     client::Submitted,
     proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
 };
-use taonet_simulator::explain;
 use taonet_subnets::amount::Tao;
 
 /// The account that signs on development networks if no key is given.
@@ -86,13 +84,10 @@ pub(crate) struct Signing {
 }
 
 /// Returns the key that the user named, or else the default key.
-pub(crate) fn key_name(named: Option<String>, status: &Status, output: Output) -> Result<String, ApiError> {
+pub(crate) fn key_name(named: Option<String>, status: &Status) -> Result<String, ApiError> {
     match named.or_else(keys::of_neuron) {
         Some(text) => Ok(text),
-        None if status.dev => {
-            output.note(format!("signing with the development key {DEFAULT_KEY} (change it with --key)"));
-            Ok(DEFAULT_KEY.to_owned())
-        }
+        None if status.dev => Ok(DEFAULT_KEY.to_owned()),
         None => Err(ApiError::invalid("no key to sign with", "Pass one with --key or in TAONET_KEY.")),
     }
 }
@@ -155,12 +150,18 @@ impl Session {
     ) -> Result<(), ApiError> {
         let status = self.client.status().await?;
         let kind = self.client.network_kind().await?;
-        let key = self.names.signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
+        let key = self.names.signing_key(&key_name(signing.key.clone(), &status)?)?;
         if kind.is_development() && !signing.dry_run {
             self.names.remember();
         }
 
         let origin = key.account();
+        self.invocation.get_or_init(|| Invocation {
+            signer: origin,
+            has_default_key: signing.key.is_none() && keys::of_neuron().is_none(),
+            omitted_hotkey: signing.omitted_hotkey,
+        });
+
         let plan = match self.names.optional(signing.proxy_for.as_ref())? {
             Some(real) => proxy_calls::through(self, real, origin, plan(real).await?).await?,
             None => plan(origin).await?,
@@ -193,19 +194,13 @@ impl Session {
                 && let Some(refusal) =
                     missing_arguments::explain(self, actor, inner_call, signing.omitted_hotkey, error).await?
             {
-                return Err(refusal);
+                return Err(self.with_commands(refusal, origin, &call).await);
             }
             self.send(&signer, plan, forecast, &signing, &status).await
         };
 
         let Err(error) = sent else { return Ok(()) };
-        let mut error = self.with_advice(error, origin, call).await;
-
-        if error.known_name().is_some_and(ErrorName::is_lack_of_tao) && kind.is_open() {
-            let payer = self.names.show(if error.is(ErrorName::CannotPayFee) { &origin } else { &actor });
-            error.remedy += &format!(" On this network, `taonet dev fund {payer} AMOUNT` creates TAO.");
-        }
-        Err(error)
+        Err(self.with_advice(error, origin, call).await)
     }
 
     /// Makes a dry run. Fails if the call would fail, also behind a proxy.
@@ -221,27 +216,6 @@ impl Session {
 
         screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
         Ok(forecast)
-    }
-
-    /// Adds concrete numbers from the state to the hint of a call's error, such as the number of blocks to wait. If the
-    /// node no longer answers, the hint stays as it is.
-    pub(crate) async fn with_advice(&self, error: ApiError, origin: AccountId, call: Call) -> ApiError {
-        let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
-            return error;
-        };
-
-        // Only the proxy's own call can tell how long an announcement must still wait.
-        let (origin, call) = if known == CallError::Unannounced {
-            (origin, &call)
-        } else {
-            proxy_calls::innermost(origin, &call)
-        };
-
-        let call = call.clone();
-        let advice = self
-            .read(move |state, height| explain::error::advice(state, height, &origin, &call, known))
-            .await;
-        ApiError { remedy: advice.unwrap_or(error.remedy), ..error }
     }
 
     /// Shows what a transaction will do, and then submits it unless `--dry-run` is given.
@@ -262,7 +236,9 @@ impl Session {
         // call succeeds. But if nothing is pending, an `UnstakeAll` without events would only cost its fee.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
-            let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
+            let list =
+                self.names.command_line().other(&format!("stake list {}", self.names.argument(&actor)));
+            let hint = &format!("`{list}` shows its stakes and their hotkeys.");
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
 
@@ -275,10 +251,6 @@ impl Session {
             self.output.result(&forecast, || screens::forecast(call.name(), &forecast, &self.names));
             effects::foresee(self, signer.account(), &plan.call).await;
             return Ok(());
-        }
-
-        if let Some(price) = screens::price_paid(events.unwrap_or_default()) {
-            self.output.note(format!("this costs about {} τ in addition to the fee", amount(price)));
         }
 
         // `confirm` asks nothing on a development network, so ask here if there was a serious warning. Without a
@@ -423,7 +395,7 @@ impl Session {
         let loses_much = lost > whole * NOTABLE_LOSS;
         if loses_much {
             let text = format!(
-                "this trade moves the price, and therefore loses {:.1} % ({lost:.4} τ) compared with the \
+                "this trade moves the price, and therefore loses {:.2} % ({lost:.4} τ) compared with the \
                  current price. A smaller trade loses less.",
                 lost / whole * 100.0
             );

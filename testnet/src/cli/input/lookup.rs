@@ -50,8 +50,8 @@ pub(crate) fn find(name: Option<&str>) -> Result<NetworkRecord, ApiError> {
     find_by(name, choose)
 }
 
-/// Like [`find`], but fails if several networks match, even if only one of them runs. Commands that stop or remove a
-/// network use this function.
+/// Like [`find`], but fails if several networks match, even if only one of them runs. `taonet down` uses this,
+/// so that it never deletes the wrong network.
 pub(crate) fn find_only(name: Option<&str>) -> Result<NetworkRecord, ApiError> {
     find_by(name, only)
 }
@@ -226,8 +226,7 @@ pub(crate) struct Source {
 
 impl Source {
     pub(crate) fn invalid(&self, error: &HarnessError) -> CliError {
-        let hint = "Correct this line of the file and try again.";
-        CliError::usage(format!("{}: {error}", self.name), hint)
+        CliError::usage(format!("{}: {error}", self.name), "")
     }
 
     pub(crate) fn new(name: &str, text: &str) -> Source {
@@ -255,7 +254,9 @@ impl Source {
             remark(&format!("{name}: {slip}"));
         }
 
-        Ok(Source { text: questions::included(&name, &text, folder)?, name, folder: folder.into() })
+        let text = questions::included(&name, &text, folder)?;
+        super::spellings::remark_on_unused(&name, &text);
+        Ok(Source { text, name, folder: folder.into() })
     }
 
     /// Reads a scenario or a network file. If a scenario names a network file, merges that file into its text.
@@ -294,8 +295,7 @@ pub(crate) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
 pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
     let source = Source::read(file)?;
     let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
-    let wrong =
-        |what| CliError::usage(format!("{}: {what}", file.display()), "Correct the file and run it again.");
+    let wrong = |what| CliError::usage(format!("{}: {what}", file.display()), "");
     Ok((options.map_err(wrong)?, source.text))
 }
 

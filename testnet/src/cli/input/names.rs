@@ -33,9 +33,11 @@
 pub(crate) mod address_book;
 mod hex_accounts;
 mod public_keys;
+mod suggestions;
 mod two_accounts;
 
 use super::{
+    command_line::may_be_secret,
     keys,
     lookup::{self, record},
 };
@@ -89,6 +91,8 @@ struct Shared {
     only_reads: AtomicBool,
     /// The account whose seed was last used as a key.
     signer: Mutex<Option<AccountId>>,
+    /// The account of the first key that the command signs with, and how the user has named that key.
+    signing_key: OnceLock<(AccountId, String)>,
     /// The URI that [`Names::as_ed25519`] has chosen. It needs no second note.
     chosen: OnceLock<String>,
 }
@@ -260,7 +264,9 @@ impl Names {
     /// Like [`Names::key`], but also accepts a mnemonic and the key file of an SDK wallet, which can sign transactions.
     pub(crate) fn signing_key(&self, text: &str) -> Result<SigningKey, ApiError> {
         self.check_signer(text);
-        self.read_key(text)
+        let key = self.read_key(text)?;
+        self.0.signing_key.get_or_init(|| (key.account(), text.to_owned()));
+        Ok(key)
     }
 
     fn read_key(&self, text: &str) -> Result<SigningKey, ApiError> {
@@ -436,7 +442,10 @@ impl Names {
         text: &str,
     ) -> Result<(Option<u16>, AccountId), ApiError> {
         let Ok(uid) = text.parse::<u16>() else {
-            let hotkey = self.account(text)?;
+            let hotkey = match self.account(text) {
+                Ok(hotkey) => hotkey,
+                Err(error) => return Err(self.with_subnet_hint(client, text, error).await),
+            };
             let slots = client.account(&hotkey).await?.registrations;
             let first =
                 slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).find(|netuid| *netuid > 0);
@@ -450,6 +459,18 @@ impl Names {
             ApiError::not_found(format!("subnet {netuid} has no UID {uid}"), &hint)
         })?;
         Ok((Some(netuid), self.account(&neuron.hotkey)?))
+    }
+
+    /// Corrects the hint for an unknown neuron if `text` is the name of a subnet.
+    async fn with_subnet_hint(&self, client: &Client, text: &str, error: ApiError) -> ApiError {
+        let is_subnet =
+            client.subnets().await.is_ok_and(|all| all.subnets.iter().any(|subnet| subnet.name == text));
+        if !is_subnet {
+            return error;
+        }
+
+        let remedy = format!("This argument is a neuron. To choose the subnet, pass `-u {text}`.");
+        ApiError { remedy, ..error }
     }
 
     /// Completes the arguments of a miner or a validator: resolves the name of its key, and uses the running network if
@@ -573,17 +594,14 @@ pub(crate) fn is_secret(text: &str) -> bool {
 /// Quotes a text for an error message. Hides the text if it may be a mistyped secret, because error messages end up in
 /// terminal histories and CI logs.
 pub(crate) fn quoted(text: &str) -> String {
-    let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
-    let has_words = text.split_whitespace().nth(3).is_some();
-    // In a secret URI, a password follows three slashes.
-    if digits >= 48 || has_words || text.contains("///") { "(not shown)".into() } else { format!("`{text}`") }
+    if may_be_secret(text) { "(not shown)".into() } else { format!("`{text}`") }
 }
 
 /// What to do about the unknown name of a parameter.
 pub(crate) fn parameter_hint(name: &str) -> String {
     let right = taonet_chain::params::names::similar(name).filter(|right| *right != name);
     let question = right.map(|right| format!("Did you mean `{right}`? ")).unwrap_or_default();
-    question + "List the parameters with `taonet hparams list`."
+    question + "List the parameters with `taonet hparams list`, and add -u for those of a subnet."
 }
 
 #[cfg(test)]

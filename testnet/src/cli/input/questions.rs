@@ -47,7 +47,7 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
 /// Reads the questions for a subnet from `value`, or from the file that it names. An error is a sentence and a hint.
 fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, (String, String)> {
     let file = folder.join(value);
-    let correct = "Correct the questions; see `taonet validator --help`.";
+    let correct = "`taonet validator --help` describes the format of questions.";
 
     if !is_like_path(value) && !file.is_file() {
         let read = Questions::read(value, Path::new(""), subnet);

@@ -33,9 +33,10 @@ use std::{
 use taonet_chain::{
     Code,
     genesis::spellings,
-    params::{Param, names},
+    params::{Param, Unit, names, unused},
 };
 use taonet_node::{ApiError, ErrorName};
+use taonet_simulator::scenario::read::unused::unused_parameters;
 use taonet_subnets::{
     Error,
     amount::{Alpha, Tao},
@@ -204,7 +205,14 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, Error> {
 pub(crate) fn parameter(param: &Param, text: &str, yes: bool) -> Result<i128, ApiError> {
     let value = param.read(text).map_err(|error| {
         let sentence = format!("invalid value `{text}` for `{param}`: {error}");
-        ApiError::invalid(sentence, "See its range with `taonet hparams list`.")
+        // For a flag or a choice, the sentence already lists the values.
+        if param.unit == Unit::Flag || !param.unit.choices().is_empty() {
+            return ApiError::invalid(sentence, "");
+        }
+        ApiError::invalid(
+            sentence,
+            &format!("Use a value from {} to {}.", param.display(param.min), param.display(param.max)),
+        )
     })?;
 
     if let Some(remark) = param.remark(text, value) {
@@ -238,13 +246,24 @@ pub(crate) fn remark_on_file(name: &str, text: &str, is_genesis: bool) {
     }
 }
 
+/// Remarks on the parameters of a network file or a scenario that have no effect. Its questions must be included.
+pub(crate) fn remark_on_unused(name: &str, text: &str) {
+    for note in unused_parameters(text) {
+        output::remark(&format!("{name}: {note}"));
+    }
+}
+
 /// Remarks on the values of a scenario's actions `set-param`, however deep they are nested.
 fn remark_on_actions(file: &str, value: &toml::Value) {
     let of_action = |action: &toml::Value| {
         let param = Param::by_name(names::own(action.get("name")?.as_str()?))?;
         let value = action.get("value")?;
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        param.remark(&text, param.read(&text).ok()?)
+        let value = param.read(&text).ok()?;
+
+        // The other parameters may have changed by the time of the action, so they count as unknown.
+        let note = unused::note(param.id, &|id| (id == param.id).then_some(value));
+        note.or_else(|| param.remark(&text, value))
     };
     if let Some(text) = value.get("set-param").and_then(of_action) {
         output::remark(&format!("{file}: {text}"));

@@ -149,7 +149,7 @@ impl DrillCommand {
         // Several networks run at once, so each takes any free port for the SDK.
         let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
         let neurons = options.check_processes().and_then(|()| options.neurons());
-        let neurons = neurons.map_err(|what| wrong(what, "Fix the file and run it again."))?;
+        let neurons = neurons.map_err(|what| wrong(what, ""))?;
 
         // Only a validator that runs the user's own program can be drilled.
         let candidates: Vec<_> = neurons

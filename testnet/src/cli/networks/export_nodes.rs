@@ -175,9 +175,7 @@ impl ExportNodes {
             Some(file) => Source::read(file)?,
             None => Source::new("the default network", DEFAULT_NETWORK),
         };
-        let invalid = |what: String| {
-            CliError::usage(format!("{}: {what}", source.name), "Correct the file and run it again.")
-        };
+        let invalid = |what: String| CliError::usage(format!("{}: {what}", source.name), "");
 
         let setup = self.apply_flags(source.setup()?);
         if setup.network.preset == Preset::Localnet {

@@ -54,9 +54,6 @@ use taonet_node::{ApiError, proto::Production, store::Syncs};
 use taonet_simulator::harness::spec::{PresetName, SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
-/// The remedy for an invalid network file.
-const CORRECT: &str = "Correct the description and run it again.";
-
 #[derive(Debug, Args)]
 pub(crate) struct Up {
     /// Create the network with this name, or resume it if it exists. It is kept after Ctrl-C [default: a random name]
@@ -441,9 +438,9 @@ impl Up {
             ..plan::Options::default()
         };
 
-        options.check_processes().map_err(|what| wrong(what, CORRECT))?;
+        options.check_processes().map_err(|what| wrong(what, ""))?;
         if let Some(source) = source {
-            options.check_count(&source.text).map_err(|what| wrong(what, CORRECT))?;
+            options.check_count(&source.text).map_err(|what| wrong(what, ""))?;
         }
 
         if self.run.is_empty() {
@@ -556,7 +553,7 @@ mod tests {
             fs::write(&file, text).expect("written");
             let error = up.options(None).expect_err(text).error;
             assert!(error.sentence.starts_with(&format!("{file}: {says}")), "{error}");
-            assert!(error.remedy.starts_with("Correct "), "{error:?}");
+            assert_eq!(error.remedy, "", "the sentence says it all");
         }
         fs::write(&file, "[network]\nauthorities = 1\n").expect("written");
         assert_eq!(up.options(None).map(|options| options.node_count()).ok(), Some(1));

@@ -4,7 +4,7 @@
 //! Nodes, miners and validators have more codes: see [`taonet_node::Error::exit_code`].
 
 use std::{fmt::Display, io, process::ExitCode};
-use taonet_chain::Code;
+use taonet_chain::{CallError, Code};
 use taonet_node::{ApiError, ErrorName};
 
 /// The exit code of a command whose arguments or input files are invalid.
@@ -42,7 +42,11 @@ impl CliError {
 }
 
 impl From<ApiError> for CliError {
-    fn from(error: ApiError) -> CliError {
+    fn from(mut error: ApiError) -> CliError {
+        // Queries get this error too, and the chain's own hint names no command.
+        if error.code == Code::SubnetNotExists && error.remedy == CallError::SubnetNotExists.remedy() {
+            error.remedy = "`taonet subnets list` shows all subnets.".to_owned();
+        }
         CliError { error, exit_code: 1 }
     }
 }

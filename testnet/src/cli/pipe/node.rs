@@ -137,7 +137,7 @@ impl Node {
             client.ask(|client| async move {
                 let session = Session::new(client.clone(), names, false, Rc::default());
                 let status = client.status().await?;
-                let key = names.signing_key(&key_name(key, &status, session.output)?)?;
+                let key = names.signing_key(&key_name(key, &status)?)?;
                 let origin = key.account();
                 let call = command.plan(&session, arguments, origin).await?.call;
 

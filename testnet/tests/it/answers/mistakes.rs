@@ -26,15 +26,6 @@ fn a_sale_without_stake_says_so_and_costs_no_fee() {
 }
 
 #[test]
-fn an_empty_wallet_is_told_how_to_get_tao() {
-    let net = Net::new();
-    net.refuses("tx transfer --to //Bob --amount 1 -k //Zed", &["`taonet dev fund //Zed AMOUNT`"]);
-
-    net.run("dev fund //Zed 1");
-    net.refuses("tx transfer --to //Bob --amount 5 -k //Zed", &["`taonet dev fund //Zed AMOUNT`"]);
-}
-
-#[test]
 fn a_question_without_miners_does_not_blame_the_balance() {
     let error = Net::new().check("ask tour", false, &["no miner runs", "--bare"]);
     assert!(!error.contains("balance"), "{error}");

@@ -62,9 +62,9 @@ impl Swap {
         // The new coldkey can consent to two things: the swap itself, and receiving locked alpha.
         let accept = (
             Call::AcceptColdkeySwap { old_coldkey: self.old },
-            format!("taonet wallet swap-coldkey accept {}", self.old),
+            format!("wallet swap-coldkey accept {}", self.old),
         );
-        let take_locks = (Call::SetRejectLockedAlpha { enabled: false }, "taonet lock reject off".to_owned());
+        let take_locks = (Call::SetRejectLockedAlpha { enabled: false }, "lock reject off".to_owned());
 
         let has_fees = !params::settings(state).limits.fee_per_cost.is_zero();
         let cannot_pay = has_fees && accounts::spendable(state, &self.new).is_zero();
@@ -115,6 +115,8 @@ impl Swap {
         match forecast {
             SwapForecast::Proceeds => Ok(()),
             SwapForecast::NeedsConsent(error, commands) => {
+                let commands =
+                    Vec::from_iter(commands.iter().map(|words| names.signed_command(words, &self.new)));
                 let text = format!(
                     "as things are, the swap to {new} will fail, while the announcement stops all other calls of \
                      {old}. {} The swap works only if {new} signs this after the announcement: {}",

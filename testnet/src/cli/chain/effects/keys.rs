@@ -1,8 +1,8 @@
 //! Remarks about swaps of keys: what a swap ends, and what stays with the old key.
 //!
 //! `remark_finders` in `effects.rs` routes the calls here. `before` gets only swaps of hotkeys and coldkeys. `after`
-//! also gets `AnnounceColdkeySwap` and `TryAssociateHotkey`. Both treat whatever they do not name as the remaining call
-//! of that list. They also run for the dry run of a hotkey swap, in which `executed` has only a height and no events.
+//! also gets `AnnounceColdkeySwap` and `TryAssociateHotkey`. Both also run for the dry run of a hotkey swap,
+//! in which `executed` has only a height and no events.
 
 use super::ExecutedCall;
 use crate::cli::output::{amount, grouped};
@@ -15,6 +15,7 @@ use taonet_chain::{
     query,
     state::StateRead,
 };
+use taonet_subnets::values::show_amount;
 
 /// Joins the descriptions whose condition holds; `None` if there is none.
 fn listed(parts: impl IntoIterator<Item = (bool, String)>) -> Option<String> {
@@ -44,7 +45,7 @@ pub(super) fn holdings(state: &dyn StateRead, coldkey: &AccountId) -> Option<Str
 /// Remarks about what a swap of a hotkey or coldkey ends. `state` is the state before the swap.
 pub(super) fn before(
     state: &dyn StateRead,
-    ExecutedCall { actor, call, executed, .. }: &ExecutedCall,
+    ExecutedCall { actor, call, executed, names }: &ExecutedCall,
 ) -> Vec<String> {
     let mut remarks = Vec::new();
 
@@ -76,8 +77,15 @@ pub(super) fn before(
     // Otherwise a coldkey is swapped: either the one that the call names, or the actor's own.
     let old = if let Call::SwapColdkey { old_coldkey, .. } = call { old_coldkey } else { actor };
     let terms = guards::guard(state, old, executed.height).terms;
-    if terms.daily.is_some() || terms.rescuer.is_some() {
-        remarks.push("the guard did not pass to the new coldkey. To set one: taonet guard set".into());
+    let daily = terms.daily.map(|daily| format!(" --daily {}", show_amount(daily.units())));
+    let rescuer = terms.rescuer.map(|rescuer| format!(" --rescuer {}", names.argument(&rescuer)));
+    let options: String = daily.into_iter().chain(rescuer).collect();
+
+    if let Call::SwapColdkey { new_coldkey, .. } | Call::SwapColdkeyAnnounced { new_coldkey } = call
+        && !options.is_empty()
+    {
+        let command = names.signed_command(&format!("guard set{options}"), new_coldkey);
+        remarks.push(format!("the guard did not pass to the new coldkey. To set it again: {command}"));
     }
 
     remarks
@@ -149,19 +157,28 @@ pub(super) fn after(
             let kept = kept_by_hotkey(state, hotkey).map(|what| keeps(hotkey, what));
             return kept.into_iter().chain(links_left(state, hotkey)).collect();
         }
-        Call::SwapColdkey { old_coldkey, .. } => holdings(state, old_coldkey).map(|what| keeps(old_coldkey, what)),
+        Call::SwapColdkey { old_coldkey, .. } => {
+            holdings(state, old_coldkey).map(|what| keeps(old_coldkey, what))
+        }
         Call::SwapColdkeyAnnounced { .. } => holdings(state, actor).map(|what| keeps(actor, what)),
         Call::TryAssociateHotkey { hotkey } => {
             let other = stakes::owner(state, hotkey).filter(|owner| owner != actor);
-            other.map(|owner| format!("nothing changed: {} belongs to {}", names.show(hotkey), names.show(&owner)))
+            other.map(|owner| {
+                format!("nothing changed: {} belongs to {}", names.show(hotkey), names.show(&owner))
+            })
         }
-        // The remaining call is `AnnounceColdkeySwap`.
-        _ => swaps::announcement(state, actor).map(|announced| {
-            format!(
-                "{} can now make no other calls. From block {} on, finish with: taonet wallet swap-coldkey execute",
-                names.show(actor),
-                grouped(announced.executable_at)
-            )
-        }),
+        Call::AnnounceColdkeySwap { new_coldkey_hash } => {
+            swaps::announcement(state, actor).map(|announced| {
+                let new = names.account_where(|account| swaps::coldkey_hash(account) == *new_coldkey_hash);
+                let new = new.map_or("NEW_COLDKEY".to_owned(), |account| names.argument(&account));
+                format!(
+                    "{} can now make no other calls. From block {} on, finish with: {}",
+                    names.show(actor),
+                    grouped(announced.executable_at),
+                    names.signed_command(&format!("wallet swap-coldkey execute {new}"), actor)
+                )
+            })
+        }
+        _ => None,
     })
 }

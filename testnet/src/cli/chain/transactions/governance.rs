@@ -13,16 +13,11 @@ use crate::cli::{
         commands::{self, ChainCommand, plan_tx, tx, typed},
         session::{Plan, PlannedCall, Session},
     },
-    input::{
-        names::{self, Names},
-        spellings,
-    },
+    input::{names::Names, parameters, spellings},
 };
 use clap::{Args, ValueEnum, parser::ValueSource};
 use taonet_chain::{
-    AccountId, Authority, Call, ConsensusMode, Inner,
-    ledger::governance::HOLDERS,
-    params::{Param, ParamId, Scope},
+    AccountId, Authority, Call, ConsensusMode, Inner, ledger::governance::HOLDERS, params::ParamId,
 };
 use taonet_node::ApiError;
 use taonet_subnets::{amount::Tao, values};
@@ -34,7 +29,7 @@ const WHOLE_NETWORK: &str = "network";
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("set-param|set-hyperparameter", |SetParam { name, value, netuid }, _, names| {
-            set_param(&name, &value, netuid, names.global().yes)
+            set_param(&name, &value, netuid, names)
         })
         .about("Set a parameter; the subnet's owner or the sudo account signs")
         .also("hparams set"),
@@ -95,31 +90,17 @@ struct SetParam {
 }
 
 /// Builds the call that sets a parameter. Fails if `netuid` does not fit the parameter's scope.
-fn set_param(name: &str, value: &str, netuid: Option<u16>, yes: bool) -> Result<Call, ApiError> {
+fn set_param(name: &str, value: &str, netuid: Option<u16>, names: &Names) -> Result<Call, ApiError> {
     let name = name.replace('-', "_");
-    // Translate an alternative name of the parameter, and its value, into taonet's own.
-    let (own, value) = taonet_chain::params::names::own_setting(&name, value);
-    let param = Param::by_name(own).ok_or_else(|| {
-        ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
-    })?;
+    let param = parameters::find(&name, netuid, names)?;
 
-    match (param.scope, netuid) {
-        (Scope::Network, Some(_)) => {
-            let hint = "Leave out the subnet.";
-            Err(ApiError::invalid(format!("`{name}` belongs to the whole network"), hint))
-        }
-        (Scope::Subnet | Scope::UserSubnet, None) => {
-            let hint = "Name the subnet with --netuid.";
-            Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), hint))
-        }
-        _ => {
-            let value = spellings::parameter(param, value, yes)?;
-            if param.id == ParamId::restrict_dev {
-                return Ok(Call::DevRestrict { enabled: value != 0 });
-            }
-            Ok(Call::SetParam { netuid, param: param.id, value })
-        }
+    // Under the SDK's name, a parameter can have other values.
+    let (_, value) = taonet_chain::params::names::own_setting(&name, value);
+    let value = spellings::parameter(param, value, names.global().yes)?;
+    if param.id == ParamId::restrict_dev {
+        return Ok(Call::DevRestrict { enabled: value != 0 });
     }
+    Ok(Call::SetParam { netuid, param: param.id, value })
 }
 
 #[derive(Args)]
@@ -177,7 +158,8 @@ struct Fund {
 struct DevSetParam {
     #[command(flatten)]
     setting: SetParam,
-    /// The third argument, if the command is written as `SUBNET NAME VALUE` or `network NAME VALUE`
+    /// The third argument, if the command is written as `NAME VALUE SUBNET`, `SUBNET NAME VALUE` or
+    /// `network NAME VALUE`
     #[arg(hide = true, allow_negative_numbers = true, conflicts_with = "netuid")]
     third: Option<String>,
 }
@@ -189,21 +171,26 @@ fn dev_set_param(
 ) -> Result<Call, ApiError> {
     let SetParam { name, value, netuid } = match third {
         None => setting,
-        // With three arguments, each is one place later than clap assumes: `name` holds the subnet, and `value` the
-        // name of the parameter.
-        Some(value) => {
-            let subnet = setting.name;
+        Some(third) => {
+            let is_subnet_last =
+                parameters::named(&setting.name).is_some() && parameters::named(&setting.value).is_none();
+            let [subnet, name, value] = if is_subnet_last {
+                [third, setting.name, setting.value]
+            } else {
+                [setting.name, setting.value, third]
+            };
+
             let netuid = if subnet == WHOLE_NETWORK {
                 None
             } else {
                 let invalid = |hint: String| ApiError::invalid(format!("invalid subnet `{subnet}`"), &hint);
                 Some(names.subnet(&subnet).map_err(invalid)?)
             };
-            SetParam { netuid, name: setting.value, value }
+            SetParam { netuid, name, value }
         }
     };
 
-    match set_param(&name, &value, netuid, names.global().yes)? {
+    match set_param(&name, &value, netuid, names)? {
         Call::SetParam { netuid, param, value } => Ok(Call::DevSetParam { netuid, param, value }),
         call => Ok(call),
     }

@@ -10,13 +10,13 @@ use crate::cli::{
         commands::{ChainCommand, plan_tx, tx},
         session::{Plan, Session},
     },
-    input::limits,
+    input::{limits, names::Names},
 };
 use clap::Args;
 use std::num::NonZeroUsize;
 use taonet_chain::{
     AccountId, Call, CallError, Hash,
-    ledger::{added_params, neurons, params, subnets, work},
+    ledger::{added_params, governance::governance, neurons, params, subnets, work},
     state::StateRead,
 };
 use taonet_node::ApiError;
@@ -113,7 +113,8 @@ pub(super) async fn register_by_work(
 ) -> Plan {
     let netuid = on.subnet.netuid();
     let hotkey = on.hotkey.or(coldkey, &session.names)?;
-    let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey)).await??;
+    let names = session.names.clone();
+    let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey, &names)).await??;
     let found = solve(session, Sealer::Current { netuid, hotkey, coldkey }, difficulty, threads).await?;
 
     let work_block = found.block_number;
@@ -123,7 +124,12 @@ pub(super) async fn register_by_work(
 }
 
 /// The difficulty of a registration. Fails if the chain would refuse the registration, so that no work is wasted.
-fn difficulty(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<u64, ApiError> {
+fn difficulty(
+    state: &dyn StateRead,
+    netuid: u16,
+    hotkey: &AccountId,
+    names: &Names,
+) -> Result<u64, ApiError> {
     if !added_params::runtime(state).work_registration {
         return Err(CallError::NeedsNewerRuntime.into());
     }
@@ -131,9 +137,13 @@ fn difficulty(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<
         return Err(CallError::SubnetNotExists.into());
     }
     if !work::is_accepted(state, netuid) {
+        let signer = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
+        let signer = signer.unwrap_or_else(|| governance(state).account);
+        let enable =
+            names.signed_command(&format!("hparams set pow_registration_allowed true -u {netuid}"), &signer);
         let remedy = format!(
-            "Pay to register, or let the subnet's owner run `taonet hparams set pow_registration_allowed true \
-             --netuid {netuid}`."
+            "The subnet does not accept proofs of work. {}",
+            names.command_line().retry_after(&[enable])
         );
         return Err(ApiError { remedy, ..CallError::SubNetRegistrationDisabled.into() });
     }

@@ -30,7 +30,7 @@ use std::num::NonZeroUsize;
 use taonet_chain::{
     AccountId, Call, Code, Hash,
     call::SubnetIdentity,
-    ledger::subnets::ROOT,
+    ledger::{governance::governance, subnets::ROOT},
     params::{ParamId, rules::Registration},
 };
 use taonet_node::{ApiError, ErrorName};
@@ -295,24 +295,36 @@ impl RegisterPow {
     }
 }
 
+/// The hint for a subnet that accepts proofs of work only with these `settings`.
+async fn how_to_allow_work(session: &Session, netuid: u16, settings: &[String]) -> Result<String, ApiError> {
+    if netuid == ROOT {
+        return Ok("Root takes no proof of work; see `taonet root register --help`.".to_owned());
+    }
+
+    let sudo = session.read(|state, _| governance(state).account).await?;
+    let set = |setting| session.names.signed_command(&format!("hparams set {setting}"), &sudo);
+    let retry = session.names.command_line().retry_after(&Vec::from_iter(settings.iter().map(set)));
+    Ok(format!(
+        "Runtime 495 has `subnets register --pow` instead. Only sudo can enable this older proof. {retry}"
+    ))
+}
+
 async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> Plan {
     let netuid = on.subnet.netuid();
 
     // Before any work is done, check that both the network and the subnet accept proofs of work.
-    let disabled = |sentence: &str, command: &str| {
-        let hint = format!(
-            "Pay to register (`taonet subnets register`), or let the sudo account run `taonet hparams set \
-             {command}`. Under runtime 495, use `taonet subnets register --pow`."
-        );
-        Err(ApiError::named(Code::Disabled, ErrorName::WorkDoesNotPay, sentence, &hint))
-    };
-    if !session.client.parameter::<bool>(None, ParamId::pow_registration).await? {
-        return disabled("proof-of-work registration is disabled", "pow_registration true");
-    }
     let parameters = session.client.parameters(Some(netuid)).await?;
-    if netuid == ROOT || !parameters.value::<Registration>(ParamId::registration_rule)?.uses_intervals() {
+    let mut settings = Vec::new();
+    if !session.client.parameter::<bool>(None, ParamId::pow_registration).await? {
+        settings.push("pow_registration true".to_owned());
+    }
+    if !parameters.value::<Registration>(ParamId::registration_rule)?.uses_intervals() {
+        settings.push(format!("registration_rule interval -u {netuid}"));
+    }
+    if netuid == ROOT || !settings.is_empty() {
         let sentence = format!("proof-of-work registration is disabled on subnet {netuid}");
-        return disabled(&sentence, "registration_rule interval --netuid NETUID");
+        let hint = how_to_allow_work(session, netuid, &settings).await?;
+        return Err(ApiError::named(Code::Disabled, ErrorName::WorkDoesNotPay, sentence, &hint));
     }
 
     let difficulty = parameters.value(ParamId::difficulty)?;

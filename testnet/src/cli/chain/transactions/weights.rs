@@ -142,7 +142,7 @@ impl Weights {
 
     /// Like [`Weights::prepare`], and also refuses weights that the chain would reject when they are revealed.
     async fn prepare_commit(&mut self, session: &Session, signer: AccountId) -> Result<(), ApiError> {
-        check_enabled(session, self.subnet.netuid()).await?;
+        check_enabled(session, self.subnet.netuid(), signer).await?;
         self.prepare(session).await?;
 
         // Only warn about these errors, because the problem may go away before the reveal.
@@ -223,7 +223,7 @@ impl Secret {
         let netuid = weights.subnet.netuid();
         let mechanism = weights.mechanism.unwrap_or_default();
         let storage_index = storage_index(mechanism, netuid).ok_or_else(|| {
-            let hint = "List the mechanisms with `taonet subnets mechanisms show NETUID`.";
+            let hint = &format!("List the mechanisms with `taonet subnets mechanisms show -u {netuid}`.");
             ApiError::invalid(format!("subnet {netuid} cannot have a mechanism {mechanism}"), hint)
         })?;
 
@@ -312,16 +312,13 @@ async fn uses_commit_reveal(session: &Session, netuid: u16) -> Result<bool, ApiE
 }
 
 /// Fails if the subnet does not use commit-reveal.
-async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
+async fn check_enabled(session: &Session, netuid: u16, signer: AccountId) -> Result<(), ApiError> {
     if uses_commit_reveal(session, netuid).await? {
         return Ok(());
     }
 
-    let remedy = format!(
-        "Let the subnet's owner run `taonet hparams set commit_reveal_enabled true --netuid {netuid}`, or set the \
-         weights openly with `taonet weights set -u {netuid}`."
-    );
-    Err(ApiError { remedy, ..CallError::CommitRevealDisabled.into() })
+    let commit = Call::CommitWeights { netuid, mechanism: 0, hash: Hash::ZERO };
+    Err(session.with_advice(CallError::CommitRevealDisabled.into(), signer, commit).await)
 }
 
 async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Plan {
@@ -453,7 +450,9 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
                 "the next commit can be revealed in epoch {epoch}; the current epoch is {}",
                 commits.epoch
             );
-            let hint = "Wait for that epoch: `taonet subnets show NETUID` shows when the next one starts.";
+            let warp = format!("taonet dev warp --epochs {} -u {}", epoch - commits.epoch, commits.netuid);
+            let hint =
+                &format!("Wait for that epoch. On a development network, run `{warp}`, then try again.");
             ApiError::named(Code::TooEarly, ErrorName::Call(CallError::RevealTooEarly), sentence, hint)
         }
         None if !commits.timelocked.is_empty() => {
@@ -470,7 +469,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             ApiError { sentence, remedy, ..CallError::ExpiredWeightCommit.into() }
         }
         None => {
-            let hint = "Commit first: `taonet weights commit`.";
+            let hint = "Sign with the hotkey that has committed (-k). To commit, see `taonet weights commit --help`.";
             ApiError::named(
                 Code::NotFound,
                 ErrorName::Call(CallError::NoWeightsCommitFound),

@@ -12,7 +12,7 @@
 //! that was typed from one that has its default. The result of `Up::values` is stored in the network's folder, so
 //! changing the form of one of its values makes existing networks refuse the option that created them.
 
-use super::{CORRECT, Pace, Start, Up};
+use super::{Pace, Start, Up};
 use crate::{
     cli::{
         input::lookup::Source,
@@ -287,7 +287,7 @@ impl Up {
         };
 
         let file = self.setup.as_deref().unwrap_or("the description".as_ref());
-        options.check().map_err(|what| CliError::new(format!("{}: {what}", file.display()), CORRECT))?;
+        options.check().map_err(|what| CliError::new(format!("{}: {what}", file.display()), ""))?;
         Ok(plan::Options { programs: self.run.iter().cloned().collect(), ..options })
     }
 

@@ -1,0 +1,497 @@
+//! Describes the limit that a call has run into, with the numbers of the state.
+//!
+//! `FailedCall::describe` takes the first of these that applies: a time to wait (`wait`), the allowed values (`range`),
+//! a text for this call and error, or the error's general hint. Finally, `with_value` appends the current value to each
+//! word that is the name of a parameter. So a text must spell such a name exactly, and without backticks.
+
+use crate::explain::{amount, collateral, grouped, threshold};
+use taonet_chain::{
+    AccountId, BlockContext, Call, CallError, Code, Hash,
+    call::stake_flow::Kind,
+    calls::{MAX_UIDS, check_revealed, errors_of_bounds, terms},
+    dispatch,
+    ledger::{
+        added_params,
+        epochs::Mechanism,
+        governance::{HOLDERS, governance},
+        neurons, null, params, stakes,
+        subnets::{self, ROOT},
+    },
+    params::{Param, ParamId, Rate, WhoMaySet},
+    query,
+    state::{Overlay, StateRead},
+};
+
+/// The longest wait that can be detected, in blocks.
+const LONGEST_WAIT: u64 = 1 << 32;
+
+/// The general hint of `HoldersDoNotGovern` is to offer governance to the holders. This one is for after the offer.
+const AWAITING_LOCKS: &str = "The holders take over once their locks on root have matured, which can take months. \
+    Lock stake with `taonet lock add -u 0 -H HOTKEY --amount TAO`; `taonet governance list` shows how much is \
+    needed. On a development network, `taonet dev set-param maturity_rate 10` shortens the wait. \
+    The scenario key-to-holders shows a vote.";
+
+/// Whether a call moves stake, and is protected by `min_received` instead of a limit price.
+fn moves_with_minimum(call: &Call) -> bool {
+    call.stake_flow().is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && flow.min_received > 0)
+}
+
+/// The subnet on which a call buys or sells with a limit price.
+pub(super) fn limited_trade(call: &Call) -> Option<u16> {
+    let flow = call.stake_flow().filter(|flow| flow.limit.is_some())?;
+    // A move has both ends, and its limit is a ratio of two prices.
+    flow.from.xor(flow.to).map(|(_, netuid)| netuid)
+}
+
+/// The subnet on which a call acts. For a call that moves stake, `Call::stake_flow` has the subnets instead.
+///
+/// The match has no wildcard on purpose. A new call must be listed here, or it does not compile.
+#[rustfmt::skip]
+pub(super) fn netuid(call: &Call) -> Option<u16> {
+    match call {
+        Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. } => *netuid,
+        Call::RootRegister { .. } => Some(ROOT),
+        Call::SetWeights { netuid, .. }
+        | Call::SetMechanismWeights { netuid, .. }
+        | Call::CommitWeights { netuid, .. }
+        | Call::CommitTimelockedWeights { netuid, .. }
+        | Call::RevealWeights { netuid, .. }
+        | Call::BatchRevealWeights { netuid, .. }
+        | Call::ServeAxon { netuid, .. }
+        | Call::ServeAxonTls { netuid, .. }
+        | Call::ServePrometheus { netuid, .. }
+        | Call::BurnedRegister { netuid, .. }
+        | Call::RegisterLimit { netuid, .. }
+        | Call::Register { netuid, .. }
+        | Call::PowRegister { netuid, .. }
+        | Call::SetChildkeyTake { netuid, .. }
+        | Call::SetAlphaValues { netuid, .. }
+        | Call::SetMechanismSplit { netuid, .. }
+        | Call::SetEmissionWeights { netuid, .. }
+        | Call::SetEmissionSplit { netuid, .. }
+        | Call::SetOwnerHotkey { netuid, .. }
+        | Call::UpdateSymbol { netuid, .. }
+        | Call::SetSubnetIdentity { netuid, .. }
+        | Call::SetCommitment { netuid, .. }
+        | Call::SetChildren { netuid, .. }
+        | Call::LockStake { netuid, .. }
+        | Call::SetColdkeyAutoStakeHotkey { netuid, .. }
+        | Call::AssociateEvmKey { netuid, .. }
+        | Call::TrimNullUids { netuid, .. }
+        | Call::EnableVotingPowerTracking { netuid }
+        | Call::DisableVotingPowerTracking { netuid }
+        | Call::StartCall { netuid }
+        | Call::TriggerEpoch { netuid }
+        | Call::TrimSubnet { netuid, .. } => Some(*netuid),
+
+        // These calls name subnets, but their advice uses only the parameters of the network.
+        Call::AddStake { .. } | Call::AddStakeLimit { .. } | Call::RemoveStake { .. }
+        | Call::RemoveStakeLimit { .. } | Call::RemoveStakeFullLimit { .. } | Call::MoveStake { .. }
+        | Call::TransferStake { .. } | Call::SwapStake { .. } | Call::SwapStakeLimit { .. }
+        | Call::AddStakeBurn { .. } | Call::RecycleAlpha { .. } | Call::BurnAlpha { .. }
+        | Call::DissolveNetwork { .. } | Call::ClaimRoot { .. } | Call::MoveLock { .. }
+        | Call::SetPerpetualLock { .. } | Call::SwapHotkey { .. } | Call::SwapHotkeyV2 { .. }
+        | Call::CollectPayment { .. } | Call::CloseChannel { .. } | Call::DevSetMovingPrice { .. }
+        | Call::DevSetSubnetOwner { .. } | Call::DevRegisterAt { .. } | Call::BatchSetWeights { .. }
+        | Call::BatchCommitWeights { .. } | Call::AddCollateral { .. } | Call::SetMinCollateral { .. }
+        | Call::MoveStakeLimit { .. } | Call::TransferStakeAndHotkey { .. }
+        // These calls name no subnet.
+        | Call::Transfer { .. } | Call::TransferKeepAlive { .. } | Call::TransferAll { .. }
+        | Call::Batch { .. } | Call::Remark { .. } | Call::Ethereum { .. } | Call::UnstakeAll { .. }
+        | Call::UnstakeAllAlpha { .. } | Call::TryAssociateHotkey { .. } | Call::IncreaseTake { .. }
+        | Call::DecreaseTake { .. } | Call::RegisterNetwork { .. }
+        | Call::RegisterNetworkWithIdentity { .. } | Call::HandOver { .. } | Call::AcceptGovernance
+        | Call::SetGuardian { .. } | Call::Propose { .. } | Call::Vote { .. } | Call::VoteAsHotkey { .. }
+        | Call::WithdrawProposal { .. } | Call::VetoProposal { .. } | Call::SetAuthorities { .. }
+        | Call::EnterSafeMode | Call::LeaveSafeMode | Call::SetGuard { .. } | Call::FreezeColdkey { .. }
+        | Call::SetRootClaimType { .. } | Call::SetRejectLockedAlpha { .. }
+        | Call::SetAutoParentDelegationEnabled { .. } | Call::SetIdentity { .. }
+        | Call::AnnounceColdkeySwap { .. } | Call::SwapColdkeyAnnounced { .. } | Call::DisputeColdkeySwap
+        | Call::ClearColdkeySwapAnnouncement | Call::ResetColdkeySwap { .. }
+        | Call::AcceptColdkeySwap { .. } | Call::SwapColdkey { .. } | Call::JoinAuthorities { .. }
+        | Call::LeaveAuthorities { .. } | Call::UnjailAuthority { .. } | Call::SetConsensusMode { .. }
+        | Call::DevFund { .. } | Call::DevImpersonate { .. } | Call::DevSetStorage { .. }
+        | Call::DevRestrict { .. }
+        | Call::Proxy { .. } | Call::AddProxy { .. } | Call::RemoveProxy { .. } | Call::RemoveProxies
+        | Call::CreatePure { .. } | Call::KillPure { .. } | Call::Announce { .. }
+        | Call::RemoveAnnouncement { .. } | Call::RejectAnnouncement { .. } | Call::ProxyAnnounced { .. }
+        | Call::PokeDeposit | Call::SetRealPaysFee { .. } | Call::ForceSetBalance { .. }
+        | Call::ClaimRootWithHotkey { .. } | Call::StakeIntoBasket { .. } => None,
+    }
+}
+
+/// Executes a call as if it were in block `number`.
+pub(super) fn execute(
+    state: &mut Overlay<'_>,
+    number: u64,
+    origin: &AccountId,
+    call: &Call,
+) -> Result<(), CallError> {
+    let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
+    dispatch(state, &block, origin, call).map(drop)
+}
+
+/// The error that a call would have in block `number`.
+pub(super) fn error_of(
+    state: &dyn StateRead,
+    number: u64,
+    origin: &AccountId,
+    call: &Call,
+) -> Option<CallError> {
+    match call {
+        // Before weights are committed, they are checked as a reveal without a salt. No commit exists for it.
+        Call::RevealWeights { netuid, mechanism, reveal } if reveal.salt.is_empty() => {
+            let mechanism = Mechanism { netuid: *netuid, number: *mechanism };
+            check_revealed(state, number, origin, mechanism, reveal).err()
+        }
+        _ => execute(&mut Overlay::new(state), number, origin, call).err(),
+    }
+}
+
+/// A call that has failed, with what is needed to try it again.
+pub(super) struct FailedCall<'f> {
+    pub(super) state: &'f dyn StateRead,
+    /// The height of the next block.
+    pub(super) next: u64,
+    pub(super) origin: &'f AccountId,
+    pub(super) call: &'f Call,
+    pub(super) error: CallError,
+    pub(super) netuid: Option<u16>,
+}
+
+/// Looks up `word` as a parameter name. Names without an underscore are skipped, because they are also ordinary words.
+fn parameter(word: &str) -> Option<&'static Param> {
+    Param::by_name(word.trim_end_matches([',', '.', ';', ':'])).filter(|param| param.name.contains('_'))
+}
+
+/// The parameter that says how long a call fails with this error.
+fn waiting_time(error: CallError) -> Option<ParamId> {
+    use CallError::*;
+    Some(match error {
+        DelegateTxRateLimitExceeded => ParamId::tx_delegate_take_rate_limit,
+        TxChildkeyTakeRateLimitExceeded => ParamId::tx_childkey_take_rate_limit,
+        NetworkTxRateLimitExceeded => ParamId::network_rate_limit,
+        NeedWaitingMoreBlocksToStarCall | StartCallNotReady => ParamId::start_call_delay,
+        SettingWeightsTooFast | CommittingWeightsTooFast => ParamId::weights_set_rate_limit,
+        RevealTooEarly => ParamId::reveal_period,
+        ServingRateLimitExceeded => ParamId::serving_rate_limit,
+        HotKeySetTxRateLimitExceeded => ParamId::tx_rate_limit,
+        HotKeySwapOnSubnetIntervalNotPassed => ParamId::hotkey_swap_interval,
+        ColdkeySwapTooEarly => ParamId::coldkey_swap_delay,
+        ColdkeySwapReannouncedTooEarly | ColdkeySwapClearTooEarly => ParamId::coldkey_swap_reannounce_delay,
+        JailNotOver => ParamId::jail_blocks,
+        EvmKeyAssociateRateLimitExceeded => ParamId::evm_key_rate_limit,
+        _ => return None,
+    })
+}
+
+impl FailedCall<'_> {
+    /// Says how long to wait, which values are allowed, or else what to do in general.
+    pub(super) fn describe(&self) -> String {
+        let FailedCall { state, origin, call, error, .. } = *self;
+
+        // This hint skips `with_value`, which would write a value into the middle of its command.
+        if error == CallError::HoldersDoNotGovern && governance(state).successor == Some(HOLDERS) {
+            return AWAITING_LOCKS.to_owned();
+        }
+
+        let text = self.wait().or_else(|| self.range()).unwrap_or_else(|| match (error, call) {
+            (CallError::AmountTooLow | CallError::NotEnoughStakeToWithdraw, _) if self.has_no_stake() => {
+                "The coldkey has no stake with this hotkey on this subnet.".into()
+            }
+            (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
+                "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
+            }
+            (CallError::SlippageTooHigh, _) if moves_with_minimum(call) => {
+                "Use a lower --limit-price or --min-received. To see the current result, use --dry-run \
+                 without them."
+                    .into()
+            }
+            (CallError::PriceLimitExceeded | CallError::SlippageTooHigh, _)
+                if limited_trade(call).is_some() =>
+            {
+                let subnet = limited_trade(call).and_then(|netuid| query::subnet(state, netuid));
+                let price = subnet.map_or(0, |subnet| subnet.pool.price.rao);
+                format!("The price is {} τ now. {}", amount(price), error.remedy())
+            }
+            (CallError::BadOrigin, _)
+                if self.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) =>
+            {
+                "There is no such subnet, so nobody owns it. `taonet subnets list` shows all subnets.".into()
+            }
+            (CallError::ColdkeySwapAnnounced | CallError::ColdkeySwapAnnouncementNotFound, _) => {
+                format!("{} See `taonet wallet swap-coldkey --help`.", error.remedy())
+            }
+            (CallError::CallDisabled, Call::SetParam { param, .. } | Call::DevSetParam { param, .. }) => {
+                self.why_fixed(*param)
+            }
+            (CallError::UidVecContainInvalidOne, _) => {
+                format!("Use UIDs below {}.", self.netuid.map_or(0, |netuid| neurons::count(state, netuid)))
+            }
+            (CallError::NonAssociatedColdKey, Call::SetOwnerHotkey { .. }) => "Use another hotkey.".into(),
+            (CallError::StakeUnavailable, _) => {
+                collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
+            }
+            (CallError::NotEnoughStakeToSetWeights, _) => match self.netuid {
+                Some(netuid) => threshold::for_weights(state, netuid, origin),
+                None => error.remedy().to_owned(),
+            },
+            (CallError::NotEnoughStakeToSetChildkeys, _) => threshold::for_children(state),
+            (CallError::IncorrectWeightVersionKey, _) => {
+                "Use a --version-key of at least weights_version_key.".into()
+            }
+            _ => error.remedy().to_owned(),
+        });
+
+        Vec::from_iter(text.split(' ').map(|word| self.with_value(word))).join(" ")
+    }
+
+    /// Says why a call cannot set this parameter.
+    fn why_fixed(&self, id: ParamId) -> String {
+        let name = id.name();
+        match Param::by_id(id) {
+            Some(param) if param.who == WhoMaySet::Constant => {
+                format!(
+                    "`{name}` is a constant and cannot be set; it is always {}.",
+                    param.display(param.default)
+                )
+            }
+            _ if id == ParamId::runtime => {
+                "A network keeps its runtime. Start a new one with --runtime.".into()
+            }
+            _ if matches!(
+                id,
+                ParamId::split_burn
+                    | ParamId::split_recycle
+                    | ParamId::split_owner
+                    | ParamId::split_validator
+            ) =>
+            {
+                "The parts of the split are set together; see `taonet subnets set-split --help`.".into()
+            }
+            _ => format!("`{name}` is fixed in the genesis, and only a development call can change it."),
+        }
+    }
+
+    /// If `word` names a parameter, appends its current value: the subnet's, or else the network's.
+    fn with_value(&self, word: &str) -> String {
+        let with_value = parameter(word).and_then(|param| {
+            let value = |netuid| added_params::value(self.state, netuid, param.id);
+            let value = value(self.netuid).or_else(|| value(None))?;
+            let shown = param.display(value);
+            Some(word.replace(param.name, &format!("{param} ({shown})")))
+        });
+        with_value.unwrap_or_else(|| word.to_owned())
+    }
+
+    /// Advice that says how long to wait, if the error goes away with time.
+    fn wait(&self) -> Option<String> {
+        if !matches!(self.error.code(), Code::RateLimited | Code::TooEarly) {
+            return None;
+        }
+
+        // Find the first block that allows the call, and the name of the limit that has refused it.
+        let (block, limit) = match self.error {
+            // The next three errors go away only when the chain's per-block logic changes the state. `first_block`
+            // varies the block number but not the state, so it cannot predict when that happens.
+            CallError::TooManyRegistrationsThisBlock => (self.next, "max_registrations_per_block".into()),
+            CallError::TooManyRegistrationsThisInterval => {
+                let rules = params::subnet(self.state, self.netuid?);
+                let block = match self.netuid? {
+                    ROOT => self.next.max(rules.tempo.into()),
+                    _ => self.next.checked_next_multiple_of(rules.adjustment_interval.into())?,
+                };
+                (block, "three times target_registrations".into())
+            }
+            CallError::AdminActionProhibitedDuringWeightsWindow => {
+                let epochs = query::epoch_info(self.state, self.netuid?)?;
+                // A freeze window that is longer than the tempo never ends.
+                if params::network(self.state).admin_freeze_window > epochs.tempo {
+                    return None;
+                }
+                let block = if self.fails_in(self.next) { epochs.next_block? } else { self.next };
+                (block, "admin_freeze_window".into())
+            }
+            _ => (self.first_block()?, self.limit()),
+        };
+
+        let wait = match block.saturating_sub(self.next) {
+            0 => "Try again now".to_owned(),
+            1 => "Wait 1 block".to_owned(),
+            blocks => format!("Wait {} blocks", grouped(blocks)),
+        };
+        let limit = if limit.is_empty() { limit } else { format!(" The limit is {limit}.") };
+        Some(format!("{wait}: it is allowed from block {} on.{limit}", grouped(block)))
+    }
+
+    /// Whether the call would fail with the same error if the present state were at block `number`.
+    fn fails_in(&self, number: u64) -> bool {
+        error_of(self.state, number, self.origin, self.call) == Some(self.error)
+    }
+
+    /// Finds the first block in which the call no longer fails with this error, by binary search.
+    pub(super) fn first_block(&self) -> Option<u64> {
+        let mut low = self.next;
+        let mut high = self.next.saturating_add(LONGEST_WAIT);
+        if self.fails_in(high) {
+            return None;
+        }
+
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.fails_in(middle) { low = middle + 1 } else { high = middle }
+        }
+        Some(low)
+    }
+
+    /// The parameter that sets the time to wait.
+    pub(super) fn limiting_param(&self) -> Option<ParamId> {
+        if self.error != CallError::TxRateLimitExceeded {
+            return waiting_time(self.error);
+        }
+
+        // Several calls share this error, so the call decides.
+        Some(match (self.call, self.owner_rate()) {
+            (Call::SetChildren { .. }, _) => ParamId::set_children_rate_limit,
+            (Call::SetOwnerHotkey { .. }, _) => ParamId::owner_hotkey_rate_limit,
+            (Call::TrimSubnet { .. }, _) => ParamId::trim_rate_limit,
+            (Call::SetEmissionWeights { .. } | Call::SetEmissionSplit { .. }, _) => ParamId::split_rate_limit,
+            (_, Rate::Free | Rate::Setting) => ParamId::owner_hyperparam_rate_limit,
+            (_, Rate::Mechanisms) => ParamId::mechanisms_rate_limit,
+            (_, Rate::Tempos(_) | Rate::Blocks(_)) => return None,
+        })
+    }
+
+    /// How often a subnet's owner may make this call.
+    fn owner_rate(&self) -> Rate {
+        match self.call {
+            Call::SetMechanismSplit { .. } => Rate::Mechanisms,
+            Call::SetParam { param, .. } => Param::by_id(*param).map_or(Rate::Setting, |param| param.rate),
+            _ => Rate::Setting,
+        }
+    }
+
+    /// Names the parameter or the constant that sets the time to wait.
+    fn limit(&self) -> String {
+        match (self.limiting_param(), self.owner_rate()) {
+            (Some(id @ ParamId::owner_hyperparam_rate_limit), _) => format!("{} tempos", id.name()),
+            (Some(id), _) => id.name().to_owned(),
+            (None, Rate::Tempos(tempos)) => format!("fixed at {tempos} tempos"),
+            (None, Rate::Blocks(blocks)) => format!("fixed at {} blocks", grouped(blocks)),
+            (None, _) => String::new(),
+        }
+    }
+
+    /// Advice that names the values that the chain would accept.
+    fn range(&self) -> Option<String> {
+        let is_invalid = self.error == CallError::InvalidValue;
+        let (param, value) = match self.call {
+            Call::SetParam { param, value, .. } | Call::DevSetParam { param, value, .. } => {
+                (Param::by_id(*param)?, *value)
+            }
+            Call::TrimSubnet { .. } if is_invalid && self.is_null() => {
+                return Some("To remove more than 64 neurons, see `taonet subnets trim-null --help`.".into());
+            }
+            Call::TrimSubnet { .. } | Call::TrimNullUids { .. } if is_invalid => {
+                return Some("Use a number from min_allowed_uids to max_allowed_uids.".into());
+            }
+            Call::SetMechanismSplit { .. } if is_invalid => {
+                return Some("Give mechanism_count parts.".into());
+            }
+            _ => return None,
+        };
+
+        // The call sets a parameter. Go on only if the error is about the value.
+        if !is_invalid && !errors_of_bounds(param.id).chain([param.error]).any(|error| error == self.error) {
+            return None;
+        }
+
+        let param = self.netuid.map_or(*param, |netuid| terms(self.state, netuid, param));
+        if param.id == ParamId::max_allowed_uids && value > MAX_UIDS.into() && !self.is_null() {
+            let allowed = format!("from {} to {MAX_UIDS}", param.min);
+            return Some(format!(
+                "Use a value {allowed}. Only a subnet with Null consensus can have more slots."
+            ));
+        }
+
+        let is_owner =
+            matches!(self.call, Call::SetParam { .. }) && governance(self.state).account != *self.origin;
+        let range = |min, max| format!("from {} to {}", param.display(min), param.display(max));
+        match param.who {
+            WhoMaySet::Owner(min, max) if is_owner && !param.allows_owner(value) => {
+                Some(format!("Use a value {}, the range for a subnet's owner.", range(min, max)))
+            }
+            _ if !param.allows(value) => Some(format!("Use a value {}.", range(param.min, param.max))),
+            _ => self.related_limits(param.id, value),
+        }
+    }
+
+    /// Whether the call takes from a stake that its origin does not have.
+    pub(super) fn has_no_stake(&self) -> bool {
+        let Some((hotkey, netuid)) = self.call.stake_flow().and_then(|flow| flow.from) else { return false };
+
+        stakes::stake(self.state, netuid, hotkey, self.origin).is_zero()
+    }
+
+    fn is_null(&self) -> bool {
+        self.netuid.is_some_and(|netuid| null::is_null(self.state, netuid))
+    }
+
+    /// Advice for a value that is in range, but conflicts with another parameter.
+    fn related_limits(&self, param: ParamId, value: i128) -> Option<String> {
+        let count = neurons::count(self.state, self.netuid?);
+        Some(match param {
+            ParamId::epoch_consensus => "Wait until all timelocked commits of the subnet are opened.".into(),
+            ParamId::registration_allowed | ParamId::pow_registration_allowed => {
+                "One of registration_allowed and pow_registration_allowed must stay on.".into()
+            }
+            ParamId::mechanism_count
+                if value > added_params::network(self.state).max_mechanism_count.into() =>
+            {
+                "Use at most max_mechanism_count.".into()
+            }
+            ParamId::max_allowed_validators if self.is_null() => {
+                "Null consensus has one validator: use 1.".into()
+            }
+            ParamId::mechanism_count if self.is_null() => "Wait until all commits are revealed.".into(),
+            ParamId::max_allowed_uids if self.is_null() => {
+                format!(
+                    "The value must not be below min_allowed_uids or below the number of neurons ({count})."
+                )
+            }
+            ParamId::max_allowed_uids => format!(
+                "The value must not be below min_allowed_uids or below the number of neurons ({count}). The maximum \
+                 is {MAX_UIDS} divided by mechanism_count."
+            ),
+            ParamId::mechanism_count => format!(
+                "All mechanisms together have at most {MAX_UIDS} UIDs: first lower max_allowed_uids to {}.",
+                i128::from(MAX_UIDS) / value.max(1)
+            ),
+            ParamId::min_allowed_uids => {
+                format!("Use a value below both max_allowed_uids and the number of neurons ({count}).")
+            }
+            ParamId::max_allowed_validators => "Use at most max_allowed_uids.".into(),
+            ParamId::alpha_low => "Use at most alpha_high; liquid_alpha_enabled must be true.".into(),
+            ParamId::alpha_high => "Use at least alpha_low; liquid_alpha_enabled must be true.".into(),
+            ParamId::min_burn => "Use less than max_burn.".into(),
+            ParamId::max_burn => "Use more than min_burn.".into(),
+            ParamId::min_childkey_take => "Use a value from childkey_take_min to childkey_take_max.".into(),
+            _ => return None,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_waiting_time_of_an_error_is_the_parameter_in_its_remedy() {
+        let own_rules = [CallError::AdminActionProhibitedDuringWeightsWindow];
+        for error in CallError::ALL.iter().filter(|error| !own_rules.contains(error)) {
+            let waits = matches!(error.code(), Code::RateLimited | Code::TooEarly);
+            let named = error.remedy().split(' ').find_map(parameter).filter(|_| waits);
+            assert_eq!(waiting_time(*error), named.map(|param| param.id), "{error:?}");
+        }
+    }
+}

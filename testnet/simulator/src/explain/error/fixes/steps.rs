@@ -1,0 +1,205 @@
+//! Fixes that keep the call as it is, and do something else first.
+
+use super::{Context, funding, round_amounts};
+use crate::explain::{
+    amount,
+    error::{
+        failed_call::FailedCall,
+        fix::{Fix, Step, hotkey_of},
+    },
+    grouped,
+};
+use taonet_chain::{
+    AccountId, Call, NetworkKind, ProxyType,
+    ledger::{
+        accounts::balance,
+        governance::{HOLDERS, governance, safe_mode},
+        params, stakes,
+        subnets::{self, ROOT},
+    },
+    params::{Param, ParamId, Scope},
+};
+use taonet_subnets::amount::{RAO_PER_TAO, Tao};
+
+/// Up to this many blocks are mined within seconds. For a longer wait, it is better to lift the limit.
+const SHORT_WAIT: u64 = 1_000;
+
+/// The most blocks that a hint suggests mining.
+const LONG_WAIT: u64 = 50_000;
+
+/// The amounts that are tried for a validator permit, in TAO. They are few, because each trial runs an epoch.
+const STAKES_FOR_PERMIT: [u64; 3] = [10, 1_000, 100_000];
+
+/// The proxy types that are proposed, narrowest first.
+const PROXY_TYPES: [ProxyType; 6] = [
+    ProxyType::Staking,
+    ProxyType::Registration,
+    ProxyType::Transfer,
+    ProxyType::Owner,
+    ProxyType::NonTransfer,
+    ProxyType::Any,
+];
+
+impl Context<'_> {
+    /// The steps that make a call, including the TAO that its signer needs. The holders cannot sign, so they get none.
+    fn send(&self, signer: AccountId, call: Call) -> Vec<Step> {
+        if signer == HOLDERS {
+            return Vec::new();
+        }
+
+        let mut steps = funding(self.failed.state, self.failed.next, signer, &call);
+        steps.push(Step::Send { signer, call: call.into() });
+        steps
+    }
+
+    pub(super) fn fund(&self) -> Vec<Fix> {
+        let FailedCall { state, next, origin, call, .. } = self.failed;
+        let reason = format!(
+            "{} has {} τ, and needs more.",
+            self.name(origin),
+            amount(balance(state, origin).units())
+        );
+        vec![Fix::first(&reason, funding(state, next, *origin, call))]
+    }
+
+    pub(super) fn start_subnet(&self) -> Option<Vec<Fix>> {
+        let FailedCall { state, next, .. } = self.failed;
+        let netuid = self.netuids().find(|netuid| !params::subnet(state, *netuid).subtoken_enabled)?;
+        let subnet = subnets::subnet(state, netuid)?;
+        let owner = subnet.owner?;
+
+        let earliest = subnet.registered_at.saturating_add(params::network(state).start_call_delay);
+        let blocks = earliest.saturating_sub(next);
+        let mut steps = Vec::from_iter((1..=LONG_WAIT).contains(&blocks).then_some(Step::Mine { blocks }));
+        steps.extend(self.send(owner, Call::StartCall { netuid }));
+
+        let reason = format!("The owner of subnet {netuid} ({}) must start it first.", self.name(&owner));
+        Some(vec![Fix::first(&reason, steps)])
+    }
+
+    pub(super) fn claim_hotkey(&self) -> Option<Vec<Fix>> {
+        let FailedCall { state, origin, call, .. } = self.failed;
+        let receiver = call.stake_flow().and_then(|flow| flow.to).map(|(hotkey, _)| *hotkey);
+        let hotkey = hotkey_of(call)
+            .into_iter()
+            .chain(receiver)
+            .find(|hotkey| stakes::owner(state, hotkey).is_none())?;
+
+        let reason = format!(
+            "Check the spelling of {}. If it is right, the hotkey needs an owner.",
+            self.name(&hotkey)
+        );
+        Some(vec![Fix::first(&reason, self.send(*origin, Call::TryAssociateHotkey { hotkey }))])
+    }
+
+    /// The hotkey that the call names or that signs it, and the coldkey that would pay for that hotkey.
+    fn hotkey_and_coldkey(&self) -> (AccountId, AccountId) {
+        let FailedCall { state, origin, call, .. } = self.failed;
+        let hotkey = hotkey_of(call).unwrap_or(*origin);
+
+        // A lock needs the signer's own stake, whoever owns the hotkey.
+        let owner = stakes::owner(state, &hotkey).filter(|_| !matches!(call, Call::LockStake { .. }));
+        (hotkey, owner.unwrap_or(*origin))
+    }
+
+    pub(super) fn register(&self) -> Option<Vec<Fix>> {
+        let netuid = self.failed.netuid?;
+        let (hotkey, coldkey) = self.hotkey_and_coldkey();
+
+        let reason = format!("{} must be registered on subnet {netuid} first.", self.name(&hotkey));
+        Some(vec![Fix::first(&reason, self.send(coldkey, Call::BurnedRegister { netuid, hotkey }))])
+    }
+
+    fn stake(&self, units: u64) -> Vec<Step> {
+        let netuid = self.failed.netuid.unwrap_or(ROOT);
+        let (hotkey, coldkey) = self.hotkey_and_coldkey();
+        self.send(coldkey, Call::AddStake { hotkey, netuid, amount: Tao::new(units) })
+    }
+
+    pub(super) fn stake_more(&self) -> Option<Vec<Fix>> {
+        let reason = self.failed.describe();
+        let fix = |units| Fix::first(&reason, self.stake(units));
+
+        // On other networks, a purchase needs a price limit, which is the user's decision.
+        let is_development = NetworkKind::of(self.failed.state).is_development();
+        is_development.then(|| round_amounts(RAO_PER_TAO).map(fix).collect())
+    }
+
+    pub(super) fn earn_permit(&self) -> Option<Vec<Fix>> {
+        let epoch = vec![Step::RunEpoch { netuid: self.failed.netuid? }];
+        let mut fixes = vec![Fix::first("The hotkey gets its permit in the next epoch.", epoch.clone())];
+
+        for tao in STAKES_FOR_PERMIT {
+            let steps = [self.stake(tao * RAO_PER_TAO), epoch.clone()].concat();
+            fixes.push(Fix::first("Each epoch gives the permits to the hotkeys with the most stake.", steps));
+        }
+        Some(fixes)
+    }
+
+    pub(super) fn add_proxy(&self) -> Option<Vec<Fix>> {
+        let Call::Proxy { real, call, .. } = self.failed.call else { return None };
+        let delegate = *self.failed.origin;
+        let proxy_type = PROXY_TYPES.into_iter().find(|proxy_type| proxy_type.allows(call.call()))?;
+
+        let reason = format!("{} must add {} as a proxy first.", self.name(real), self.name(&delegate));
+        Some(vec![Fix::first(&reason, self.send(*real, Call::AddProxy { delegate, proxy_type, delay: 0 }))])
+    }
+
+    pub(super) fn accept_locks(&self) -> Option<Vec<Fix>> {
+        let recipient = *self.failed.call.stake_flow()?.recipient?;
+        let reason = format!("{} must agree to receive locked stake first.", self.name(&recipient));
+        Some(vec![Fix::first(&reason, self.send(recipient, Call::SetRejectLockedAlpha { enabled: false }))])
+    }
+
+    pub(super) fn end_safe_mode(&self) -> Option<Vec<Fix>> {
+        let FailedCall { state, next, .. } = self.failed;
+        let until = safe_mode(state).until;
+        let blocks = until.checked_sub(next)?;
+
+        let reason =
+            format!("Safe mode ends in block {}. Only governance can end it earlier.", grouped(until));
+        let mut fixes = vec![Fix::first(&reason, self.send(governance(state).account, Call::LeaveSafeMode))];
+        fixes.extend((blocks <= LONG_WAIT).then(|| Fix::first(&reason, vec![Step::Mine { blocks }])));
+        Some(fixes)
+    }
+
+    pub(super) fn switch(&self, param: ParamId, is_on: bool) -> Option<Vec<Fix>> {
+        let value = i128::from(is_on);
+        let differs = |netuid: &u16| params::subnet(self.failed.state, *netuid).get(param) != Some(value);
+        let netuid = self.netuids().find(differs)?;
+
+        let reason = format!("This needs `{}` to be {is_on} on subnet {netuid}.", param.name());
+        Some(self.set_param(&reason, netuid, param, value))
+    }
+
+    /// Lets the subnet's owner set a parameter, or else the sudo account, or else a development call.
+    pub(super) fn set_param(&self, reason: &str, netuid: u16, param: ParamId, value: i128) -> Vec<Fix> {
+        let call = Call::SetParam { netuid: Some(netuid), param, value };
+        let signers = self.owner_of_subnet(netuid).into_iter().chain([governance(self.failed.state).account]);
+
+        let mut fixes =
+            Vec::from_iter(signers.map(|signer| Fix::first(reason, self.send(signer, call.clone()))));
+        let call = Call::DevSetParam { netuid: Some(netuid), param, value };
+        fixes.push(Fix::first(reason, self.send(*self.failed.origin, call)));
+        fixes
+    }
+
+    pub(super) fn lift_limit(&self, param: ParamId) -> Vec<Fix> {
+        let is_of_subnet = Param::by_id(param).is_some_and(|param| param.scope != Scope::Network);
+        let call = Call::DevSetParam { netuid: self.failed.netuid.filter(|_| is_of_subnet), param, value: 0 };
+
+        let reason = format!("{} A development network can lift it.", self.failed.describe());
+        vec![Fix::first(&reason, self.send(*self.failed.origin, call))]
+    }
+
+    pub(super) fn skip_wait(&self) -> Option<Vec<Fix>> {
+        let blocks = self.failed.first_block()? - self.failed.next;
+        let param = self.failed.limiting_param().filter(|_| blocks > SHORT_WAIT);
+
+        let mut fixes = param.map(|param| self.lift_limit(param)).unwrap_or_default();
+        if blocks <= LONG_WAIT {
+            fixes.push(Fix::first(&self.failed.describe(), vec![Step::Mine { blocks }]));
+        }
+        Some(fixes)
+    }
+}

@@ -1,0 +1,70 @@
+//! Names keys and accounts in the commands that hints suggest.
+
+use super::{Names, address_book::Name};
+use crate::{
+    cli::input::{
+        command_line::{CommandLine, KEY, may_be_secret},
+        keys,
+    },
+    network::stored::names::is_development,
+};
+use taonet_chain::{AccountId, keys::DEV_ACCOUNTS, text::quoted};
+use taonet_node::config;
+
+/// Stands for a key that this computer does not have.
+const UNKNOWN_KEY: &str = "KEY";
+
+impl Names {
+    pub(crate) fn command_line(&self) -> CommandLine {
+        CommandLine::new(&self.0.words)
+    }
+
+    /// An account as a word for the shell.
+    pub(crate) fn argument(&self, account: &AccountId) -> String {
+        quoted(&self.show(account))
+    }
+
+    /// The value of `--key` that signs as this account.
+    pub(crate) fn key_of(&self, account: &AccountId) -> String {
+        if let Some((signer, text)) = self.0.signing_key.get()
+            && signer == account
+            && self.0.words.contains(text)
+            && !may_be_secret(text)
+        {
+            return text.clone();
+        }
+
+        let key = hex::encode(account.0);
+        let is_own = |name: &str| keys::is_name(name) && keys::folder().join(name).exists();
+        let can_sign =
+            |entry: &Name| entry.uri.is_some() || is_development(&entry.name) || is_own(&entry.name);
+        if let Some(entry) = self.search(|entry| entry.key == key && can_sign(entry)) {
+            return entry.name;
+        }
+
+        // A localnet uses the SDK's development keys, which have no names.
+        let mut of_sdk = DEV_ACCOUNTS.into_iter().map(|uri| format!("{}{uri}", config::OF_SDK));
+        let found = of_sdk.find(|uri| config::parse_secret(uri).is_ok_and(|key| key.account() == *account));
+        found.unwrap_or_else(|| UNKNOWN_KEY.to_owned())
+    }
+
+    /// The complete command for a transaction that `signer` signs.
+    pub(crate) fn signed_command(&self, arguments: &str, signer: &AccountId) -> String {
+        // A key from the environment signs the suggested command too.
+        let line = self.command_line();
+        let is_same_signer = self.0.signing_key.get().is_some_and(|(account, _)| account == signer);
+        if is_same_signer && !line.has(KEY) {
+            return line.other(arguments);
+        }
+
+        let (own, wrapped) = arguments.split_at(arguments.find(" -- ").unwrap_or(arguments.len()));
+        line.other(&format!("{own} -k {}{wrapped}", quoted(&self.key_of(signer))))
+    }
+
+    /// Finds an account among the typed addresses and those that have names.
+    pub(crate) fn account_where(&self, is_wanted: impl Fn(&AccountId) -> bool) -> Option<AccountId> {
+        let wanted = |key: &str| config::hex_bytes(key).map(AccountId).filter(&is_wanted);
+        let typed = self.0.words.iter().filter_map(|word| word.parse().ok()).find(&is_wanted);
+        typed.or_else(|| wanted(&self.search(|entry| wanted(&entry.key).is_some())?.key))
+    }
+}

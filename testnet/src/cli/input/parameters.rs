@@ -1,0 +1,40 @@
+//! Finds the parameter that a command names.
+
+use super::{
+    command_line::NETUID,
+    names::{Names, parameter_hint},
+};
+use taonet_chain::params::{Param, Scope, names};
+use taonet_node::ApiError;
+
+/// Looks a parameter up by any of its names.
+pub(crate) fn named(name: &str) -> Option<&'static Param> {
+    Param::by_name(names::own(&name.replace('-', "_")))
+}
+
+/// Like [`named`], and checks that `netuid` fits the parameter's scope.
+pub(crate) fn find(name: &str, netuid: Option<u16>, names: &Names) -> Result<&'static Param, ApiError> {
+    let line = names.command_line();
+    let Some(param) = named(name) else {
+        return Err(ApiError::invalid(format!("unknown parameter `{name}`"), &parameter_hint(name)));
+    };
+
+    match (param.scope, netuid) {
+        (Scope::Network, Some(_)) => {
+            let retry = line.without(NETUID).map(|line| format!(" {}", line.retry())).unwrap_or_default();
+            Err(ApiError::invalid(
+                format!("`{name}` belongs to the whole network"),
+                &format!("Omit the subnet.{retry}"),
+            ))
+        }
+        (Scope::Subnet | Scope::UserSubnet, None) => {
+            let netuid = names.netuid(None).to_string();
+            let hint = format!(
+                "Choose one with -u, such as subnet {netuid}. {}",
+                line.with(NETUID, &netuid).retry()
+            );
+            Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), &hint))
+        }
+        _ => Ok(param),
+    }
+}
