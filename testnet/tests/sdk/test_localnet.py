@@ -92,6 +92,18 @@ def test_words_without_a_meaning_get_a_note(run, port, tmp_path, words, ignored,
     assert json.loads((tmp_path / "localnet/network.json").read_text())["slot_ms"] == slot_ms
 
 
+def test_a_balance_above_the_supply_gets_a_warning(run, port):
+    alice = bt.wallets.Keypair.create_from_uri("//Alice")
+    call = bt.calls.Balances.force_set_balance(who=WALLET, new_free=10**19)
+    reader, writer = os.pipe()
+
+    with os.fdopen(reader) as console, run(log=writer), bt.Subtensor(f"ws://127.0.0.1:{port}") as client:
+        os.close(writer)
+        client.submit_call(bt.calls.Sudo.sudo(call=client.compose(call)), alice)
+        warning = next(line for line in console if line.startswith("warning:"))
+    assert "force_set_balance failed" in warning
+
+
 def test_the_third_port_may_be_taken(run, port):
     with socket.create_server(("127.0.0.1", port + 2)), run():
         assert ask(port + 1, "system_name") == "taonet"

@@ -6,6 +6,7 @@
 //! prints the line `Imported #N` for each block.
 
 mod arguments;
+mod warnings;
 
 use crate::{
     cli::output::{CliError, CommandResult, Output, Signals, block_on},
@@ -17,10 +18,15 @@ use crate::{
     },
 };
 use clap::Args;
-use serde_json::{Value, json};
-use std::{convert::Infallible, ffi::OsString, process::ExitCode};
-use taonet_chain::{CallError, drand::Due, event::EventKind, params::runtimes::Runtime};
-use taonet_node::{ApiError, proto::Event};
+use serde_json::json;
+use std::{
+    convert::Infallible,
+    ffi::OsString,
+    net::{IpAddr, Ipv4Addr, SocketAddr},
+    process::ExitCode,
+};
+use taonet_chain::params::runtimes::Runtime;
+use taonet_node::ApiError;
 use taonet_simulator::layout;
 
 #[derive(Debug, Args)]
@@ -34,6 +40,9 @@ pub(crate) struct Localnet {
     /// Listen on all addresses, for all web pages. The keys are public, so whoever reaches a port controls the network
     #[arg(long)]
     insecure: bool,
+    /// Listen only on this address. Any but a loopback address needs --insecure
+    #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]
+    listen: Option<Listen>,
     /// Let any website, such as Polkadot.js Apps, use the ports
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"], overrides_with = "rpc_cors")]
     rpc_cors: Option<String>,
@@ -52,16 +61,72 @@ pub(crate) struct Localnet {
     ignored: Vec<String>,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Listen {
+    host: IpAddr,
+    port: Option<u16>,
+}
+
+fn listen_address(text: &str) -> Result<Listen, &'static str> {
+    let text = text.replace("localhost", "127.0.0.1");
+    if let Ok(host) = text.parse() {
+        return Ok(Listen { host, port: None });
+    }
+
+    let address = text.parse().ok().filter(|address: &SocketAddr| (1..u16::MAX).contains(&address.port()));
+    let address =
+        address.ok_or("use an IP address of this computer, optionally with a port from 1 to 65534")?;
+    Ok(Listen { host: address.ip(), port: Some(address.port()) })
+}
+
 /// Prepares the arguments of this process, so that this command accepts what the image accepts.
 pub(crate) fn mark_ignored(words: Vec<OsString>) -> Vec<OsString> {
     arguments::mark_ignored::<Localnet>(words)
 }
 
 impl Localnet {
+    fn host(&self) -> Result<IpAddr, CliError> {
+        match self.listen {
+            Some(Listen { host, .. }) if self.insecure || host.is_loopback() => Ok(host),
+            Some(Listen { host, .. }) => Err(CliError::usage(
+                format!(
+                    "everybody who reaches {host} can sign as any account, because the network's keys are public"
+                ),
+                "Share it only in a private network, and pass --insecure to accept the risk.",
+            )),
+            None if self.insecure => Ok(Ipv4Addr::UNSPECIFIED.into()),
+            None => Ok(Ipv4Addr::LOCALHOST.into()),
+        }
+    }
+
+    /// What to use in place of an ignored word, if it is clear what the user wants.
+    fn alternative(&self, word: &str) -> Option<&'static str> {
+        Some(match word.split('=').next()? {
+            "--host" | "--bind" | "--ip" if self.listen.is_none() => {
+                "to listen on one address, pass --listen IP --insecure; --insecure alone listens on all"
+            }
+            "--rpc-external" | "--unsafe-rpc-external" | "--ws-external" | "--unsafe-ws-external"
+                if !self.insecure =>
+            {
+                "to accept clients from containers and other computers, pass --insecure"
+            }
+            "--nodes" | "--blocks" | "--detach" | "-d" | "--consensus" | "--sdk-port" | "--no-sync" => {
+                "`taonet up --preset localnet` starts nearly the same chain, and has this option"
+            }
+            "--preset" | "--setup" | "--subnets" | "--bare" | "--fork" | "--state" => {
+                "`taonet up` has this option"
+            }
+            _ => return None,
+        })
+    }
+
     /// Runs the network until a signal comes, or until its node ends.
     pub(crate) fn run(self, output: Output) -> CommandResult {
         for word in &self.ignored {
-            output.warn(format!("note: the argument {word:?} is ignored, as it is by subtensor-localnet"));
+            let alternative = self.alternative(word).map(|text| format!("; {text}")).unwrap_or_default();
+            output.warn(format!(
+                "note: the argument {word:?} is ignored, as it is by subtensor-localnet{alternative}"
+            ));
         }
 
         if self.build_only {
@@ -71,9 +136,9 @@ impl Localnet {
         let choices = Choices {
             has_fast_blocks: self.fast == "True",
             continues: self.no_purge,
-            is_open: self.insecure,
+            host: self.host()?,
             allows_all_origins: self.insecure || self.rpc_cors.is_some(),
-            port: self.port,
+            port: self.listen.and_then(|listen| listen.port).unwrap_or(self.port),
             runtime: self.runtime,
         };
 
@@ -104,10 +169,10 @@ async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible,
         if let Ok(mut blocks) = client.blocks(from.take()).await {
             while let Ok(Some(block)) = blocks.message().await {
                 let height = block.height;
-                let hash = block.hash;
-                output.line(&json!({ "imported": height, "hash": hash }), || imported_line(height, &hash));
+                let hash = &block.hash;
+                output.line(&json!({ "imported": height, "hash": hash }), || imported_line(height, hash));
 
-                for warning in block.events.iter().filter_map(|event| missing_shim_warning(event, height)) {
+                for warning in warnings::of_block(&client, &block).await {
                     output.warn(warning);
                 }
             }
@@ -124,32 +189,4 @@ fn imported_line(height: u64, hash: &str) -> String {
 
     let width = if layout::terminal_width().is_some() { SHORT_HASH_WIDTH } else { hash.len() };
     format!("Imported #{height} ({})", layout::shorten(hash, width, true))
-}
-
-/// A warning if the event shows that a program has encrypted something for the public drand beacon, which this chain
-/// cannot decrypt. Such a program needs taonet's shim.
-fn missing_shim_warning(event: &Event, height: u64) -> Option<String> {
-    let fields = || serde_json::from_str::<Value>(&event.fields_json).unwrap_or_default();
-    let what = match EventKind::ALL.iter().find(|kind| kind.name() == event.name)? {
-        EventKind::TimelockedWeightsCommitted
-            if matches!(Due::of(fields()["round"].as_u64()?, height), Due::Time(_)) =>
-        {
-            format!(
-                "the weights of {} on subnet {} will never count",
-                fields()["hotkey"].as_str()?,
-                event.netuid?
-            )
-        }
-        EventKind::CommitmentRevealFailed if fields()["error"] == "Decrypt" => {
-            format!(
-                "the commitment of {} on subnet {} stays hidden",
-                fields()["who"].as_str()?,
-                event.netuid?
-            )
-        }
-        _ => return None,
-    };
-
-    let cause = CallError::TimelockNeedsShim;
-    Some(format!("warning: {what}. {} {}", cause.sentence(), cause.remedy()))
 }

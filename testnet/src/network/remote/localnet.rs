@@ -30,7 +30,7 @@ use crate::{
 };
 use std::{
     fs, io,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener},
 };
 use taonet_chain::{
     Code, Genesis, Timing,
@@ -47,8 +47,8 @@ pub(crate) struct Choices {
     pub(crate) has_fast_blocks: bool,
     /// Whether the chain of the last start continues.
     pub(crate) continues: bool,
-    /// Whether other computers can use the ports.
-    pub(crate) is_open: bool,
+    /// The address on which the ports are served.
+    pub(crate) host: IpAddr,
     /// Whether the pages of all sites can use the ports.
     pub(crate) allows_all_origins: bool,
     /// The first of the three ports.
@@ -79,7 +79,8 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     choosing.lock().map_err(unwritable)?;
 
     let records = home.records();
-    let url = format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port);
+    let reachable = if choices.host.is_unspecified() { Ipv4Addr::LOCALHOST.into() } else { choices.host };
+    let url = format!("ws://{}", SocketAddr::new(reachable, choices.port));
     let id = name(&records, &url, choices.port);
 
     // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
@@ -194,8 +195,7 @@ fn create(
 }
 
 /// The addresses to serve: the first two ports always, and the third if it is free.
-fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
-    let host = if is_open { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
+fn addresses(Choices { host, port, .. }: Choices) -> Vec<SocketAddr> {
     let is_free = |address| {
         taonet_node::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address)).is_ok()
     };
@@ -207,7 +207,7 @@ fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
 /// The further arguments for `taonet node`.
 fn arguments(addresses: &[SocketAddr], choices: Choices) -> Vec<String> {
     let mut arguments = Vec::from_iter(addresses.iter().map(|address| format!("--substrate={address}")));
-    if choices.is_open {
+    if !choices.host.is_loopback() {
         // Behind a container engine, all clients have the same address.
         arguments.extend(["--insecure", "--connections-per-address=512"].map(str::to_owned));
     }
