@@ -19,6 +19,7 @@ mod file_keys;
 mod files;
 mod forks;
 mod healing;
+mod hints;
 mod home;
 mod instant;
 mod kept;
@@ -26,12 +27,15 @@ mod laptops;
 mod layout;
 mod limits;
 mod localhost;
+#[cfg(target_os = "linux")]
+mod localnet;
 mod logs;
 mod minimal_chain;
 mod neurons;
 mod newcomers;
 mod old_forms;
 mod operators;
+mod ordinary_input;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod own_processes;
 mod page;
