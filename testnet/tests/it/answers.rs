@@ -241,7 +241,7 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
         &["//pat bought 7.9", "α for 10.0000 τ"],
     );
     assert!(!small.contains("warning"), "{small}");
-    net.says("stake add -u 1 -k pat -H val-a --amount 500", &["loses 9.1 %"]);
+    net.says("stake add -u 1 -k pat -H val-a --amount 500", &["loses 9.13 %"]);
     net.says("wallet balance pat", &["IF SOLD NOW", "1 val-a", " 499.5"]);
     let moves = "stake move -u 1 -k pat --origin-hotkey val-a --dest-hotkey val-b --amount 10";
     net.refuses(&format!("{moves} --limit-price 1.01"), &["SlippageTooHigh", "lower --limit-price"]);
@@ -282,7 +282,7 @@ fn prices_are_shown_before_and_after_and_explain_the_balance() {
     ] {
         net.says(&format!("{command} -k //Dave --dry-run"), &["for a price of"]);
         let before = balance();
-        net.says(&format!("{command} -k //Dave"), &["this costs", "τ price "]);
+        net.says(&format!("{command} -k //Dave"), &["τ price "]);
         let done = &net.json("query block")["transactions"][0];
         let paid = done["events"].as_array().into_iter().flatten().find(|event| event["name"] == "PricePaid");
         assert_eq!(

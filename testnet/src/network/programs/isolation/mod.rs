@@ -33,7 +33,7 @@ use crate::{
             record::{NetworkRecord, NeuronRecord},
         },
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::{print_even_if_quiet, print_stderr},
 };
 use settings::{HomeKind, Settings, WorkdirKind, read_json};
 use std::{
@@ -190,7 +190,7 @@ pub(crate) fn warn_of_changed_links(record: &NetworkRecord) {
     linked.retain(|path| changed_at(path) > Some(linked_at));
     if !linked.is_empty() {
         let paths = listed(&linked);
-        print_stderr(&format!(
+        print_even_if_quiet(&format!(
             "warning: these files of yours have changed while the programs had links to them: {paths}"
         ));
     }
