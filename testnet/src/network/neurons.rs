@@ -31,7 +31,7 @@ use super::{
     programs::{isolation, proxy, sdk, shim, user_home, wallet, wrapper},
     stored::{
         folders::unwritable,
-        layout::NeuronDir,
+        layout::{NeuronDir, ProcessDir},
         record::{NetworkRecord, NeuronRecord, NodeRecord},
         syncs,
     },
@@ -365,6 +365,11 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
     // Do not signal a wrapper that is already paused. The signal would stay pending, and would pause the wrapper again
     // right after it is resumed.
     if !is_paused() {
+        // The signal would kill a wrapper that has only just started. It sets this mark once it handles signals.
+        if neuron.program.is_some() {
+            let mark = ProcessDir::orphan_note(&neuron.log);
+            wait_until(|| mark.exists() || !neuron.process.is_some_and(|process| process.is_running()));
+        }
         send(neuron, Signal::STOP, Signal::USR1)?;
     }
     if wait_until(is_paused) { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
