@@ -7,18 +7,19 @@
 //!    for the questions: the seed is unknown before the block exists, and differs between validators. A real validator
 //!    also mixes its secret key into the block hash, so that miners cannot compute the seed even after the block.
 //! 3. If the subnet uses commit-reveal, weights are encrypted (*sealed*). They cannot be decrypted before a chosen
-//!    height: the height of the epoch that should use them. If the tempo changes in the meantime, the weights may be
+//!    height, which `Subnet::reveal_round` computes. If the tempo changes in the meantime, the weights may be
 //!    decrypted later than planned, but never earlier.
 
 pub mod payments;
 
 use crate::{
+    Inner, Keypair,
     beacon::{round_key, seal},
     call::{AxonInfo, Call},
     calls::COMMIT_REVEAL_VERSION,
     crypto::{AccountId, Domain, Hash},
     ledger::{
-        children, commits,
+        added_params, children, commits,
         epochs::{self, Mechanism},
         neurons, params, subnets,
     },
@@ -33,6 +34,12 @@ use taonet_subnets::{
     neurons::{Caller, MinerView, Neuron as NeuronView, PublishedWeights, Uid, ValidatorView},
     yuma::{activity_cutoff, submission::WeightsPayload},
 };
+
+/// The official SDK lets its weights be revealed this many blocks after an epoch.
+const SDK_REVEAL_DELAY: u64 = 3;
+
+/// The number of blocks of a warp between two checks for weights that must be renewed.
+const RENEWAL_INTERVAL: u64 = 25;
 
 /// The state of a subnet after a given block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -79,6 +86,29 @@ pub struct Rules {
     pub weights_version: u64,
     /// The number of epochs for which weights are hidden; `None` if they are set openly.
     pub reveal_period: Option<u64>,
+}
+
+/// When a validator lets its committed weights be revealed.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RevealTiming {
+    /// Just before the epoch that ends the reveal period, so that they count in that epoch.
+    #[default]
+    BeforeEpoch,
+    /// Just after that epoch, so that they first count in the next one.
+    Sdk,
+}
+
+impl RevealTiming {
+    /// The timing that the parameter `sdk_reveal_timing` selects.
+    pub const fn new(sdk_reveal_timing: bool) -> RevealTiming {
+        if sdk_reveal_timing { RevealTiming::Sdk } else { RevealTiming::BeforeEpoch }
+    }
+
+    /// The timing of the network in this state.
+    pub fn read(state: &dyn StateRead) -> RevealTiming {
+        RevealTiming::new(added_params::network(state).sdk_reveal_timing)
+    }
 }
 
 impl Subnet {
@@ -171,11 +201,41 @@ impl Subnet {
 
     /// The beacon round that unlocks weights submitted now; `None` if the subnet does not use commit-reveal. The beacon
     /// reveals one decryption key per block, so a round is a block height.
+    ///
+    /// This ignores the parameter `sdk_reveal_timing`.
     pub fn sealed_to(&self, rules: &Rules) -> Option<u64> {
+        self.reveal_round(rules, RevealTiming::BeforeEpoch)
+    }
+
+    /// Like [`Subnet::sealed_to`], for either timing. Everything that commits weights gets its round from here.
+    #[doc(hidden)]
+    pub fn reveal_round(&self, rules: &Rules, timing: RevealTiming) -> Option<u64> {
         // A period of 1 means the next epoch.
         let further_epochs = rules.reveal_period?.saturating_sub(1);
-        Some(self.next_epoch.saturating_add(self.tempo.saturating_mul(further_epochs)))
+        let mut epoch = self.next_epoch.saturating_add(self.tempo.saturating_mul(further_epochs));
+        if timing == RevealTiming::BeforeEpoch {
+            return Some(epoch);
+        }
+
+        // An epoch runs before the transactions of its block, so a commit in that block belongs to the next one.
+        if self.height.saturating_add(1) >= self.next_epoch {
+            epoch = epoch.saturating_add(self.tempo);
+        }
+
+        // A commit expires if another epoch comes before its round.
+        let delay = SDK_REVEAL_DELAY.min(self.tempo.saturating_sub(1));
+        Some(epoch.saturating_add(delay))
     }
+}
+
+/// [`Subnet::reveal_round`] with the network's timing, in the state after `height`. It reads no neurons.
+#[doc(hidden)]
+pub fn reveal_round(state: &dyn StateRead, height: u64, netuid: u16) -> Option<u64> {
+    let clock = query::epoch_info(state, netuid)?;
+    let next_epoch = clock.next_block.unwrap_or(height);
+    let subnet = Subnet { height, tempo: clock.tempo.into(), next_epoch, ..Subnet::default() };
+
+    subnet.reveal_round(&Rules::read(state, netuid), RevealTiming::read(state))
 }
 
 impl Rules {
@@ -203,6 +263,28 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
         }
     }
     published
+}
+
+/// The calls that renew the weights of `validators` when a warp has made `mined` blocks, with the keys that sign them.
+#[doc(hidden)]
+pub fn renewals(
+    state: &dyn StateRead,
+    height: u64,
+    mined: u64,
+    validators: &[AccountId],
+) -> Vec<(Keypair, Call)> {
+    if mined == 0 || !mined.is_multiple_of(RENEWAL_INTERVAL) {
+        return Vec::new();
+    }
+
+    let mut renewals = Vec::new();
+    for &account in validators {
+        for call in repeated_weights(state, height, &account).into_iter().filter_map(Inner::new) {
+            // Each validator gets a separate key, so that the nonces do not collide with those of any client.
+            renewals.push((Keypair::from_seed(account.0), Call::DevImpersonate { account, call }));
+        }
+    }
+    renewals
 }
 
 /// Returns the calls that keep a validator active by resubmitting its current weights after block `height`. A mechanism
@@ -244,7 +326,7 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
 
             // These weights are public already, so sealing them needs no entropy.
             let ballot = Ballot { hotkey: *hotkey, netuid, version_key: rules.weights_version, weights };
-            let call = match subnet.sealed_to(&rules) {
+            let call = match subnet.reveal_round(&rules, RevealTiming::read(state)) {
                 Some(round) => {
                     ballot.sealed(round, &round_key(&params::settings(state).genesis, round), &[0; 32])
                 }
@@ -355,6 +437,19 @@ mod tests {
         let nowhere = AxonInfo { version: 1, ip: 1, port: 0, ip_type: 4, protocol: 0 };
         assert_eq!(address(&nowhere), None);
         assert_eq!(address(&AxonInfo { ip: u128::MAX, port: 1, ..nowhere }), None);
+    }
+
+    #[test]
+    fn the_round_of_the_sdk_follows_the_epoch_of_the_reveal() {
+        let round = |height, reveal_period| {
+            let subnet = Subnet { height, tempo: 20, next_epoch: 40, ..Subnet::default() };
+            subnet.reveal_round(&Rules { reveal_period, ..Rules::default() }, RevealTiming::Sdk)
+        };
+
+        assert_eq!(round(20, None), None);
+        assert_eq!(round(38, Some(1)), Some(43));
+        assert_eq!(round(39, Some(1)), Some(63));
+        assert_eq!(round(20, Some(3)), Some(83));
     }
 
     #[test]

@@ -90,7 +90,7 @@ pub(crate) fn set_param(
     netuid: Option<u16>,
     (id, value): (ParamId, i128),
 ) -> CallResult {
-    ensure(id != ParamId::restrict_dev, CallError::InvalidValue)?;
+    ensure(id.is_known_to_set_param(), CallError::InvalidValue)?;
     let param = Param::by_id(id).ok_or(CallError::InvalidValue)?;
     old_rules::setters::check_param(state, param, netuid)?;
 

@@ -293,7 +293,7 @@ fn params_of_425() -> impl Iterator<Item = &'static Param> {
     Param::all().filter(|param| {
         crate::params::runtimes::Runtime::FIRST.has(param.id)
             && param.id.correction().is_none()
-            && param.id != ParamId::restrict_dev
+            && param.id.is_known_to_set_param()
     })
 }
 

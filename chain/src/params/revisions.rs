@@ -80,6 +80,11 @@ impl ParamId {
             _ => None,
         }
     }
+
+    /// `set_param` treats a parameter that came without a revision as unknown, so that stored calls fail as they did.
+    pub(crate) const fn is_known_to_set_param(self) -> bool {
+        !matches!(self, ParamId::restrict_dev | ParamId::sdk_reveal_timing)
+    }
 }
 
 impl Runtime {

@@ -470,6 +470,8 @@ params! {
         "How old a subnet must be before conviction can replace its owner.";
     1_106 restrict_dev bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether only governance may make development calls, and nobody may control time, reverts or faults.";
+    1_107 sdk_reveal_timing bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
+        "Whether weights that taonet commits count one epoch later, like those of the official SDK.";
 }
 
 impl NetworkParams {

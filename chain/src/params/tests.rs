@@ -252,7 +252,8 @@ fn the_stored_structs_are_those_of_the_release() {
 
 /// Whether the parameter can change while all others stay.
 fn is_set_alone(param: &&Param) -> bool {
-    ![ParamId::runtime, ParamId::restrict_dev].contains(&param.id)
+    param.id != ParamId::runtime
+        && param.id.is_known_to_set_param()
         && !crate::ledger::emission::SPLIT_PARAMS.contains(&param.id)
 }
 

@@ -27,11 +27,11 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_chain::{
-    AccountId, Body, Call, DevOptions, Event, Head, Inner, Keypair, Transaction,
+    AccountId, Body, DevOptions, Event, Head, Transaction,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::{DEV_ACCOUNTS, DevKey},
     ledger::{issuance::issuance, params::settings},
-    roles::repeated_weights,
+    roles::renewals,
     state::StateRead,
 };
 use taonet_consensus::{Committed, Control, Incoming, Message, NodeId, Outgoing, Step, Time};
@@ -40,9 +40,6 @@ use tokio::sync::mpsc;
 
 /// How often progress is reported to the client.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
-
-/// The number of mined blocks between two checks for weights that must be resubmitted.
-const REPEAT_INTERVAL: u64 = 25;
 
 /// How many blocks the mining node may be ahead of another authority: half of the blocks that a node keeps by default.
 const LEAD_BLOCKS: u64 = DEFAULT_HISTORY * BLOCKS_PER_UNDO / 2;
@@ -139,9 +136,7 @@ impl Driver {
         }
 
         if mined.is_ok() && !mining.is_over(self.replica.store()) {
-            if mining.blocks.is_multiple_of(REPEAT_INTERVAL) {
-                self.repeat_weights(&mining).await?;
-            }
+            self.repeat_weights(&mining).await?;
             self.mining = Some(mining);
             return Ok(());
         }
@@ -157,38 +152,27 @@ impl Driver {
     /// Resubmits the validators' weights if they are due. The transactions are valid only for the next block.
     async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
         let height = self.replica.head().height;
-        let genesis = settings(self.replica.store()).genesis;
 
-        for &account in &mining.validators {
-            let calls = repeated_weights(self.replica.store(), height, &account);
-            for call in calls.into_iter().filter_map(Inner::new) {
-                // Sign with a separate key for each validator, so that the nonces do not collide with any client's
-                // nonces.
-                let key = Keypair::from_seed(account.0);
-                let signer = key.account();
-                let call = Call::DevImpersonate { account, call };
-                let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
+        for (key, call) in renewals(self.replica.store(), height, mining.blocks, &mining.validators) {
+            let genesis = settings(self.replica.store()).genesis;
+            let signer = key.account();
+            let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
 
-                let body = Body {
-                    signer,
-                    nonce,
-                    genesis,
-                    valid_from: height,
-                    valid_until: height + 1,
-                    tip: Tao::ZERO,
-                    call,
-                };
+            let body = Body {
+                signer,
+                nonce,
+                genesis,
+                valid_from: height,
+                valid_until: height + 1,
+                tip: Tao::ZERO,
+                call,
+            };
 
-                // Drop the broadcast of the transaction: the peers will receive it as part of the next block.
-                let mut out = Vec::new();
-                self.replica.step(
-                    self.clock.now(),
-                    Incoming::Submitted(Transaction::sign(&key, body)),
-                    &mut out,
-                );
-                out.retain(|outgoing| !matches!(outgoing, Outgoing::Broadcast(Message::Transaction(_))));
-                self.carry_out(out, Origin::Driver).await?;
-            }
+            // Drop the broadcast of the transaction: the peers will receive it as part of the next block.
+            let mut out = Vec::new();
+            self.replica.step(self.clock.now(), Incoming::Submitted(Transaction::sign(&key, body)), &mut out);
+            out.retain(|outgoing| !matches!(outgoing, Outgoing::Broadcast(Message::Transaction(_))));
+            self.carry_out(out, Origin::Driver).await?;
         }
         Ok(())
     }

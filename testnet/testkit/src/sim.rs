@@ -234,6 +234,10 @@ impl Chain for SimChain {
         Ok(Rules::read(&self.block().state, netuid))
     }
 
+    async fn reveal_timing(&self) -> Result<roles::RevealTiming, ApiError> {
+        Ok(roles::RevealTiming::read(&self.block().state))
+    }
+
     async fn rows(&self, netuid: u16) -> Result<Vec<PublishedWeights>, ApiError> {
         let block = self.block();
         Ok(block.rows.get_or_init(|| roles::rows(&block.state, netuid)).clone())

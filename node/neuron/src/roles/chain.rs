@@ -26,7 +26,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::ledger::identities::{self, Commitment};
-pub use taonet_chain::roles::{Neuron, Rules, Subnet};
+pub use taonet_chain::roles::{Neuron, RevealTiming, Rules, Subnet};
 use taonet_chain::{
     AccountId, Call, Hash, Keypair, SigningKey, beacon,
     ledger::channels::Channel,
@@ -73,6 +73,9 @@ pub trait Chain {
 
     /// The current rules for weights on a subnet.
     fn rules(&self, netuid: u16) -> impl Future<Output = Result<Rules, ApiError>>;
+
+    /// When this network lets the weights of built-in validators be revealed.
+    fn reveal_timing(&self) -> impl Future<Output = Result<RevealTiming, ApiError>>;
 
     /// The visible weights of all neurons with a validator permit.
     fn rows(&self, netuid: u16) -> impl Future<Output = Result<Vec<PublishedWeights>, ApiError>>;
@@ -258,6 +261,11 @@ impl Chain for GrpcChain {
 
     async fn rules(&self, netuid: u16) -> Result<Rules, ApiError> {
         rules(&in_time(self.client()?.parameters(Some(netuid))).await?)
+    }
+
+    async fn reveal_timing(&self) -> Result<RevealTiming, ApiError> {
+        let parameters = in_time(self.client()?.parameters(None)).await?;
+        Ok(RevealTiming::new(parameters.optional(ParamId::sdk_reveal_timing)? == Some(true)))
     }
 
     async fn rows(&self, netuid: u16) -> Result<Vec<PublishedWeights>, ApiError> {

@@ -5,7 +5,7 @@ mod questions;
 
 use super::{
     MinerArgs, RoleArgs, ValidatorArgs,
-    chain::{Chain, Head, HeadFollower, Neuron, Rules, Standing, Subnet},
+    chain::{Chain, Head, HeadFollower, Neuron, RevealTiming, Rules, Standing, Subnet},
     miner, validator,
     work::Work,
 };
@@ -124,6 +124,10 @@ impl Chain for View {
         Ok(Rules { weights_rate_limit: 0, weights_version: VERSION, reveal_period })
     }
 
+    async fn reveal_timing(&self) -> Result<RevealTiming, ApiError> {
+        Ok(RevealTiming::default())
+    }
+
     async fn rows(&self, _: u16) -> Result<Vec<PublishedWeights>, ApiError> {
         Ok(self.world.rows.lock().expect("a lock").clone())
     }
@@ -206,6 +210,10 @@ impl Chain for Flaky {
 
     async fn rules(&self, _: u16) -> Result<Rules, ApiError> {
         Err(ApiError::stopping())
+    }
+
+    async fn reveal_timing(&self) -> Result<RevealTiming, ApiError> {
+        Ok(RevealTiming::default())
     }
 
     async fn rows(&self, _: u16) -> Result<Vec<PublishedWeights>, ApiError> {

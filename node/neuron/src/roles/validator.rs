@@ -18,12 +18,13 @@
 //! answers must be in the order of the action's UIDs, which ascend like `Subnet::neurons`.
 
 mod judges;
-mod reveal;
 pub(super) mod scores;
 
 use super::{
     activity::{self, Activity},
-    chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, name, open, subnet_name},
+    chain::{
+        Chain, Head, HeadFollower, Neuron, RevealTiming, RoleArgs, Rules, Subnet, name, open, subnet_name,
+    },
     customer::Customer,
     own::{self, AskError, Round, RoundReport, Rounds, Weights},
     protocol::{self, HttpRequest, Question},
@@ -192,6 +193,8 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     subnet: Subnet,
     /// The rules rarely change. So the loop reads them once per epoch, and again after the chain refuses weights.
     rules: Option<Rules>,
+    /// The network's timing, which is read with the rules.
+    timing: RevealTiming,
     notes: Notes,
     page: watch::Sender<String>,
     /// Gets `doing` after each event, so that nobody sees the gap between one job and the next.
@@ -267,6 +270,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             seed: 0,
             subnet: Subnet::default(),
             rules: None,
+            timing: RevealTiming::default(),
             notes: Notes::default(),
             page,
             activity: watch::Sender::default(),
@@ -310,7 +314,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             Some(rules) if is_same_epoch => rules,
             _ => {
                 self.query.is_dev = self.chain.is_dev().await?;
-                self.chain.rules(netuid).await?
+                let rules = self.chain.rules(netuid).await?;
+                if rules.reveal_period.is_some() {
+                    self.timing = self.chain.reveal_timing().await?;
+                }
+                rules
             }
         };
         self.rules = Some(rules);
@@ -502,11 +510,9 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let netuid = self.query.netuid;
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
 
-        // Judges keep the timing that they have in a simulation, whose results a revision fixes.
-        let round = match self.own {
-            Some(_) => reveal::round_of_sdk(&self.subnet, &rules),
-            None => self.subnet.sealed_to(&rules),
-        };
+        // An author's validator has the SDK's timing on every network.
+        let timing = if self.own.is_some() { RevealTiming::Sdk } else { self.timing };
+        let round = self.subnet.reveal_round(&rules, timing);
 
         async move {
             let set = async { chain.execute(weights_call(ballot, chain, round).await?).await };

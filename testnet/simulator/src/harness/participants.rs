@@ -46,7 +46,7 @@ use taonet_chain::{
     ledger::channels::Channel,
     params::revisions::Correction,
     roles::{
-        Ballot, Neuron, Rules, Subnet, axon_info,
+        Ballot, Neuron, RevealTiming, Rules, Subnet, axon_info,
         payments::{ChannelView, DEFAULT_MAX_PRICE, SPARE_MINERS, Seller, customer_key, order_budget},
         rows,
     },
@@ -519,7 +519,7 @@ impl Market<'_> {
 
         // With commit-reveal, the weights are encrypted to a round of the beacon.
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights: weights? };
-        let call = match subnet.sealed_to(rules) {
+        let call = match subnet.reveal_round(rules, RevealTiming::read(view.state)) {
             None => ballot.open(),
             Some(round) => {
                 let place = ("ballot", hotkey, view.genesis, netuid, view.height);

@@ -94,6 +94,11 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>, names: &Names) -> Res
     let name = name.replace('-', "_");
     let param = parameters::find(&name, netuid, names)?;
 
+    if param.id == ParamId::sdk_reveal_timing {
+        let hint = "Set it under [network.params] in the network file, and start a new network.";
+        return Err(ApiError::invalid(format!("`{name}` cannot be changed on a running network"), hint));
+    }
+
     // Under the SDK's name, a parameter can have other values.
     let (_, value) = taonet_chain::params::names::own_setting(&name, value);
     let value = spellings::parameter(param, value, names.global().yes)?;

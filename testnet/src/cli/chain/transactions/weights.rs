@@ -41,6 +41,7 @@ use taonet_chain::{
     encoding::expect_serialized,
     ledger::{epochs::Mechanism, subnets::ROOT},
     params::ParamId,
+    roles,
 };
 use taonet_node::{ApiError, ErrorName, proto};
 use taonet_subnets::yuma::{
@@ -523,12 +524,8 @@ async fn commit_timelocked(session: &Session, mut args: Timelocked, signer: Acco
         let hint = "Check that the node has the same version as this program.";
         ApiError::invalid("cannot read the node's genesis hash", hint)
     })?;
-    let subnet = client.subnet(netuid).await?;
-    let period: u64 = client.parameter(Some(netuid), ParamId::reveal_period).await?;
-
-    // The weights take effect in the epoch that ends the reveal period. The next epoch is the first of that period.
-    let next = subnet.next_epoch_block.unwrap_or(subnet.height);
-    let round = next.saturating_add(u64::from(subnet.tempo).saturating_mul(period.saturating_sub(1)));
+    let round = session.read(move |state, height| roles::reveal_round(state, height, netuid)).await?;
+    let round = round.ok_or(CallError::CommitRevealDisabled)?;
 
     let opens = args.round.unwrap_or(0).max(round);
     session
