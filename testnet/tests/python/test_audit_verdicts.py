@@ -222,9 +222,11 @@ def test_scores_that_never_settle_clear_nothing(row, name):
     assert one.verdict == "unclear" and "too short to rule this out" in one.detail
 
 
-def test_noise_of_the_twin_does_not_hide_that_an_attacker_earns_nothing(taonet):
+@pytest.mark.parametrize("params", [{}, {"commit_reveal_enabled": True, "sdk_reveal_timing": True}])
+def test_noise_of_the_twin_does_not_hide_that_an_attacker_earns_nothing(taonet, params):
+    """With late weights, a newcomer is paid once for the last owner of its UID. That is no gain of the attack."""
     only = ["is silent", "guesses", "invents answers", "negates its numbers"]
-    rows = taonet.audit(NETWORK, **sound.noisy_scores(), neurons=12, epochs=8, only=only, seed=2).rows
+    rows = taonet.audit(NETWORK, **sound.noisy_scores(), neurons=12, epochs=8, only=only, seed=2, params=params).rows
     assert [(one.verdict, one.earned) for one in rows] == [("not found", 0)] * 4
 
 

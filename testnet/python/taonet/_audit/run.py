@@ -803,17 +803,24 @@ def play(player: Player) -> RunResult:
         scores.append(run.last_scores().get(player.active[0], 0) if player.active else 0)
         uid_epochs += sum(name in run.present for name in player.names)
 
-    # All alpha is valued at the price that the player gets for selling its own at the end.
-    price = world.price(sum(player.alpha))
-    totals = Counter[str]()
-    for paid in run.paid[start:]:
-        totals.update(paid)
-    all_miners_reward = price * sum(totals[name] for name in run.answers)
-
-    # The probe plays one more round, which must not count. So these three are read before it.
+    # The rounds that follow must not count as part of the attack, so these three are read now.
     last_forgery = player.forgery
     has_worked = player.has_worked
     bad_score = run.bad_score
+
+    # With commit-reveal, the first rewards follow weights from before the attack, which may even be meant for the
+    # UID's last owner. They are left out, and the rewards of the attack's last rounds are awaited instead.
+    run.epochs(world.reveal_delay)
+    rewards = run.paid[start + world.reveal_delay :]
+    own_rewards = [sum(paid.get(name, 0) for name in player.neurons()) for paid in rewards]
+
+    # All alpha is valued at the price that the player gets for selling its own at the end.
+    price = world.price(sum(own_rewards))
+    totals = Counter[str]()
+    for paid in rewards:
+        totals.update(paid)
+    all_miners_reward = price * sum(totals[name] for name in run.answers)
+
     stood_still, responded = (False, False) if world.has_challenger else probe_scores(player)
 
     # Two newcomers show who would be deregistered next. They come only now, because the chance of losing a UID during
@@ -830,7 +837,7 @@ def play(player: Player) -> RunResult:
     best_miners = [name for name, level in run.levels.items() if level == world.design.best]
     return RunResult(
         level=resources.level,
-        earned=[alpha * price for alpha in player.alpha],
+        earned=[alpha * price for alpha in own_rewards],
         answers=answers,
         scores=scores,
         cost=float(world.design.costs[resources.level]),

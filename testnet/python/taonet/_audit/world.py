@@ -69,6 +69,9 @@ class World(ABC):
     # The parameters of the subnet, and the network's `stake_threshold`.
     settings: dict[str, Value]
 
+    # How many epochs later weights count than they would without commit-reveal.
+    reveal_delay = 0
+
     # The event loops for async scoring functions and miners.
     loop_of_scorings: Loop
     loop_of_miners: Loop
@@ -288,8 +291,10 @@ class ChainWorld(World):
         self.coldkey = cache(sim.coldkey_of)
 
         try:
-            threshold = {"stake_threshold": sim.params(None)["stake_threshold"]}
-            self.settings = sim.params(self._netuid) | dict(params) | threshold
+            of_network = sim.params(None)
+            self.settings = sim.params(self._netuid) | dict(params) | {"stake_threshold": of_network["stake_threshold"]}
+            if self.settings["commit_reveal_enabled"]:
+                self.reveal_delay = int(self.settings["reveal_period"]) - 1 + bool(of_network["sdk_reveal_timing"])
             self.size = sim.subnet(self._netuid).neurons
             self._age(params)
             self.start = sim.metagraph(self._netuid)
