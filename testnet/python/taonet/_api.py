@@ -11,20 +11,21 @@ from __future__ import annotations
 
 import math
 import os
-import sys
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 
 from ._chain import Metagraph, Neuron, commit_command, from_rows
-from ._description import Function
+from ._description import Function, invalid
 from ._error_names import ErrorName
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
 from ._units import Amount, Duration, Value, amount, from_chain, seconds, to_chain
+from ._warnings import warn_user
 
 __tracebackhide__ = True
 
@@ -34,12 +35,10 @@ T = TypeVar("T")
 UNTIL_SECONDS = 120
 
 
-def warn_user(message: str) -> None:
-    """Warns at the line that has called into this package, however deep the calls within it go."""
-    frame, level = sys._getframe(), 1
-    while frame.f_back and frame.f_globals.get("__name__", "").startswith("taonet."):
-        frame, level = frame.f_back, level + 1
-    warnings.warn(message, stacklevel=level)
+def positive(count: int) -> int:
+    if count < 1:
+        raise invalid(f"cannot make {count} blocks or epochs", "Use 1 or more.")
+    return count
 
 
 def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
@@ -76,14 +75,24 @@ class AnyNetwork(ABC):
         self.timeout: Duration | None = None
         self._pipe = pipe
 
-        # The record of each neuron by name. `hotkey` is an address, and `uri` and `coldkey_uri` are the URIs of its
-        # keys. `sdk` and `sdk_coldkey` say whether these are keys of the official SDK.
+        # The record of each neuron by name. `hotkey` is an address, and `uri` is its URI. A neuron from a description
+        # or a process also has a `role`, a `netuid` and a `coldkey_uri`. `sdk` and `sdk_coldkey` say whether the keys
+        # are those of the official SDK. Only the chain knows who owns a hotkey now, and where it is registered.
+        neurons = list(neurons)
         self._neurons: dict[str, Any] = {neuron["name"]: neuron for neuron in neurons}
-        self._netuids: set[int] = {neuron["netuid"] for neuron in self._neurons.values()}
+        self._netuids: set[int] = {neuron["netuid"] for neuron in neurons}
+
+        # By address: the coldkeys that `register` was given. The program cannot name one that is a file or a seed.
+        self._owners: dict[str, str] = {}
+
+        # The subnets whose weights are checked, the last block that was checked, and the keys of the warnings so far.
+        self._checked_netuids = set(self._netuids)
+        self._checked_height = 0
+        self._warned: set[str] = set()
 
     @abstractmethod
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. With `wait=False`, your validators get no time to act."""
+        """Makes blocks. With `wait=False`, validators get no time to act, and their weights are renewed."""
 
     @abstractmethod
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
@@ -95,7 +104,7 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def checkpoint(self, name: str) -> None:
-        """Saves the chain under a name."""
+        """Saves the chain under a name, replacing any checkpoint with that name."""
 
     @abstractmethod
     def revert(self, name: str) -> None:
@@ -189,6 +198,7 @@ class AnyNetwork(ABC):
         while not (value := condition()):
             wait.left()
             self._follow()
+        self._check_weights("blocks")
         return value
 
     @property
@@ -197,25 +207,26 @@ class AnyNetwork(ABC):
         return int(self._pipe.ask("get.state.height"))
 
     def metagraph(self, netuid: int = 1, mechanism: int = 0) -> Metagraph:
-        """The neurons of a subnet. `incentive` and `last_update` are this mechanism's; the other values cover all."""
+        """The neurons of a subnet. `incentive` and `last_update` are those of this mechanism."""
         netuid = self._netuid(netuid)
         return from_rows(self._pipe.ask("get.metagraph", netuid=netuid, mechanism=mechanism))
 
     def __getitem__(self, name: str) -> Neuron:
-        """The current state of a neuron, on any subnet, as `metagraph` shows it for mechanism 0."""
-        if name not in self._neurons:
-            return self.metagraph()[name]
+        """The current state of a neuron, for mechanism 0. If it is on several subnets, the one that it joined first."""
+        neuron = self._record(name) if isinstance(name, str) else None
+        if neuron is None:
+            return self._first_metagraph()[name]
 
-        neuron = self._neurons[name]
-        metagraph = self.metagraph(neuron["netuid"])
-        if neuron["hotkey"] not in metagraph:
-            raise KeyError(f"{name} has no UID on subnet {neuron['netuid']}")
-        return metagraph[neuron["hotkey"]]
+        netuid = self._subnet_of(name, neuron)
+        if netuid is None:
+            place = f"subnet {neuron['netuid']}" if "netuid" in neuron else "any subnet"
+            raise KeyError(f"{name} has no UID on {place}")
+        return self.metagraph(netuid)[neuron["hotkey"]]
 
     def __contains__(self, name: str) -> bool:
         """Whether a neuron is currently registered."""
-        neuron = self._neurons.get(name)
-        return neuron["hotkey"] in self.metagraph(neuron["netuid"]) if neuron else name in self.metagraph()
+        neuron = self._record(name) if isinstance(name, str) else None
+        return self._subnet_of(name, neuron) is not None if neuron else name in self._first_metagraph()
 
     def subnet(self, netuid: int = 1) -> Subnet:
         """A subnet's alpha price, pool, epochs and registration cost."""
@@ -315,7 +326,10 @@ class AnyNetwork(ABC):
         self.send("dev", "set-param", "network" if of_network else netuid, name, text)
 
     def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1, mechanism: int = 0) -> None:
-        """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
+        """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them.
+
+        The weights get the version key that the subnet requires.
+        """
         netuid = self._netuid(netuid)
         uids = uids_of(self.metagraph(netuid))
         pairs = by_uid(scores, uids, validator)
@@ -326,7 +340,12 @@ class AnyNetwork(ABC):
         if lost := ", ".join(str(key) for key, (_, score) in zip(scores, pairs) if 0 < score < half_step):
             warnings.warn(f"the score of {lost} is rounded to 0, because a weight has 65,535 steps", stacklevel=2)
 
-        self._set_weights(validator, pairs, netuid, mechanism)
+        hotkey = self._signing_hotkey(validator)
+        self._set_weights(hotkey, pairs, netuid, mechanism)
+
+        sent = {"netuid": netuid, "mechanism": mechanism, "hotkey": hotkey, "scores": pairs}
+        if warning := self._pipe.ask("get.state.uncounted", **sent):
+            self._warn_once(**warning)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
         """Publishes a neuron's commitment of up to 512 bytes, or 778 if it is timelocked until block `reveal_at`."""
@@ -341,16 +360,41 @@ class AnyNetwork(ABC):
         # A new name gets the hotkey `NAME//hot`. The pipe learns the names of both keys, to show them in later answers.
         if record is None:
             hotkey = f"{self._uri(name)}//hot"
-            record = {"name": name, "uri": hotkey, "hotkey": self._pipe.name(name, hotkey), "coldkey_uri": owner}
-            if owner.startswith("//") and coldkey not in self._neurons:
-                self._pipe.name(f"{owner[2:]}.cold" if owner == self._uri(name) else owner[2:], owner)
+            record = {"name": name, "uri": hotkey, "hotkey": self._pipe.name(name, hotkey)}
+            # The plain name may already mean a coldkey, as `owner` does.
+            self._pipe.name(f"{name}.hot", hotkey)
+        if owner.startswith("//"):
+            if owner == self._uri(name):
+                self._pipe.name(f"{owner[2:]}.cold", owner)
+            elif coldkey and not self._record(coldkey.removesuffix(".cold")):
+                self._pipe.name(owner[2:], owner)
 
         if self.balance(coldkey or name) == 0:
             self.fund(coldkey or name, 1_000)
 
         self._register(owner, record["hotkey"], netuid)
-        self._neurons.setdefault(name, record | {"netuid": netuid})
-        return self.metagraph(netuid)[record["hotkey"]]
+        if self._record(name) is None:
+            self._neurons[name] = record
+
+        neuron = self.metagraph(netuid)[record["hotkey"]]
+        self._owners[neuron.coldkey] = owner
+        self._checked_netuids.add(netuid)
+        return neuron
+
+    def _check_weights(self, occasion: Literal["blocks", "warp", "end"]) -> None:
+        """Warns about weights that have not counted since the last check. `cli/pipe/uncounted.rs` has the rules."""
+        # A test may have stopped the nodes on purpose. The next check then covers these blocks too.
+        with suppress(TaonetError):
+            netuids = sorted(self._checked_netuids)
+            found = self._pipe.ask("uncounted", after=self._checked_height, occasion=occasion, netuids=netuids)
+            self._checked_height = found["height"]
+            for warning in found["warnings"]:
+                self._warn_once(**warning)
+
+    def _warn_once(self, key: str, text: str) -> None:
+        if key not in self._warned:
+            self._warned.add(key)
+            warn_user(text)
 
     def _past(self, request: str, /, **arguments: object) -> Any:
         """The rows of an answer about the past. Warns the caller of the public method if some are missing."""
@@ -362,15 +406,15 @@ class AnyNetwork(ABC):
     def _wait_for(self, what: str, timeout: float) -> Wait:
         return Wait(timeout, what)
 
+    @abstractmethod
     def _follow(self) -> None:
         """Makes the next block of `until`."""
-        self.blocks(1)
 
     @abstractmethod
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None: ...
 
     @abstractmethod
-    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None: ...
+    def _set_weights(self, hotkey: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None: ...
 
     def _netuid(self, netuid: int) -> int:
         """In a network without subnet 1, the default netuid stands for the only subnet with neurons."""
@@ -383,6 +427,15 @@ class AnyNetwork(ABC):
                 return min(self._netuids)
         return netuid
 
+    def _first_metagraph(self) -> Metagraph:
+        """That of the default subnet, or else of the lowest one with neurons."""
+        try:
+            return self.metagraph()
+        except TaonetError as error:
+            if error.name != ErrorName.SUBNET_NOT_EXISTS or not self._netuids:
+                raise
+            return self.metagraph(min(self._netuids))
+
     def _known(self, name: str) -> str:
         if name not in self._neurons:
             raise TaonetError("NotFound", f"no neuron {name}", f"There are {', '.join(self._neurons):.500}.")
@@ -392,14 +445,14 @@ class AnyNetwork(ABC):
         netuid = self._netuid(netuid)
         self.send("stake", verb, "-k", self._coldkey(who), "-u", netuid, "--amount", amount(size), *more)
 
-    def _warn_of_own_weight(self, netuid: int, own_uid: int | None, scores: list[tuple[int, float]]) -> bool:
-        """Warns if the chain drops a validator's score for itself. Returns whether it has warned."""
-        if not any(uid == own_uid and score > 0 for uid, score in scores):
-            return False
+    def _warn_of_own_weight(self, netuid: int, own_uid: int | None, scores: list[tuple[int, float]]) -> None:
+        """Warns if the chain drops a validator's score for itself."""
+        key = f"{netuid} {own_uid} own weight"
+        if key in self._warned or not any(uid == own_uid and score > 0 for uid, score in scores):
+            return
 
         if warning := self._pipe.ask("get.state.own_weight_warning", netuid=netuid, uid=own_uid):
-            warn_user(warning)
-        return bool(warning)
+            self._warn_once(key, warning)
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
         netuid = self._netuid(netuid)
@@ -423,15 +476,27 @@ class AnyNetwork(ABC):
         hotkey = f"{self._uri(name)}//hot"
         return next((one for one in self._neurons.values() if one["uri"] == hotkey), None)
 
+    def _subnet_of(self, name: str, neuron: Any) -> int | None:
+        """The subnet that a neuron's name means, or `None` if it has no UID there."""
+        netuid: int | None = neuron.get("netuid")
+        if netuid is not None and name.endswith(f"-{netuid}") and neuron["uri"] != f"//{name}//hot":
+            return netuid if neuron["hotkey"] in self.metagraph(netuid) else None
+
+        netuid = self._pipe.ask("get.state.first_subnet", hotkey=neuron["hotkey"])
+        return netuid
+
     def _coldkey(self, name: str) -> str:
         """The coldkey of a name, as a command takes it. The prefix `sdk:` selects the SDK's key for a URI."""
         name = name.removesuffix(".cold")
         if neuron := self._record(name):
-            return ("sdk:" if neuron.get("sdk_coldkey") else "") + str(neuron["coldkey_uri"])
+            if owner := self._pipe.ask("get.state.owner", hotkey=neuron["hotkey"]):
+                return str(owner["uri"] or self._owners.get(owner["address"], owner["address"]))
+            if "coldkey_uri" in neuron:
+                return ("sdk:" if neuron.get("sdk_coldkey") else "") + str(neuron["coldkey_uri"])
 
         key = self._uri(name)
         # The program knows which of its two keys the owner of an SDK neuron has.
-        owns = any(one.get("sdk_coldkey") and one["coldkey_uri"] == key for one in self._neurons.values())
+        owns = any(one.get("sdk_coldkey") and one.get("coldkey_uri") == key for one in self._neurons.values())
         return name if owns else key
 
     def _signing_hotkey(self, name: str) -> str:

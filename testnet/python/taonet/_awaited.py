@@ -67,6 +67,9 @@ class NetworkWait(Wait):
     def notice(self, elapsed: float) -> None:
         try:
             lacking = self._ask("awaited")
+            if not (lacking or self.what):
+                SPEAKERS[-1](f"taonet: after {round(elapsed)} s, the network has reached block {self._height():,}")
+                return
         except TaonetError:
             # The command that waits reports what is wrong with the network.
             lacking = "its nodes"
@@ -85,6 +88,10 @@ class NetworkWait(Wait):
     def _sentence(self, seconds: float, lacking: str | None) -> str:
         awaited = ", and lacks ".join(filter(None, [self.what, lacking])) or "its next block"
         return f"after {seconds:g} s, the network still waits for {awaited}"
+
+    def _height(self) -> int:
+        with closing(Pipe(self._env)) as pipe:
+            return int(pipe.ask("get.state.height"))
 
     def _ask(self, request: str) -> Any:
         """Asks `cli/pipe/programs.rs` what the network waits for. Each request gets a new child process."""

@@ -41,7 +41,8 @@ class Neuron:
     """A row of the metagraph. Shares are from 0 to 1; `stake` and `emission` are in whole alpha.
 
     `withheld` is the part of `emission` that was not paid out because the subnet's owner mined it. `collateral` is
-    alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn` more.
+    alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn` more. With several mechanisms,
+    `emission` is less than the neuron's reward, so use `received` in `history` instead.
     """
 
     uid: int
@@ -76,6 +77,13 @@ class Metagraph:
 
     def __iter__(self) -> Iterator[Neuron]:
         return iter(self.neurons)
+
+    def __len__(self) -> int:
+        return len(self.neurons)
+
+    def __bool__(self) -> bool:
+        # Programs write `if metagraph:` to ask whether they have read one, even of an empty subnet.
+        return True
 
     def __contains__(self, key: object) -> bool:
         return any(key in (neuron.name, neuron.hotkey, neuron.uid, neuron) for neuron in self)
@@ -172,7 +180,7 @@ class Chain(GovernanceQueries):
         self._send(*commit_command(self.netuid, data, reveal_at))
 
     def set_weights(self, scores: Mapping[int, float]) -> bool:
-        """Sets this validator's weights from scores by UID, and waits for the block.
+        """Sets this validator's weights from scores by UID, with the subnet's version key, and waits for the block.
 
         Returns `False` if the subnet's rate limit applies, or if a new validator must wait an epoch for its permit.
         Also returns `False` if there are no scores, or if a revert has removed a UID since the last metagraph.
@@ -181,8 +189,9 @@ class Chain(GovernanceQueries):
         if not scores:
             return False
         uids, weights = (",".join(map(format, column)) for column in (scores.keys(), scores.values()))
+        version = self._ask("get.state.weights_version", netuid=self.netuid)
         try:
-            self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
+            self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights, "--version-key", version)
         except TaonetError as error:
             is_outdated = error.name in NO_SUCH_UID and self._last and all(uid in self._last for uid in scores)
             is_new = error.name == ErrorName.NEURON_NO_VALIDATOR_PERMIT and self._is_new()

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import math
 import os
+import re
 import warnings
 from collections.abc import Iterable, Mapping
 from contextlib import closing
@@ -13,12 +15,13 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from ._api import AnyNetwork
+from ._api import AnyNetwork, positive
 from ._awaited import NetworkWait, record, states
 from ._calls import Calls
 from ._chain import Metagraph, Neuron
 from ._commands import Commands
 from ._description import Function, invalid
+from ._error_names import ErrorName
 from ._faults import NeuronFaults
 from ._forked import default_to
 from ._governance import GovernanceQueries
@@ -44,6 +47,14 @@ def for_waiting(env: Mapping[str, str], timeout: float | None, may_crash: Iterab
     if timeout is not None:
         own["TAONET_NEURON_TIMEOUT"] = f"{math.ceil(timeout) + LIMIT_MARGIN}s"
     return own
+
+
+def checkpoint_name(name: str) -> str:
+    """A name that a node accepts, for any name that a `Sim` accepts."""
+    if re.fullmatch(r"\w[\w-]{0,39}", str(name), re.ASCII):
+        return name
+    readable = re.sub(r"\W", "_", name, flags=re.ASCII)
+    return f"{readable:.31}-{hashlib.sha256(name.encode()).hexdigest():.8}"
 
 
 @dataclass(frozen=True)
@@ -111,13 +122,17 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
         if "down" in map(str, words):
             self._is_down = record(self._env) is None
+        if "pause" in map(str, words):
+            # A paused node would keep the pipe's connection open, and never answer.
+            self._pipe.close()
+        self._pipe.names_changed()
         return result
 
     _query = run
 
     def send(self, *words: object) -> Any:
         submitted = self.run(*words, "--no-wait")
-        self.blocks(1, wait=False)
+        self._wait(["dev", "mine", 1], None)
         receipt = self.run("query", "tx", submitted["id"])
         if error := receipt.get("error"):
             advice = self._pipe.ask("advice", height=receipt["height"], id=submitted["id"])
@@ -126,19 +141,23 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. With `wait`, each waits until the validators have sent a transaction, for one slot at most."""
-        self._wait(["dev", "mine", count, *["--with-neurons"] * wait], timeout)
+        self._wait(["dev", "mine", positive(count), *["--with-neurons"] * wait], timeout)
+        self._check_weights("blocks" if wait else "warp")
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. With `wait`, each waits for the weights of your validators."""
         netuid = self._netuid(netuid)
-        self._wait(["dev", "warp", "--epochs", count, "--netuid", netuid, *["--with-neurons"] * wait], timeout)
+        length = "--epochs", positive(count), "--netuid", netuid
+        self._wait(["dev", "warp", *length, *["--with-neurons"] * wait], timeout)
+        self._check_weights("blocks" if wait else "warp")
 
     def checkpoint(self, name: str) -> None:
-        self.run("dev", "checkpoint", name)
+        self.run("dev", "checkpoint", "--replace", checkpoint_name(name))
 
     def revert(self, name: str) -> None:
         """Reverts the chain to a checkpoint. Programs keep running with their state in memory; `restart` clears it."""
-        self.run("dev", "revert", name)
+        checkpoint = self.run("dev", "revert", checkpoint_name(name))
+        self._checked_height = min(self._checked_height, checkpoint["height"])
 
     def save(self, file: str | os.PathLike[str]) -> Path:
         """Writes the state to one file, from which `Taonet.up(state=…)` and `taonet up --state` start."""
@@ -155,7 +174,14 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The scores of built-in validators, and those that your validators have reported with `report_scores`."""
         netuid = self._netuid(netuid)
         names = {neuron.uid: neuron.name for neuron in self.metagraph(netuid)}
-        rows = ((row["validator"], row["miner"]) for row in self.run("explain", "scores", "--netuid", netuid))
+        try:
+            reported = self.run("explain", "scores", "--netuid", netuid)
+        except TaonetError as error:
+            # The subnet exists, so only its scores are missing.
+            if error.name != ErrorName.COMMAND_FAILED:
+                raise
+            return []
+        rows = ((row["validator"], row["miner"]) for row in reported)
         return [Score(name, names.get(one["uid"], str(one["uid"])), one["score"], one["why"]) for name, one in rows]
 
     def calls(self, account: str, since: int = 0, last: int = 1000) -> Calls:
@@ -168,6 +194,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def kill(self, *names: str) -> None:
         """Kills nodes or neurons. This does not fail the test, and neither does an earlier crash of these neurons."""
+        names = self._processes(names)
         now = self._states()
         ended = {name for name in names if name in self._neurons and now.get(name) in ("stopped", "killed")}
         self._killed |= ended
@@ -176,14 +203,15 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def pause(self, *names: str) -> None:
         """Pauses nodes or neurons; their connections stay open."""
-        self.run("pause", *names)
+        self.run("pause", *self._processes(names))
 
     def resume(self, *names: str) -> None:
         """Resumes paused nodes or neurons."""
-        self.run("resume", *names)
+        self.run("resume", *self._processes(names))
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
         """Restarts nodes or neurons, and waits until miners serve. Edits to code apply; edits to `command` do not."""
+        names = self._processes(names)
         self._killed -= self._killed if "all" in names else set(names)
         self._wait(["restart", *names], timeout, f"{', '.join(names)} to work again")
 
@@ -200,10 +228,10 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     ) -> Neuron:
         netuid = self._netuid(netuid)
         options = ["--miner", *self._program(name, command, function, sdk)]
-        options += ["--coldkey", coldkey.removesuffix(".cold")] if coldkey else []
+        options += self._owner_options(name, coldkey)
         hotkey = self._add(name, netuid, options, timeout)
         # This block has the miner's axon.
-        self.blocks(1, wait=False, timeout=timeout)
+        self._wait(["dev", "mine", 1], timeout)
         return self.metagraph(netuid)[hotkey]
 
     def add_validator(
@@ -220,9 +248,11 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     ) -> Neuron:
         netuid = self._netuid(netuid)
         if command is None and function is None and policy == "honest":
-            judges = (one for one in self._neurons.values() if (one.get("role"), one["netuid"]) == ("validator", netuid))
+            validators = (one for one in self._neurons.values() if one.get("role") == "validator")
+            judges = (one for one in validators if one["netuid"] == netuid)
             command, sdk = next(((one["program"], one["sdk"]) for one in judges if one["program"]), (None, sdk))
         options = ["--validator", "--stake", amount(tao), *self._program(name, command, function, sdk)]
+        options += self._owner_options(name, None)
         hotkey = self._add(name, netuid, options + ["--policy", policy] * (policy != "honest"), timeout)
         return self.metagraph(netuid)[hotkey]
 
@@ -230,12 +260,13 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self, name: str, newcomer: str, *, command: str = "", sdk: bool = False, timeout: Duration | None = None
     ) -> Neuron:
         """Deregisters a neuron and gives its UID to a new miner, which runs a program only if it has a `command`."""
-        netuid = self._neurons[self._known(name)]["netuid"]
+        neuron = self._neurons[self._known(name)]
+        netuid = neuron.get("netuid") or self._subnet_of(name, neuron) or self._netuid(1)
         options = ["--miner", "--replace", name, *self._program(newcomer, command, None, sdk)]
         hotkey = self._add(newcomer, netuid, options, timeout)
         if command:
             # This block has the miner's axon.
-            self.blocks(1, wait=False, timeout=timeout)
+            self._wait(["dev", "mine", 1], timeout)
         return self.metagraph(netuid)[hotkey]
 
     def add_node(self, name: str | None = None, *, authority: bool = False, timeout: Duration | None = None) -> str:
@@ -248,6 +279,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def remove(self, *names: str) -> None:
         """Stops and removes nodes or neurons. A neuron stays registered until a newcomer takes its UID."""
+        names = self._processes(names)
         # The next test of the module needs these again.
         shared = [name for name in names if self._saved and name in self._saved.states]
         if nodes := [name for name in shared if name in self._nodes]:
@@ -261,7 +293,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             self._read_members()
 
     def may_crash(self, *names: str) -> None:
-        self._may_crash.update(list(map(self._known, names)))
+        self._may_crash.update(list(map(self._known, self._processes(names))))
 
     def crashed(self) -> list[str]:
         if self._is_down:
@@ -308,6 +340,30 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
                 raise TaonetError("CommandFailed", sentence, remedy)
         for warning in troubles["warnings"]:
             warnings.warn(warning, stacklevel=2)
+        if not self._is_down:
+            self._check_weights("end")
+
+    def _continue_saved(self) -> None:
+        """Learns the neurons that a test had registered before it saved this network."""
+        for neuron in self._ask("unrecorded"):
+            self._neurons.setdefault(neuron["name"], neuron)
+        self._checked_height = self.height
+
+    def _processes(self, names: Iterable[str]) -> tuple[str, ...]:
+        """Replaces the name of a neuron that works on several subnets by its processes, `NAME-NETUID`."""
+        processes: list[str] = []
+        for name in names:
+            own = [one["name"] for one in self._neurons.values() if one["uri"] == f"//{name}//hot"]
+            processes += own or [name]
+        return tuple(processes)
+
+    def _owner_options(self, name: str, coldkey: str | None) -> list[str]:
+        """The options of `net add` for a neuron's owner. As in `register`, a neuron's name stands for its owner."""
+        owner = (coldkey or name).removesuffix(".cold")
+        key = (self._coldkey(owner) if self._record(owner) else self._uri(owner)).removeprefix("sdk:")
+        if key == self._uri(name):
+            return []
+        return ["--coldkey", key[2:] if re.fullmatch(r"//[\w-]+", key) else owner]
 
     def _ask(self, request: object) -> Any:
         """Asks about the network's programs."""
@@ -358,6 +414,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         if network := record(self._env):
             self._nodes = {node["name"]: node["uri"] for node in network["nodes"]}
             self._neurons |= {neuron["name"]: neuron for neuron in network["neurons"]}
+            self._checked_netuids |= {neuron["netuid"] for neuron in network["neurons"]}
             self.rpc, self.sdk_url = network["nodes"][0]["rpc"], network["nodes"][0]["substrate"]
             # The next child reads the new names at its start.
             self._pipe.close()
@@ -374,11 +431,13 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
         self.send("subnets", "register", "-u", netuid, "-k", coldkey, "-H", hotkey)
 
-    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None:
-        key = self._signing_hotkey(validator)
+    def _set_weights(self, hotkey: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None:
+        version = self._pipe.ask("get.state.weights_version", netuid=netuid)
         uids, weights = (",".join(str(pair[column]) for pair in scores) for column in (0, 1))
         target = ["-u", netuid, "--mechanism", mechanism] if mechanism else ["-u", netuid]
-        self.send("weights", "set", *target, "-k", key, "--uids", uids, "--weights", weights)
+        values = "--uids", uids, "--weights", weights, "--version-key", version
+        # `set_weights` has its own warnings.
+        self.send("weights", "set", "--quiet", *target, "-k", hotkey, *values)
 
     def _reset(self) -> None:
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
@@ -403,11 +462,12 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         stale = [name for name in running if name in dead or saved.neurons[name].get("sdk")]
         if alive := [name for name in stale if now[name] in ("running", "paused")]:
             self.run("kill", *alive)
-        programs = {name for name, neuron in saved.neurons.items() if neuron["program"]}
+        programs = {name for name, neuron in saved.neurons.items() if neuron.get("program")}
         continuing = {name for name in programs.difference(stale) if now.get(name) in ("running", "paused")}
         # A program that goes on running may have files open in the home that all programs share.
         saved.files.restore(programs - continuing, with_common_home=not continuing)
         self.revert(SHARED)
+        self._warned.clear()
         if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
             self.heal(*faulty)
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()

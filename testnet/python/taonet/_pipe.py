@@ -15,6 +15,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from ._program import TaonetError, program
+from ._warnings import pass_on
 
 __tracebackhide__ = True
 
@@ -91,6 +92,7 @@ class Pipe:
         answer = json.loads(reply.decode())
         if error := answer.get("error"):
             raise TaonetError(error["name"], error["sentence"], error["remedy"])
+        pass_on(answer["notes"])
         return answer["result"]
 
     def name(self, name: str, uri: str) -> str:
@@ -98,6 +100,11 @@ class Pipe:
         if (name, uri) not in self._names:
             self._names[name, uri] = self.ask("name", name=name, uri=uri)
         return self._names[name, uri]
+
+    def names_changed(self) -> None:
+        """Tells a running child that a command may have stored new names."""
+        if self._child:
+            self.ask("names_changed")
 
     def participant(self, name: str) -> Participant:
         if name not in self._participants:

@@ -15,6 +15,8 @@ from functools import cache
 from importlib import metadata
 from typing import Any, NamedTuple
 
+from ._warnings import notes_in, pass_on
+
 __tracebackhide__ = True
 
 # How long a command may take to end after its timeout.
@@ -27,7 +29,7 @@ RAISE_TIMEOUT = "To wait longer, pass a higher `timeout=`, or set `net.timeout`.
 
 
 class TaonetError(Exception):
-    """A command has failed. `name` is stable, such as `Reverted` or `NotEnoughBalanceToStake`."""
+    """A command has failed. `name` is stable, such as `NotEnoughBalanceToStake`, and is part of the message."""
 
     def __init__(self, name: str, sentence: str, remedy: str = "") -> None:
         super().__init__(name, sentence, remedy)
@@ -39,7 +41,9 @@ class TaonetError(Exception):
         self.remedy = remedy
 
     def __str__(self) -> str:
-        return f"{self.sentence}\ntry: {self.remedy}" if self.remedy else self.sentence
+        # The name comes last, so that patterns which begin at the sentence or span both lines still match.
+        text = f"{self.sentence}\ntry: {self.remedy}" if self.remedy else self.sentence
+        return f"{text} [{self.name}]"
 
 
 @cache
@@ -67,6 +71,9 @@ class Finished(NamedTuple):
                 sentence = f"the command has ended with the code {self.code}, and with this result:\n{sentence}"
             raise TaonetError("CommandFailed", sentence) from None
         print(self.stderr, end="", file=sys.stderr)
+        # Beside a text for people, such as a log, the notes are only about that text.
+        if self.stdout.startswith(("{", "[")):
+            pass_on(notes_in(self.stderr))
         if error:
             raise TaonetError(error["name"], error["sentence"], error["remedy"])
         return self.stdout
@@ -104,7 +111,7 @@ def call(
     check: bool = True,
     wait: Wait | None = None,
 ) -> str:
-    """Returns what a command prints, and passes its notes on to stderr.
+    """Returns what a command prints, and passes its notes on to stderr and as warnings.
 
     Without `check`, a result in JSON counts whatever the exit code is.
     """

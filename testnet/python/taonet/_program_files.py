@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 import shutil
-import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from ._pipe import Pipe
 from ._program import TaonetError
+from ._warnings import advise
 
 
 class ProgramFiles:
@@ -65,11 +65,7 @@ def reporting_changes(network: Path, env: Mapping[str, str]) -> Iterator[None]:
         messages = [f"cannot tell whether the programs have changed your files: {error.sentence}"]
 
     for message in messages:
-        try:
-            warnings.warn(message, stacklevel=1)
-        except UserWarning as warning:
-            # This is advice, so it must not fail a test that turns warnings into errors.
-            warnings.showwarning(warning, UserWarning, __file__, 0)
+        advise(message)
 
 
 def is_folder(path: Path) -> bool:

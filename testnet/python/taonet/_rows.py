@@ -62,7 +62,7 @@ class EpochRow:
 
     `emission` is what the chain records. `received` is what became the stake of its coldkey and its nominators, with
     the `owner_cut` if it is the owner's hotkey. `withheld` was mined, but burned or recycled. `incentive` is that of
-    one mechanism, and the other values cover all mechanisms.
+    one mechanism. With several mechanisms, `emission` is their weighted average, and only `received` is their sum.
     """
 
     epoch: int

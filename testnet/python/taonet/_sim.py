@@ -19,7 +19,7 @@ from inspect import iscoroutinefunction
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ._api import AnyNetwork, by_uid, uids_of
+from ._api import AnyNetwork, by_uid, positive, uids_of
 from ._chain import Neuron, commit_command, from_rows
 from ._committers import Committer, SentCommitment, SupportsCommit, commit_method, committing
 from ._coroutines import Loop
@@ -104,8 +104,9 @@ def miner_of(one: Neuron, ask: Function, block: int, stakes: Stakes) -> Miner:
 class Neurons:
     """The Python side of a `Sim` that a checkpoint restores."""
 
-    miners: dict[str, Function] = field(default_factory=dict)
-    validators: dict[str, Function] = field(default_factory=dict)
+    # By netuid and name.
+    miners: dict[tuple[int, str], Function] = field(default_factory=dict)
+    validators: dict[tuple[int, str], Function] = field(default_factory=dict)
     stopped: set[str] = field(default_factory=set)
     may_crash: set[str] = field(default_factory=set)
     crashed: dict[str, Exception] = field(default_factory=dict)
@@ -170,9 +171,6 @@ class Sim(AnyNetwork):
         # By netuid: the function of its first validator. Subnets without functions are missing.
         self._judges: dict[int, Function | None] = {}
 
-        # The validators that have been warned about a weight for themselves.
-        self._warned: set[str] = set()
-
         # `_is_asking` is set while a validator's function runs, which must not make blocks.
         self._is_asking, self._loop = False, Loop()
 
@@ -203,17 +201,22 @@ class Sim(AnyNetwork):
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._pipe.close()
-        self._loop.close()
+        try:
+            self._check_weights("end")
+        finally:
+            self._pipe.close()
+            self._loop.close()
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. With `wait=False`, your functions are not called, so they set no weights and commit nothing."""
+        """Makes blocks. With `wait=False`, no function is called, and the weights of running validators are renewed."""
         self._advance({"height": self.height + positive(count)}, wait, timeout)
+        self._check_weights("blocks" if wait else "warp")
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
         netuid = self._netuid(netuid)
         self._advance(until_epoch(netuid, self.subnet(netuid).epochs + positive(count)), wait, timeout)
+        self._check_weights("blocks" if wait else "warp")
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
@@ -229,6 +232,7 @@ class Sim(AnyNetwork):
         self._pipe.ask("sim.revert", name=name)
         now, neurons = self._checkpoints[name]
         self._now, self._neurons = now.copy(), dict(neurons)
+        self._checked_height = min(self._checked_height, self.height)
         self._views.clear()
 
     def explain(self, netuid: int = 1) -> str:
@@ -283,8 +287,8 @@ class Sim(AnyNetwork):
             raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
         self._join(name, coldkey, netuid)
         self._enlist(name, netuid, function, None)
-        self.blocks(1, timeout=timeout)
-        return self.metagraph(netuid)[name]
+        self._follow(timeout)
+        return self.metagraph(netuid)[self._hotkey(name)]
 
     def add_validator(
         self,
@@ -305,7 +309,7 @@ class Sim(AnyNetwork):
         self._enlist(name, netuid, function, policy)
         self.fund(name, tao)
         self.add_stake(name, name, tao, netuid)
-        return self.metagraph(netuid)[name]
+        return self.metagraph(netuid)[self._hotkey(name)]
 
     def may_crash(self, *names: str) -> None:
         self._now.may_crash.update(list(map(self._known, names)))
@@ -322,10 +326,12 @@ class Sim(AnyNetwork):
         return key
 
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
-        """Registers a neuron, unless it has stopped and still has its UID."""
+        """Registers a neuron, unless it has a UID and does not run."""
         if netuid not in self._judges:
             raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Give its neurons functions.")
-        if name not in self._now.stopped or name not in self.metagraph(netuid):
+        now = self._now
+        has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
+        if has_function and name not in now.stopped or name not in self.metagraph(netuid):
             self.register(name, coldkey, netuid)
 
     def _stop(self, names: Any, is_stopped: bool) -> None:
@@ -349,7 +355,7 @@ class Sim(AnyNetwork):
             self._now.committers[netuid, name] = Committer(commit)
             # The child would publish an axon for it.
             if not callable(function):
-                self._now.miners.pop(name, None)
+                self._now.miners.pop((netuid, name), None)
                 return
 
         # A validator needs no function if its policy uses no scores.
@@ -360,19 +366,22 @@ class Sim(AnyNetwork):
             function = function or self._judges[netuid]
             if not function:
                 raise invalid(f"{name} needs a function that scores the miners", "Give it one in `functions`.")
-            (self._now.validators if policy else self._now.miners)[name] = function
+            (self._now.validators if policy else self._now.miners)[netuid, name] = function
+
+    def _follow(self, timeout: Duration | None = None) -> None:
+        self._advance({"height": self.height + 1}, True, timeout)
 
     def _execute(self, request: str, **arguments: object) -> Any:
         self._check_not_asking()
         transaction = self._pipe.ask(request, **arguments)
-        self.blocks(1)
+        self._follow()
         return self._pipe.ask("sim.receipt", id=transaction)
 
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
         self._execute("sim.register", netuid=netuid, coldkey=coldkey, hotkey=hotkey)
 
-    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None:
-        self._execute("sim.set_weights", netuid=netuid, mechanism=mechanism, hotkey=validator, scores=scores)
+    def _set_weights(self, hotkey: str, scores: list[tuple[int, float]], netuid: int, mechanism: int) -> None:
+        self._execute("sim.set_weights", netuid=netuid, mechanism=mechanism, hotkey=hotkey, scores=scores)
 
     def _check_not_asking(self) -> None:
         if self._is_asking:
@@ -498,7 +507,7 @@ class Sim(AnyNetwork):
             neurons = round.neurons
             # A validator sees every neuron with an axon, and also miners that have only made a commitment.
             visible = (one for one in neurons if one.axon or one.commitment and not self._is_validator(one.name))
-            listed = [(one, patient(self._ask(one.name))) for one in visible]
+            listed = [(one, patient(self._ask(one.name, netuid))) for one in visible]
             self._views[netuid] = listed, uids_of(neurons), [one.name for one in neurons]
             self._miners.pop(netuid, None)
 
@@ -507,22 +516,22 @@ class Sim(AnyNetwork):
             self._miners[netuid] = [miner_of(one, ask, round.block, round.stakes) for one, ask in listed]
         miners = self._miners[netuid]
 
-        result = self._call_neuron(name, self._now.validators[name], list(miners))
+        result = self._call_neuron(name, self._now.validators[netuid, name], list(miners))
         if result is None:
             return None
 
         scores = by_uid(result, uids, name)
         self._now.scores[netuid, name] = names, scores
-        if name not in self._warned and self._warn_of_own_weight(netuid, uids.get(name), scores):
-            self._warned.add(name)
+        self._warn_of_own_weight(netuid, uids.get(name), scores)
         return scores
 
     def _is_validator(self, name: str) -> bool:
-        return name in self._now.validators or self._neurons.get(name, {}).get("role") == "validator"
+        has_function = any(own == name for _, own in self._now.validators)
+        return has_function or self._neurons.get(name, {}).get("role") == "validator"
 
-    def _ask(self, name: str) -> Function:
+    def _ask(self, name: str, netuid: int) -> Function:
         """The function through which validators reach a miner. It gives `None` if the miner is stopped."""
-        function = self._now.miners.get(name)
+        function = self._now.miners.get((netuid, name))
         ask = no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
         if not iscoroutinefunction(function):
             return ask
@@ -556,12 +565,6 @@ class Sim(AnyNetwork):
         traceback.print_exc()
         self.kill(name)
         self._now.crashed[name] = error
-
-
-def positive(count: int) -> int:
-    if count < 1:
-        raise invalid(f"cannot make {count} blocks or epochs", "Use 1 or more.")
-    return count
 
 
 def take_functions(

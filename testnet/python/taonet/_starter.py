@@ -34,6 +34,7 @@ from ._proxy import bypassing_proxy
 from ._shim import shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
+from ._warnings import advise
 
 __tracebackhide__ = True
 
@@ -102,7 +103,8 @@ class Taonet(Auditor, Driller):
         `max_sleep` limits each sleep of your Python programs to this duration.
         """
         overrides = with_market(overrides, market)
-        if state is not None or any(str(option).partition("=")[0] == "--state" for option in options):
+        is_saved = state is not None or any(str(option).partition("=")[0] == "--state" for option in options)
+        if is_saved:
             check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
             raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
@@ -162,6 +164,8 @@ class Taonet(Auditor, Driller):
         self._cleanup.enter_context(shim_for(variables))
         self._cleanup.enter_context(bypassing_proxy(variables))
 
+        if is_saved:
+            network._continue_saved()
         network.may_crash(*may_crash)
         return network
 
@@ -190,6 +194,7 @@ class Taonet(Auditor, Driller):
 
         for number, sim in enumerate(self._sims):
             (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
+            sim._warned.clear()
         self._saved_sims = len(self._sims)
 
 
@@ -202,7 +207,9 @@ def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]
         if rules := re.fullmatch(r"(?:network\.(?:params\.)?)?(runtime|revision)", path):
             raise invalid(f"a saved network has its {rules[1]} already", "Leave it out, or start without `state`.")
         if OF_GENESIS.match(path):
-            print(f"note: the override {path} has no effect, because a saved network has its chain", file=sys.stderr)
+            note = f"the override {path} has no effect, because a saved network has its chain"
+            print(f"note: {note}", file=sys.stderr)
+            advise(note)
 
 
 def listed(names: Iterable[str]) -> list[str]:

@@ -9,7 +9,7 @@
 //!
 //! Rules:
 //! 1. Each line of stdin is a [`Request`] in JSON. Its answer is one line on stdout, with the field `result` or
-//!    `error`. The command ends with its input.
+//!    `error`. A result may come with `notes` on how the input was read. The command ends with its input.
 //! 2. The requests go to the network that the options name, until [`Request::Simulate`] starts a simulated one.
 //! 3. Amounts are in TAO and alpha, proportions are from 0 to 1, and accounts have their names.
 //! 4. The package and the program come in one wheel, so the requests may change with every release.
@@ -26,6 +26,7 @@ mod programs;
 mod reads;
 mod report;
 mod sim;
+mod uncounted;
 
 use super::{
     Taonet,
@@ -36,10 +37,10 @@ use super::{
     chain_commands,
     input::{
         lookup::Source,
-        names::{self, Names},
+        names::{self, Names, address_book::typed_uris},
         questions, spellings,
     },
-    output::{CommandResult, system},
+    output::{self, CommandResult, system},
 };
 use crate::network::blocks::block_driver::Follower;
 use answers::{Answer, Json, ParameterUnit, Participant, encode};
@@ -47,6 +48,7 @@ use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;
 use serde_json::json;
 use std::{
+    collections::BTreeSet,
     io::{self, BufRead, Read, Write},
     path::{Path, PathBuf},
     process::ExitCode,
@@ -95,6 +97,8 @@ enum Request {
     Signer { key: String },
     /// Gives a key a name.
     Name { name: String, uri: String },
+    /// Says that another command may have stored names.
+    NamesChanged {},
     /// Starts a simulated network.
     Simulate { description: Table },
     /// Sends the transaction of a command. A node's answer comes after the block, a simulation's at once.
@@ -107,6 +111,8 @@ enum Request {
     Programs { dir: PathBuf, ask: programs::Ask },
     /// Reads the chain.
     Get(reads::Get),
+    /// The warnings about weights that do not count.
+    Uncounted(uncounted::Check),
     /// The HTML report of the blocks so far.
     Report { about: String },
     /// Controls the simulated network.
@@ -128,6 +134,7 @@ pub(super) fn run(names: &Names) -> CommandResult {
     let node = node::Node::new(names);
     let follower = Follower::default();
     let mut pipe = Pipe { names: names.clone(), node, sim: None, follower, grammar: None };
+    let mut sent_notes = BTreeSet::new();
 
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
@@ -137,7 +144,11 @@ pub(super) fn run(names: &Names) -> CommandResult {
         });
 
         let answer = match request.and_then(|request| pipe.answer(request)) {
-            Ok(Json(result)) => format!("{{\"result\":{result}}}"),
+            Ok(Json(result)) => {
+                let mut notes = output::remarks();
+                notes.retain(|note| sent_notes.insert(note.clone()));
+                format!("{{\"result\":{result},\"notes\":{}}}", json!(notes))
+            }
             Err(error) => json!({ "error": error.to_detail() }).to_string(),
         };
 
@@ -196,26 +207,17 @@ impl Pipe {
                 }
                 Ok(encode(account))
             }
+            (Request::NamesChanged {}, _) => {
+                self.names.mark_outdated();
+                Ok(encode(()))
+            }
             (Request::Simulate { description }, sim) => {
                 let (text, setup) = check_description(&description)?;
                 spellings::remark_on_file("the description", &text, false);
                 spellings::remark_on_unused("the description", &text);
                 Ok(encode(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons()))
             }
-            (Request::Send { words }, sim) => {
-                let (all, line) = self.grammar.get_or_insert_with(|| grammar(&self.names));
-                let matches = parse(line, words)?;
-                let (command, arguments) = commands::typed(all, &matches).ok_or_else(no_transaction)?;
-                if !matches!(command.action, Action::Call(_) | Action::Plan(_)) {
-                    return Err(no_transaction());
-                }
-
-                let key = key_of(arguments)?;
-                match sim {
-                    Some(sim) => sim.send(command, arguments, key),
-                    None => self.node.send(command, arguments, key),
-                }
-            }
+            (Request::Send { words }, _) => self.send(&words),
             (Request::Next { netuid, height }, _) => self.node.next(netuid, height),
             (Request::Advice { height, id }, _) => {
                 self.node.advice(height, &Hash::from_hex(&id).unwrap_or_default())
@@ -223,6 +225,8 @@ impl Pipe {
             (Request::Programs { dir, ask }, _) => ask.answer(&dir, &mut self.follower),
             (Request::Get(get), Some(sim)) => get.from(sim, &self.names),
             (Request::Get(get), None) => self.node.get(&get),
+            (Request::Uncounted(check), Some(sim)) => sim.uncounted(&check),
+            (Request::Uncounted(check), None) => self.node.uncounted(&check),
             (Request::Report { about }, Some(sim)) => sim.report(about).map(encode).map_err(of_harness),
             (Request::Report { about }, None) => self.node.report(about),
             (Request::Sim(control), Some(sim)) => sim.control(control),
@@ -230,6 +234,27 @@ impl Pipe {
                 Err(ApiError::invalid("the simulated network has ended", "Start a new one."))
             }
         }
+    }
+
+    /// Answers [`Request::Send`].
+    fn send(&mut self, words: &[String]) -> Answer {
+        let (all, line) = self.grammar.get_or_insert_with(|| grammar(&self.names));
+        let matches = parse(line, words)?;
+        let (command, arguments) = commands::typed(all, &matches).ok_or_else(no_transaction)?;
+        if matches!(command.action, Action::Local(_) | Action::Query(_)) {
+            return Err(no_transaction());
+        }
+
+        let key = key_of(arguments)?;
+        let Some(sim) = &mut self.sim else { return self.node.send(command, arguments, key) };
+
+        // As on a network of processes, a URI such as `//zoe` becomes a name once a transaction has used it.
+        for (name, uri) in typed_uris(words) {
+            if self.names.of_account(&self.names.account(&uri)?).is_none() {
+                self.names.learn(&name, &uri)?;
+            }
+        }
+        sim.send(command, arguments, key)
     }
 }
 
@@ -253,7 +278,7 @@ fn grammar(names: &Names) -> (Vec<ChainCommand>, Command) {
     (all, line)
 }
 
-fn parse(line: &mut Command, words: Vec<String>) -> Result<ArgMatches, ApiError> {
+fn parse(line: &mut Command, words: &[String]) -> Result<ArgMatches, ApiError> {
     line.try_get_matches_from_mut(words)
         .map_err(|error| ApiError::invalid(error.render(), "See `taonet tx`."))
 }

@@ -640,11 +640,14 @@ pub(super) fn fund_wallet(mut genesis: Genesis) -> io::Result<Genesis> {
 /// The names by which commands can refer to the accounts of the genesis, each with the URI of its key. Includes the
 /// neurons that are not started.
 pub(crate) fn names_in_genesis(options: &Options) -> Names {
+    // `bob` means the development account `//Bob`.
+    let coldkey_uri = |name: &str| keys::uri(name, KeyName::Cold).unwrap_or_else(|| format!("//{name}"));
+
     let mut names = Names::new();
     let all = Options { bare: false, ..options.clone() }.neurons().unwrap_or_default();
 
     for neuron in &all {
-        if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
+        if neuron.coldkey_uri == coldkey_uri(&neuron.name) {
             names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri.clone()));
         }
         names.push((neuron.name.clone(), neuron.uri.clone()));
@@ -657,7 +660,7 @@ pub(crate) fn names_in_genesis(options: &Options) -> Names {
     let owners = BTreeSet::from_iter(setup.subnets.iter().map(|subnet| subnet.owner.as_str()));
 
     for name in setup.participants() {
-        let uri = format!("//{name}");
+        let uri = coldkey_uri(name);
 
         // The name means the sr25519 key only if that key alone is used, as the coldkey of programs of the SDK.
         let owns = |of_sdk| coldkeys.contains(&(&uri, of_sdk));

@@ -1,4 +1,4 @@
-"""Tests with the code of this folder, on a real node and on a Sim. Blocks are made only when a test asks for them."""
+"""Tests with the code of this folder, on a real node and on a Sim. After the start, blocks are made on request."""
 
 from functools import partial
 

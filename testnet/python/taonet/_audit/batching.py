@@ -57,6 +57,9 @@ class BatchingSim(Sim):
         with refusals():
             self._queued.append(self._pipe.ask(request, **arguments))
 
+    def _check_weights(self, occasion: str) -> None:
+        """Attacks cause useless weights on purpose, and the audit reports their effect itself."""
+
     def enroll(self, name: str, payer: str, netuid: int, serves: bool) -> None:
         """Like `add_miner`, but inside `one_block`."""
         uri = f"//{name}//hot"

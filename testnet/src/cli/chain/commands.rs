@@ -8,8 +8,8 @@
 //! 3. Every name is also accepted with `_` instead of `-`.
 //! 4. Every query about the state takes `--block`.
 //!
-//! A declaration calls one of five constructors: `local`, `query`, `stream`, `tx` or `plan_tx` (`query_part` is a
-//! variant of `query`). The type of the arguments that its closure takes is a clap struct, and defines the options.
+//! A declaration calls one of six constructors: `local`, `query`, `stream`, `tx`, `state_tx` or `plan_tx` (`query_part`
+//! is a variant of `query`). Its closure takes the arguments as a clap struct, which defines the options.
 //! `cli/mod.rs` then passes all declarations to `add_to` to build the grammar, finds the parsed command with `typed`,
 //! and calls `ChainCommand::run`. For a transaction, `Session::sign` in `signing.rs` chooses the key, calls back
 //! `ChainCommand::plan` for the call, and does everything from the dry run to the receipt.
@@ -28,8 +28,8 @@ use crate::cli::{
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 use serde_json::Value;
-use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc};
-use taonet_chain::{AccountId, Call};
+use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc, sync::Arc};
+use taonet_chain::{AccountId, Call, state::StateRead};
 use taonet_node::{ApiError, Client, proto::SubmitTransactionReply};
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
@@ -87,6 +87,10 @@ pub(crate) enum Action {
     Query(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches) -> Task<'a, ()>>),
     /// Builds a call for the signer.
     Call(Box<dyn Fn(&ArgMatches, AccountId, &Names) -> Result<Call, ApiError>>),
+    /// Builds a call for the signer from the latest state, which may be that of a simulated network.
+    FromState(
+        Arc<dyn Fn(&dyn StateRead, &ArgMatches, AccountId, &Names) -> Result<Call, ApiError> + Send + Sync>,
+    ),
     /// Queries a node, and then builds a call for the signer.
     Plan(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches, AccountId) -> Task<'a, PlannedCall>>),
 }
@@ -96,7 +100,7 @@ impl ChainCommand {
     fn new<T: Args>(name: &str, action: Action) -> ChainCommand {
         let (group, arguments): (_, fn(Command) -> Command) = match action {
             Action::Local(_) | Action::Query(_) => ("query", T::augment_args),
-            Action::Call(_) | Action::Plan(_) => {
+            Action::Call(_) | Action::FromState(_) | Action::Plan(_) => {
                 ("tx", |command| Signing::augment_args(T::augment_args(command)))
             }
         };
@@ -170,6 +174,12 @@ impl ChainCommand {
                 }
 
                 Ok(call.into())
+            }
+            Action::FromState(build) => {
+                let build = Arc::clone(build);
+                let matches = matches.clone();
+                let names = session.names.clone();
+                session.read(move |state, _| build(state, &matches, signer, &names)).await?.map(Into::into)
             }
             Action::Plan(plan) => plan(session, matches, signer).await,
             Action::Local(_) | Action::Query(_) => {
@@ -333,6 +343,17 @@ pub(crate) fn tx<T: Args>(
 ) -> ChainCommand {
     let call = move |matches: &ArgMatches, signer, names: &Names| call(read(matches)?, signer, names);
     ChainCommand::new::<T>(name, Action::Call(Box::new(call)))
+}
+
+/// A transaction whose call also depends on the chain's state.
+pub(crate) fn state_tx<T: Args>(
+    name: &str,
+    call: impl Fn(&dyn StateRead, T, AccountId, &Names) -> Result<Call, ApiError> + Send + Sync + 'static,
+) -> ChainCommand {
+    let call = move |state: &dyn StateRead, matches: &ArgMatches, signer, names: &Names| {
+        call(state, read(matches)?, signer, names)
+    };
+    ChainCommand::new::<T>(name, Action::FromState(Arc::new(call)))
 }
 
 /// A transaction that must query the node before it can build its call.

@@ -166,12 +166,18 @@ impl Names {
         let mut known = self.known();
 
         let found = known.find(&is_wanted);
-        if found.is_some() || known.read_at.is_some_and(|at| at.elapsed().as_secs() == 0) {
+        let is_fresh = !known.is_outdated && known.read_at.is_some_and(|at| at.elapsed().as_secs() == 0);
+        if found.is_some() || is_fresh {
             return found;
         }
 
         known.read(global, &self.0.words);
         known.find(is_wanted)
+    }
+
+    /// Lets the next search that finds nothing reload the names, however recently they were read.
+    pub(crate) fn mark_outdated(&self) {
+        self.known().is_outdated = true;
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -225,7 +231,20 @@ impl Names {
 
     pub(crate) fn of_account(&self, account: &AccountId) -> Option<String> {
         let key = hex::encode(account.0);
-        self.search(|entry| entry.key == key).map(|entry| entry.name)
+        let first = self.search(|entry| entry.key == key)?.name;
+        if !first.ends_with(".hot") {
+            return Some(first);
+        }
+
+        // Every participant has a name such as `Bob.hot` from the start. The name of a later neuron wins over it.
+        let of_neuron = self.known().find(|entry| entry.key == key && !entry.name.ends_with(".hot"));
+        Some(of_neuron.map_or(first, |entry| entry.name))
+    }
+
+    /// The URI of a named account's key.
+    pub(crate) fn uri_of_account(&self, account: &AccountId) -> Option<String> {
+        let key = hex::encode(account.0);
+        self.search(|entry| entry.key == key && entry.uri.is_some())?.uri
     }
 
     /// The name of an address, if it has one.

@@ -77,6 +77,9 @@ pub(crate) enum Dev {
     Checkpoint {
         /// Letters, digits, dashes and underscores
         name: String,
+        /// Replace a checkpoint that has this name, as the Python package does
+        #[arg(long, hide = true)]
+        replace: bool,
     },
     /// Go back to a checkpoint; the checkpoint can be used again
     Revert {
@@ -175,9 +178,11 @@ impl Dev {
                 }
                 Ok((value, text))
             }
-            Dev::Checkpoint { name } => {
-                let made =
-                    while_paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
+            Dev::Checkpoint { name, replace } => {
+                let made = while_paused(time_control, async |_| {
+                    Ok(time_control.make_checkpoint(&name, replace).await?)
+                })
+                .await?;
                 let text = format!(
                     "{name}: block {} on {}",
                     made.height,

@@ -205,6 +205,11 @@ pub(crate) async fn reader_gone() {
 /// The remarks that the command has made.
 static REMARKS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
+/// The remarks that the command has made so far.
+pub(crate) fn remarks() -> BTreeSet<String> {
+    REMARKS.lock().map(|made| made.clone()).unwrap_or_default()
+}
+
 /// Lets the next command of this process make the same remarks.
 pub(crate) fn forget_remarks() {
     if let Ok(mut made) = REMARKS.lock() {

@@ -6,7 +6,7 @@ use super::neuron_details::NeuronDetails;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
-use taonet_chain::{encoding::expect_serialized, params::Unit};
+use taonet_chain::{AccountId, encoding::expect_serialized, params::Unit};
 use taonet_node::ApiError;
 
 pub(super) type Answer = Result<Json, ApiError>;
@@ -16,6 +16,11 @@ pub(super) struct Json(pub(super) String);
 
 pub(super) fn encode(result: impl Serialize) -> Json {
     Json(expect_serialized(serde_json::to_string(&result)))
+}
+
+/// The name of a neuron, from that of its hotkey. The hotkey is called `owner.hot` if `owner` already means a coldkey.
+pub(super) fn neuron_name(hotkey: &str) -> String {
+    hotkey.trim_end_matches(".hot").to_owned()
 }
 
 #[derive(Serialize)]
@@ -132,6 +137,13 @@ pub(super) struct ParameterUnit {
 pub(super) struct Participant {
     pub(super) coldkey: String,
     pub(super) is_development: bool,
+}
+
+/// The coldkey that owns a hotkey.
+#[derive(Serialize)]
+pub(super) struct Owner {
+    pub(super) address: AccountId,
+    pub(super) uri: Option<String>,
 }
 
 /// Asks Python for the scores of validators. The maps are by netuid.

@@ -13,12 +13,15 @@
 //!    come from Python too.
 
 use super::answers::DueValidator;
+use crate::network::time::is_online_from;
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::{Ipv4Addr, SocketAddr},
 };
 use taonet_chain::{
-    AccountId, Call, Domain, Hash, Keypair, beacon, query,
+    AccountId, Call, Domain, Hash, Keypair, beacon,
+    ledger::subnets::ROOT,
+    query,
     roles::{self, Ballot, Rules, Subnet},
 };
 use taonet_simulator::harness::{Quality, Sim};
@@ -85,6 +88,15 @@ impl Functions {
         for member in all.filter(|member| member.name == name) {
             member.is_stopped = is_stopped;
         }
+    }
+
+    /// The validators that run, and that no policy takes offline after `height`.
+    pub(super) fn working(&self, height: u64) -> impl Iterator<Item = &Member> {
+        let stays_online = move |validator: &&Validator| {
+            validator.role.as_ref().is_none_or(|role| is_online_from(role.policy(), height))
+        };
+        let online = self.validators.iter().filter(stays_online).map(|validator| &validator.member);
+        online.filter(|member| !member.is_stopped)
     }
 
     /// The calls that publish an address for each miner that has a UID but no axon yet, with the keys that sign them.
@@ -242,12 +254,10 @@ pub(super) fn weights_call(
     weights: Weights,
 ) -> Call {
     let rules = Rules::read(sim.state(), netuid);
-    let clock = query::epoch_info(sim.state(), netuid);
-    let tempo = clock.map_or(0, |clock| clock.tempo.into());
-    let next_epoch = clock.and_then(|clock| clock.next_block).unwrap_or(u64::MAX);
+    let round = roles::reveal_round(sim.state(), sim.height(), netuid).filter(|_| netuid != ROOT);
 
     let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
-    match (Subnet { tempo, next_epoch, ..Subnet::default() }).sealed_to(&rules) {
+    match round {
         None => ballot.open(),
         Some(round) => {
             // The entropy comes from the state, so that a simulation is repeatable.

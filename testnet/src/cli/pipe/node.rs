@@ -16,7 +16,7 @@ use super::{
     answers::{Answer, encode},
     mechanisms, neuron_details, past,
     reads::{Chain, Get, Metagraph, OfState, Span, advice, participant},
-    report,
+    report, uncounted,
 };
 use crate::cli::{
     chain::{
@@ -27,8 +27,9 @@ use crate::cli::{
     },
     input::{lookup, names::Names},
     networks::stall_reports,
-    output::reader_gone,
+    output::{block_on, reader_gone},
 };
+use crate::network::{time::working_validators, waits::refused_weights};
 use clap::ArgMatches;
 use std::{rc::Rc, time::Duration};
 use taonet_chain::{Code, Event, Hash, event::EventKind};
@@ -77,6 +78,45 @@ impl Node {
             }
             answer => answer,
         }
+    }
+
+    /// The warnings about weights that do not count.
+    pub(super) fn uncounted(&mut self, check: &uncounted::Check) -> Answer {
+        let names = &self.names.clone();
+        let record = lookup::find(names.global().network.as_deref())?;
+
+        // This searches all calls of each program, which takes too long to do it after every block.
+        let mut refusals = Vec::new();
+        if check.occasion == uncounted::Occasion::End {
+            for neuron in record.neurons.iter().filter(|neuron| neuron.is_validator()) {
+                let latest = block_on(async { Ok(refused_weights::latest(&record, neuron).await) });
+                if let Some(error) = latest.map_err(|error| error.error)? {
+                    refusals.push((uncounted::Voter::new(&neuron.account()?, neuron.netuid, names), error));
+                }
+            }
+        }
+
+        self.with_client(|client| {
+            let height = client.ask(Client::status)?.height;
+            let dropped = [EventKind::TimelockedWeightsDropped.number()];
+            let mut events = Vec::new();
+            if height > check.after {
+                (_, events) = client.ask(|client| client.events_in(check.after + 1..=height, &dropped))?;
+            }
+
+            let hotkeys = working_validators(&record, height);
+            let validators = record
+                .neurons
+                .iter()
+                .filter(|neuron| neuron.is_validator() && hotkeys.contains(&neuron.hotkey));
+            let working =
+                validators.filter_map(|neuron| Some((neuron.netuid, neuron.account().ok()?))).collect();
+
+            let state = client.state_after(height);
+            let found =
+                check.run(&uncounted::Facts { state: &state, height, events, working, refusals }, names);
+            state.finish().map(|()| encode(found))
+        })
     }
 
     /// Whether a node is connected that has deleted nothing, so that no other needs to be asked.

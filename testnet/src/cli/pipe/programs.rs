@@ -12,13 +12,14 @@ use crate::{
             isolation::{self, file_kinds::CACHE},
         },
         record::NetworkRecord,
+        stored::accounts,
         waits::{IF_IT_SLEEPS, program_warnings, refused_weights, wait_report::Awaited},
     },
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
-use taonet_node::ApiError;
+use taonet_node::{ApiError, config::OF_SDK};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -33,6 +34,8 @@ pub(super) enum Ask {
     Timeout,
     /// The error of each program that runs but is dead, by name, and the warnings about the others.
     Troubles,
+    /// The neurons that have a name, but are not in the network's record.
+    Unrecorded,
     /// Where the programs save their files.
     Files,
     /// Stops the programs, which may save files as they end. Returns the warnings about the user's files.
@@ -67,6 +70,9 @@ impl Ask {
                     })
                 }
                 Ask::Troubles => troubles(&record),
+                Ask::Unrecorded => {
+                    record.unrecorded_neurons().iter().map(|(name, uri)| neuron(name, uri)).collect()
+                }
                 Ask::Files => files(&record),
                 Ask::Finish => {
                     let programs = record.neurons.iter().filter(|neuron| isolation::runs_program(neuron));
@@ -80,6 +86,12 @@ impl Ask {
 
         answer.map(encode).map_err(|error| error.error)
     }
+}
+
+/// A neuron with some of the fields that it would have in a network's record.
+fn neuron(name: &str, uri: &str) -> Value {
+    let path = uri.trim_start_matches(OF_SDK);
+    json!({ "name": name, "hotkey": accounts::account(uri), "uri": path, "sdk": path != uri })
 }
 
 /// Answers [`Ask::Files`], with the fields of `ProgramFiles` in Python.

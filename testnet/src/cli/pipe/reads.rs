@@ -5,9 +5,10 @@
 //! `testnet/python/taonet/_chain.py`. `whole` converts base units to TAO or alpha.
 
 use super::{
-    answers::{self, Answer, EpochRow, MatrixRow, NeuronMetrics, encode},
+    answers::{self, Answer, EpochRow, MatrixRow, NeuronMetrics, encode, neuron_name},
     mechanisms::{self, Columns},
     neuron_details::DetailsByHotkey,
+    uncounted,
 };
 use crate::{
     cli::{
@@ -81,15 +82,50 @@ pub(super) enum Get {
 #[serde(rename_all = "snake_case")]
 pub(super) enum OfState {
     Height {},
-    Subnet { netuid: u16 },
-    Weights { netuid: u16, mechanism: u8 },
-    Bonds { netuid: u16, mechanism: u8 },
-    OwnWeightWarning { netuid: u16, uid: u16 },
-    Address { account: String },
-    Balance { account: String },
-    Stake { netuid: u16, coldkey: String, hotkey: String },
-    Stakes { netuid: u16 },
-    Params { netuid: Option<u16> },
+    Subnet {
+        netuid: u16,
+    },
+    Weights {
+        netuid: u16,
+        mechanism: u8,
+    },
+    Bonds {
+        netuid: u16,
+        mechanism: u8,
+    },
+    OwnWeightWarning {
+        netuid: u16,
+        uid: u16,
+    },
+    WeightsVersion {
+        netuid: u16,
+    },
+    /// The warnings about scores that a test has just sent as weights.
+    Uncounted(uncounted::SentScores),
+    Owner {
+        hotkey: String,
+    },
+    /// The subnet on which a hotkey has been registered for the longest time. Root comes last.
+    FirstSubnet {
+        hotkey: String,
+    },
+    Address {
+        account: String,
+    },
+    Balance {
+        account: String,
+    },
+    Stake {
+        netuid: u16,
+        coldkey: String,
+        hotkey: String,
+    },
+    Stakes {
+        netuid: u16,
+    },
+    Params {
+        netuid: Option<u16>,
+    },
 }
 
 /// Epochs or events, oldest first.
@@ -191,7 +227,7 @@ impl OfState {
                     if matches!(self, OfState::Weights { .. }) { epochs::weights } else { epochs::bonds };
                 let all = (0..).zip(neurons::neurons(state, *netuid));
                 let rows = all.map(|(uid, neuron)| MatrixRow {
-                    name: names.show(&neuron.hotkey),
+                    name: neuron_name(&names.show(&neuron.hotkey)),
                     values: read(state, index, uid),
                 });
                 encode(Vec::from_iter(rows))
@@ -203,6 +239,13 @@ impl OfState {
                 let validator = all.get(usize::from(*uid)).filter(|own| Some(own.hotkey) != owner);
                 encode(validator.map(|own| dropped_weight(&names.show(&own.hotkey), *uid)))
             }
+            OfState::WeightsVersion { netuid } => encode(roles::Rules::read(state, *netuid).weights_version),
+            OfState::Uncounted(sent) => encode(sent.warning(state, height, names)?),
+            OfState::Owner { hotkey } => {
+                let owner = stakes::owner(state, &names.account(hotkey)?);
+                encode(owner.map(|address| answers::Owner { address, uri: names.uri_of_account(&address) }))
+            }
+            OfState::FirstSubnet { hotkey } => encode(first_subnet(state, &names.account(hotkey)?)),
             OfState::Address { account } => encode(names.account(account)?),
             OfState::Balance { account } => {
                 encode(whole(accounts::balance(state, &names.account(account)?).units()))
@@ -226,6 +269,16 @@ impl OfState {
             }
         })
     }
+}
+
+/// Answers [`OfState::FirstSubnet`].
+fn first_subnet(state: &dyn StateRead, hotkey: &AccountId) -> Option<u16> {
+    let order = |&(netuid, uid): &(u16, u16)| {
+        let since = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.registered_at);
+        (netuid == subnets::ROOT, since, netuid)
+    };
+    let first = neurons::registrations(state, hotkey).into_iter().min_by(|a, b| order(a).cmp(&order(b)));
+    first.map(|(netuid, _)| netuid)
 }
 
 /// What to do about a transaction that failed in a block, with the numbers of the state after it.
@@ -284,7 +337,7 @@ fn epoch_rows(after: &Metagraph, payout: &Payout, mechanism: u8, names: &Names) 
             height: after.height,
             price: after.price,
             uid: neuron.uid,
-            name: names.of(&neuron.hotkey),
+            name: neuron_name(&names.of(&neuron.hotkey)),
             metrics: metrics(neuron, mechanism),
             received: sum(is_received),
             withheld: sum(is_withheld),
@@ -401,7 +454,7 @@ impl Metagraph {
             BTreeMap::from_iter(self.details.into_iter().map(|(hotkey, own)| (hotkey.to_string(), own)));
         let row = |neuron: proto::Neuron| answers::Neuron {
             uid: neuron.uid,
-            name: names.of(&neuron.hotkey),
+            name: neuron_name(&names.of(&neuron.hotkey)),
             metrics: metrics(&neuron, 0),
             details: details.remove(&neuron.hotkey),
             hotkey: neuron.hotkey,

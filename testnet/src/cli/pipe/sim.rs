@@ -24,7 +24,7 @@ use super::{
     of_harness,
     profit_and_loss::Results,
     reads::{self, Chain, Metagraph, OfState, Snapshot, Span},
-    report,
+    report, uncounted,
 };
 use crate::cli::{
     chain::{
@@ -97,7 +97,8 @@ pub(super) enum Control {
         netuid: u16,
         policy: Option<String>,
     },
-    /// Takes the scores that were asked for, and makes blocks. Without `ask`, functions set no weights.
+    /// Takes the scores that were asked for, and makes blocks. Without `ask`, this is a warp: no function is called,
+    /// and the weights of running validators are renewed.
     Advance {
         until: Until,
         ask: bool,
@@ -244,6 +245,15 @@ impl Simulation {
         for name in first.setup().participants() {
             names.learn(name, &uri(name, KeyName::Cold)?)?;
         }
+        // These come last, so that an owner is shown under its own name.
+        for DescribedNeuron { name, owner, .. } in described_neurons(first.setup()) {
+            if owner != name {
+                names.learn(&format!("{name}.cold"), &uri(owner, KeyName::Cold)?)?;
+            }
+        }
+        for subnet in &first.setup().subnets {
+            names.learn(&format!("{}.hot", subnet.owner), &uri(&subnet.owner, KeyName::Hot)?)?;
+        }
 
         let mut results = Results::default();
         for netuid in subnets::netuids(first.state()) {
@@ -293,13 +303,15 @@ impl Simulation {
         arguments: &ArgMatches,
         key: Option<String>,
     ) -> Answer {
-        let Action::Call(call) = &command.action else {
-            let remedy = "Use a method such as `register` or `set_weights`, or a network of processes.";
-            return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
-        };
-
         let key = self.names.key(key.as_deref().unwrap_or("//Alice"))?;
-        let call = call(arguments, key.account(), &self.names)?;
+        let call = match &command.action {
+            Action::Call(build) => build(arguments, key.account(), &self.names)?,
+            Action::FromState(build) => build(self.now.sim.state(), arguments, key.account(), &self.names)?,
+            _ => {
+                let remedy = "Use a method such as `register` or `set_weights`, or a network of processes.";
+                return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
+            }
+        };
         if let Some(swap) = Swap::of(&call, arguments, key.account(), &self.names) {
             swap.check(swap.forecast(self.now.sim.state(), self.now.sim.height()), &self.names)?;
         }
@@ -325,7 +337,7 @@ impl Simulation {
                 // The network at block 0 learns the names too, because the report is replayed from it.
                 for account in [key.account(), hotkey] {
                     let shown = self.names.show(&account);
-                    let name = shown.trim_end_matches(".cold");
+                    let name = shown.trim_end_matches(".cold").trim_end_matches(".hot");
                     now.sim.name(account, name);
                     self.first.name(account, name);
                 }
@@ -402,6 +414,9 @@ impl Simulation {
             now.vote(&self.genesis, votes)?;
         }
 
+        let start = now.sim.height();
+        let working = Vec::from_iter(now.functions.working(start).map(|member| member.key.account()));
+
         while !now.has_reached(until)? {
             // If Python has ended, this process has a new parent, and nobody waits for the result.
             let height = now.sim.height();
@@ -418,6 +433,10 @@ impl Simulation {
             if !ask {
                 // End any open rounds without scores.
                 now.functions.answer(BTreeMap::new());
+                for (key, call) in roles::renewals(now.sim.state(), height, height - start, &working) {
+                    // As on a node, a refusal does not end the warp. The test is warned if the weights expire.
+                    let _ = now.send(key, call);
+                }
             } else if now.shown != Some(height) {
                 // The validators see each block once, even though the loop returns to it after Python has answered.
                 now.shown = Some(height);
@@ -432,6 +451,20 @@ impl Simulation {
         }
 
         Ok(encode(()))
+    }
+
+    /// The warnings about weights that do not count.
+    pub(super) fn uncounted(&self, check: &uncounted::Check) -> Answer {
+        let World { sim, functions, .. } = &self.now;
+        let height = sim.height();
+        let facts = uncounted::Facts {
+            state: sim.state(),
+            height,
+            events: self.events(Some(EventKind::TimelockedWeightsDropped), Some(check.after + 1))?.items,
+            working: functions.working(height).map(|member| (member.netuid, member.key.account())).collect(),
+            refusals: Vec::new(),
+        };
+        Ok(encode(check.run(&facts, &self.names)))
     }
 
     /// The answer that asks Python for scores.
@@ -666,7 +699,8 @@ impl Chain for Simulation {
     }
 
     fn events(&self, _: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError> {
-        let blocks = self.now.events.iter().filter(|(height, _)| since.is_none_or(|since| *height >= since));
+        let first = self.now.events.partition_point(|(height, _)| Some(*height) < since);
+        let blocks = self.now.events[first..].iter();
         let events = blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone())));
         Ok(Span::whole(events.collect()))
     }

@@ -39,8 +39,13 @@ impl TimeControl {
     /// Makes a checkpoint on every node of a held network. If only some of the nodes already have a checkpoint with
     /// this name, replaces those incomplete checkpoints.
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
+        self.make_checkpoint(name, false).await
+    }
+
+    /// Like [`TimeControl::checkpoint`]. With `replace`, it also replaces a complete checkpoint.
+    pub(crate) async fn make_checkpoint(&self, name: &str, replace: bool) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
-        let replace = self.checkpoints().await?.iter().all(|checkpoint| checkpoint.name != name);
+        let replace = replace || self.checkpoints().await?.iter().all(|checkpoint| checkpoint.name != name);
 
         let make = |node: Node| {
             let name = name.to_owned();

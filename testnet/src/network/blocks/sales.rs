@@ -20,14 +20,15 @@ use crate::network::{
     process::{Process, Writers},
     process_manager::taonet,
     stored::{
+        accounts::{self, Named},
         layout::MarketDir,
-        record::{NetworkRecord, NeuronRecord},
+        record::NetworkRecord,
     },
 };
 use serde::{Deserialize, Serialize};
-use std::{fs, io, path::Path, process::ExitCode, thread, time::Duration};
-use taonet_chain::{AccountId, Call, Code, Keypair, SigningKey, Sr25519Keypair, WalletKey};
-use taonet_node::{ApiError, Client, client::BlockingClient, files, proto::Production};
+use std::{collections::BTreeSet, fs, io, path::Path, process::ExitCode, thread, time::Duration};
+use taonet_chain::{AccountId, Call, Code, SigningKey};
+use taonet_node::{ApiError, Client, client::BlockingClient, config::parse_secret, files, proto::Production};
 use taonet_simulator::{
     explain::payout::Payout,
     harness::{NetworkSpec, sellers::Sellers},
@@ -230,9 +231,7 @@ fn sell(record: &NetworkRecord, production: Production) -> Result<(), ApiError> 
 
     saved.counted = Some((now.branch, now.height));
 
-    let key_of = |coldkey| record.neurons.iter().filter_map(coldkey_of).find(|key| key.account() == coldkey);
-    let sales = sales.into_iter().filter_map(|(coldkey, call)| Some((key_of(coldkey)?, call)));
-    saved.send(&folder, &client, sales.collect())
+    saved.send(&folder, &client, with_keys(record, sales))
 }
 
 /// Credits the sellers with the rewards of the epochs after the block `since`, up to `height`. Returns whether there
@@ -267,19 +266,31 @@ fn count_rewards(
     }
 }
 
-fn coldkey_of(neuron: &NeuronRecord) -> Option<SigningKey> {
-    if neuron.sdk_coldkey {
-        let key = Sr25519Keypair::from_uri(&neuron.coldkey_uri).ok()?;
-        WalletKey::from_secret(&key.secret()).map(SigningKey::Sr25519)
-    } else {
-        Keypair::from_uri(&neuron.coldkey_uri).ok().map(SigningKey::from)
+/// The sales of the network's own neurons, with the keys that sign them. Whoever has registered by hand sells nothing.
+fn with_keys(record: &NetworkRecord, sales: Vec<(AccountId, Call)>) -> Vec<(SigningKey, Call)> {
+    if sales.is_empty() {
+        return Vec::new();
     }
+
+    let mut hotkeys = BTreeSet::from_iter(record.neurons.iter().filter_map(|neuron| neuron.account().ok()));
+    hotkeys.extend(record.unrecorded_neurons().iter().filter_map(|(_, uri)| accounts::account(uri)));
+
+    let names = record.named_accounts();
+    let key_of = |coldkey: AccountId| {
+        let key = hex::encode(coldkey.0);
+        parse_secret(names.lines().filter_map(Named::parse).find(|named| named.key == key)?.uri?).ok()
+    };
+
+    let is_own = |call: &Call| sold_by(call).is_some_and(|(hotkey, _)| hotkeys.contains(&hotkey));
+    let own = sales.into_iter().filter(|(_, call)| is_own(call));
+    own.filter_map(|(coldkey, call)| Some((key_of(coldkey)?, call))).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use std::cell::{Cell, RefCell};
+    use taonet_chain::Keypair;
     use taonet_subnets::amount::Alpha;
 
     /// What happens to the second of three sales.

@@ -473,7 +473,7 @@ pub(crate) fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
 }
 
 /// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
-fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
+pub(crate) fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running);
     let working =
         running.filter(|neuron| neuron.is_validator() && stays_online(neuron.policy.as_deref(), height));
@@ -482,8 +482,13 @@ fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
 
 /// Whether a neuron with this policy has no offline period that ends after `height`.
 pub(crate) fn stays_online(policy: Option<&str>, height: u64) -> bool {
-    let offline = policy.and_then(|text| text.parse::<Policy<String>>().ok()?.offline);
-    offline.is_none_or(|blocks| blocks.end <= height)
+    let policy = policy.and_then(|text| text.parse::<Policy<String>>().ok());
+    policy.is_none_or(|policy| is_online_from(&policy, height))
+}
+
+/// Like [`stays_online`], for a parsed policy.
+pub(crate) fn is_online_from<Key>(policy: &Policy<Key>, height: u64) -> bool {
+    policy.offline.as_ref().is_none_or(|blocks| blocks.end <= height)
 }
 
 /// Describes the nodes: `n1 is paused, n2 does not run`.

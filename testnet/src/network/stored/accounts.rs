@@ -75,7 +75,7 @@ pub(crate) fn hotkey_lines(neurons: &[NeuronRecord]) -> String {
     text
 }
 
-fn account(uri: &str) -> Option<AccountId> {
+pub(crate) fn account(uri: &str) -> Option<AccountId> {
     if !names::is_development(uri) {
         return Some(config::parse_secret(uri).ok()?.account());
     }

@@ -13,6 +13,7 @@ use std::{
 };
 use taonet_chain::keys::DEV_ACCOUNTS;
 use taonet_node::{config::OF_SDK, files};
+use taonet_simulator::harness::keys::{self, KeyName};
 
 /// Names with their URIs. Output shows the first name of an account.
 pub(crate) type Names = Vec<(String, String)>;
@@ -90,6 +91,18 @@ impl NetworkRecord {
     /// Like [`NetworkRecord::names`], with `sdk:` before the URI of an sr25519 key.
     pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
         self.read_names().unwrap_or_default()
+    }
+
+    /// The hotkeys of the neurons that have a name but no record: a test has registered them, or they were removed.
+    pub(crate) fn unrecorded_neurons(&self) -> Names {
+        let recorded = BTreeSet::from_iter(self.neurons.iter().map(|neuron| neuron.uri.as_str()));
+
+        let mut names = self.exact_names();
+        names.retain(|(name, uri)| {
+            let uri = uri.trim_start_matches(OF_SDK);
+            keys::uri(name, KeyName::Hot).as_deref() == Some(uri) && !recorded.contains(uri)
+        });
+        names
     }
 
     /// The names for a caller that stores them again, and would lose them if an unreadable file counted as empty.

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::cli::{
     chain::{
-        commands::{ChainCommand, plan_tx, tx},
+        commands::{ChainCommand, plan_tx, state_tx, tx},
         session::{Plan, Session},
     },
     input::{limits, names::Names},
@@ -27,7 +27,7 @@ use taonet_subnets::{
 
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
-        plan_tx("add-collateral", add_collateral)
+        state_tx("add-collateral", add_collateral)
             .about("Lock more of a hotkey's alpha as collateral; uses free stake, then buys the rest")
             .also("collateral add"),
         tx("set-min-collateral", |Floor { on, amount }, signer, names| {
@@ -63,18 +63,21 @@ struct Add {
     limit: Option<Tao>,
 }
 
-async fn add_collateral(session: &Session, Add { on, amount, limit }: Add, signer: AccountId) -> Plan {
+fn add_collateral(
+    state: &dyn StateRead,
+    Add { on, amount, limit }: Add,
+    signer: AccountId,
+    names: &Names,
+) -> Result<Call, ApiError> {
     let netuid = on.subnet.netuid();
-    let hotkey = on.hotkey.or(signer, &session.names)?;
+    let hotkey = on.hotkey.or(signer, names)?;
 
-    let price =
-        move |state: &dyn StateRead, _| subnets::state_of(state, netuid).unwrap_or_default().pool.price();
     let limit = match limit {
         Some(limit) => limit.units(),
-        None => limit_price(session.read(price).await?),
+        None => limit_price(subnets::state_of(state, netuid).unwrap_or_default().pool.price()),
     };
 
-    Ok(Call::AddCollateral { netuid, hotkey, alpha: amount, limit }.into())
+    Ok(Call::AddCollateral { netuid, hotkey, alpha: amount, limit })
 }
 
 #[derive(Args)]

@@ -7,10 +7,7 @@
 
 use super::arguments::Subnet;
 use crate::cli::{
-    chain::{
-        commands::{ChainCommand, plan_tx, query},
-        session::{Plan, Session},
-    },
+    chain::commands::{ChainCommand, query, state_tx},
     input::names::Names,
     output::table::Table,
 };
@@ -18,7 +15,9 @@ use clap::Args;
 use serde::Serialize;
 use taonet_chain::{
     AccountId, Call, CallError,
+    ledger::{emission, subnets},
     params::{Param, ParamId},
+    state::StateRead,
 };
 use taonet_node::{ApiError, Client};
 use taonet_subnets::emission::split::{Split, WHOLE};
@@ -28,7 +27,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         query("emission-split", text, show)
             .about("Show how a subnet's alpha is divided")
             .also("subnets split"),
-        plan_tx("set-subnet-emission-weights|set-subnet-emission-weights-v2", plan)
+        state_tx("set-subnet-emission-weights|set-subnet-emission-weights-v2", plan)
             .about("Set how a subnet's alpha is divided; miners get the rest; the subnet's owner signs")
             .also("subnets set-split"),
     ]
@@ -82,8 +81,12 @@ fn miners_part(parts: &[u64]) -> u64 {
     parts.iter().copied().fold(WHOLE, u64::saturating_sub)
 }
 
-async fn plan(session: &Session, wanted: SetSplit, _: AccountId) -> Plan {
-    Ok(wanted.of(read(&session.client, wanted.subnet.netuid()).await?).into())
+fn plan(state: &dyn StateRead, wanted: SetSplit, _: AccountId, _: &Names) -> Result<Call, ApiError> {
+    match wanted.subnet.netuid() {
+        subnets::ROOT => Err(CallError::EmissionWeightsNotSettableOnRoot.into()),
+        netuid if subnets::exists(state, netuid) => Ok(wanted.of(emission::split(state, netuid))),
+        _ => Err(CallError::SubnetNotExists.into()),
+    }
 }
 
 /// Reads the split of a subnet. If the runtime has no splits, returns the split that is equivalent to the owner's cut.

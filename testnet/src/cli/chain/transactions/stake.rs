@@ -10,14 +10,11 @@
 
 use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
 use crate::cli::{
-    chain::{
-        commands::{ChainCommand, plan_tx, tx},
-        session::{Plan, Session},
-    },
+    chain::commands::{ChainCommand, state_tx, tx},
     input::names::Names,
 };
 use clap::{Args, ValueEnum};
-use taonet_chain::{AccountId, Call, RootClaimType};
+use taonet_chain::{AccountId, Call, RootClaimType, ledger::stakes, state::StateRead};
 use taonet_node::ApiError;
 use taonet_subnets::amount::{Alpha, RAO_PER_TAO, Tao};
 
@@ -464,7 +461,7 @@ struct RejectLocked {
 /// The commands for takes, child hotkeys, automatic stake and root dividends.
 pub(super) fn delegation() -> Vec<ChainCommand> {
     vec![
-        plan_tx("set-take", set_take)
+        state_tx("set-take", set_take)
             .about("Set the share of dividends that a hotkey's owner keeps")
             .also("root set-take"),
         tx("increase-take", |Take { hotkey, take }, signer, names| {
@@ -522,10 +519,10 @@ struct Take {
     take: Fraction,
 }
 
-async fn set_take(session: &Session, to: Take, signer: AccountId) -> Plan {
-    let hotkey = to.hotkey.or(signer, &session.names)?;
-    let present = session.client.hotkey(&hotkey, None).await?.take;
-    Ok(change_take(hotkey, present, to.take.of_u16()).into())
+fn set_take(state: &dyn StateRead, to: Take, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
+    let hotkey = to.hotkey.or(signer, names)?;
+    let present = stakes::take(state, &hotkey).map(u32::from);
+    Ok(change_take(hotkey, present, to.take.of_u16()))
 }
 
 /// Chooses the call that raises or lowers a hotkey's take, depending on its current take.

@@ -49,9 +49,13 @@ impl From<Named<'_>> for Name {
 #[derive(Default)]
 pub(super) struct Known {
     pub(super) all: Vec<Name>,
+    /// How many entries at the end of `all` are built in or typed. Every other name wins over these.
+    fallbacks: usize,
     /// The URIs of the keys that the network uses.
     pub(super) in_use: Vec<String>,
     pub(super) read_at: Option<Instant>,
+    /// Whether the network may have stored names since then.
+    pub(super) is_outdated: bool,
 }
 
 impl Known {
@@ -67,29 +71,31 @@ impl Known {
         nearest(wrong, names.filter(|name| *name != wrong)).map(str::to_owned)
     }
 
-    /// Appends the names in some lines of the [`Named`] format, and returns the new entries.
+    /// Adds the names in some lines of the [`Named`] format, and returns the new entries.
     pub(super) fn add(&mut self, lines: &str) -> &[Name] {
-        let old = self.all.len();
-        self.all.extend(lines.lines().filter_map(Named::parse).map(Name::from));
-        &self.all[old..]
+        let start = self.all.len() - self.fallbacks;
+        self.all.splice(start..start, lines.lines().filter_map(Named::parse).map(Name::from));
+        &self.all[start..self.all.len() - self.fallbacks]
     }
 
     /// Adds the names that are new since the last call.
     pub(super) fn read(&mut self, global: &Global, words: &[String]) {
         let Lines { first, network, last, is_localnet } = Lines::read(global, words);
         let has_read_before = self.read_at.replace(Instant::now()).is_some();
+        self.is_outdated = false;
 
         if has_read_before {
-            let old: HashSet<&str> = self.all.iter().map(|entry| entry.name.as_str()).collect();
+            let old: HashSet<&str> =
+                self.all.iter().rev().skip(self.fallbacks).map(|entry| entry.name.as_str()).collect();
             let is_new = |line: &&str| Named::parse(line).is_some_and(|entry| !old.contains(entry.name));
-            let new: String = [first, network, last].concat().split_inclusive('\n').filter(is_new).collect();
+            let new: String = [first, network].concat().split_inclusive('\n').filter(is_new).collect();
             self.add(&new);
             return;
         }
 
         self.add(&first);
         self.in_use = self.add(&network).iter().filter_map(|entry| entry.uri.clone()).collect();
-        self.add(&last);
+        self.fallbacks = self.add(&last).len();
         if is_localnet {
             self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", config::OF_SDK)));
         }
@@ -201,7 +207,7 @@ pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
 
 /// The plain URIs on the command line, such as `//zoe`. Each URI serves as its own name. URIs with a seed or a password
 /// are left out.
-pub(super) fn typed_uris(words: &[String]) -> Vec<(String, String)> {
+pub(crate) fn typed_uris(words: &[String]) -> Vec<(String, String)> {
     let words = words.iter().flat_map(|word| word.split([',', '='])).map(str::trim);
     let uris = words.filter(|word| word.strip_prefix("//").is_some_and(keys::is_name));
     uris.map(|uri| (uri.to_owned(), uri.to_owned())).collect()
