@@ -95,7 +95,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         run sdk-11 test_old_blocks.py -k kept_epoch
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
             test_calls.py test_fork_check.py test_dumps.py test_own_process.py
-        run sdk-11 test_reverts.py test_unlike_the_template.py
+        run sdk-11 test_reverts.py test_unlike_the_template.py test_differential.py
         export NEWEST_SDK="$cache/sdk-11/sdk-11.3.11"
         [ -d "$NEWEST_SDK" ] || pip_install "$cache/sdk-11" --no-deps --target "$NEWEST_SDK" bittensor==11.3.11
         # shellcheck disable=SC2086
