@@ -114,10 +114,18 @@ pub(super) fn signs(call: &Call) -> KeyName {
 
 /// The text of a value that a builder or a setter has got for the parameter `name`.
 pub(super) fn param_text(name: &str, value: impl fmt::Display) -> ParamText {
+    let plain = ParamText(value.to_string());
+    let with_point = ParamText::from(value);
+    let Some(param) = Param::by_name(names::own(name)) else { return plain };
+
     // A whole float keeps its point only where that matters, because a flag or a netuid would refuse it.
-    let one = Param::by_name(names::own(name)).and_then(|param| param.read("1.0").ok());
-    let is_scaled = one.is_some_and(|raw| raw != 1);
-    if is_scaled { ParamText::from(value) } else { ParamText(value.to_string()) }
+    let is_scaled = param.read("1.0").is_ok_and(|raw| raw != 1);
+
+    // A float such as 32767.0 is neither a share nor a percentage, so it can only be the chain's raw value.
+    let is_in_range = param.read(&with_point.0).is_ok_and(|raw| param.allows(raw));
+    let is_raw = !is_in_range && plain.0.parse::<i128>().is_ok_and(|number| number > 100);
+
+    if is_scaled && !is_raw { with_point } else { plain }
 }
 
 /// The call that sets a parameter of a subnet, or of the network.
