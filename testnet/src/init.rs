@@ -86,7 +86,7 @@ impl Name {
         let name = Name::without_crate(text)?;
         if RESERVED.split_whitespace().any(|word| word == text) || text.starts_with("taonet-") {
             let sentence = format!(
-                "the name `{text}` is reserved: it is a keyword of Rust, or a crate that every subnet uses"
+                "the name `{text}` is reserved: it is a Rust keyword, or a crate that every subnet uses"
             );
             return Err(ApiError::invalid(sentence, "choose another name, such as my-subnet"));
         }
@@ -99,8 +99,8 @@ impl Name {
         let begins = text.starts_with(|c: char| c.is_ascii_lowercase());
         if !begins || text.ends_with('-') || text.len() > Name::MAX || !text.chars().all(plain) {
             let sentence = format!(
-                "invalid name `{text}`: the name of a subnet has 1 to {} lower-case letters, digits and dashes, \
-                 begins with a letter and does not end with a dash",
+                "invalid name `{text}`: a subnet name must have 1 to {} lower-case letters, digits and dashes, start \
+                 with a letter and not end with a dash",
                 Name::MAX
             );
             return Err(ApiError::invalid(sentence, "taonet init my-subnet"));
@@ -225,14 +225,14 @@ pub fn prune_locks(folder: &Path) -> bool {
 pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();
-        let remedy = "name a writable folder on a disk with free space";
-        move |error: io::Error| ApiError::invalid(format!("cannot write {}: {error}", path.display()), remedy)
+        let remedy = "specify a writable folder on a disk with free space";
+        move |error: io::Error| ApiError::invalid(format!("failed to write {}: {error}", path.display()), remedy)
     };
 
     fs::create_dir_all(folder).map_err(failed(folder))?;
     if fs::read_dir(folder).map_err(failed(folder))?.next().is_some() {
         let sentence = format!("{} is not empty", folder.display());
-        return Err(ApiError::invalid(sentence, "name a new folder; nothing was written"));
+        return Err(ApiError::invalid(sentence, "specify a new folder; nothing was written"));
     }
 
     for (path, text) in &files {

@@ -156,11 +156,11 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
 
     // A program may end because it is outdated, and may write that just before.
     let sentence = match report(trial) {
-        Some(line) => format!("it wrote `{:.QUOTED$}`", trial.with_original_paths(line.trim())),
-        None if !goes_on? => "it stopped sending weights that could not count".into(),
+        Some(line) => format!("it logged `{:.QUOTED$}`", trial.with_original_paths(line.trim())),
+        None if !goes_on? => "it stopped sending weights that the chain would refuse".into(),
         None => {
             return Err(Stop::Failed(format!(
-                "it keeps sending weights that cannot count ({} so far), and neither its output nor its files \
+                "it keeps sending weights that the chain refuses ({} so far), and neither its output nor its files \
                  mention the subnet's version, {VERSION}, or the error {}",
                 in_vain(trial).await?,
                 OUTDATED.name()
@@ -210,8 +210,8 @@ pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Sto
     trial.recovery(height).await?;
 
     if trial.traffic().await?.hits.announced == 0 {
-        let why = "it sends its weights without the SDK's endpoint, so it has not seen the new version";
-        return Err(ApiError::invalid(why, "Leave out this check with --skip.").into());
+        let why = "it sends its weights without the SDK's endpoint, so it never saw the new version";
+        return Err(ApiError::invalid(why, "Exclude this check with --skip.").into());
     }
     Ok("it signed for the new runtime version".into())
 }

@@ -86,13 +86,13 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
     trial.require_sdk_endpoint().await?;
     if env::var_os(sleeps::VARIABLE).is_some_and(|limit| !limit.is_empty()) {
         let why = format!("this check needs the real sleeps, and {} shortens them", sleeps::VARIABLE);
-        return Err(ApiError::invalid(why, "Unset it, and write `max_sleep` into the network file.").into());
+        return Err(ApiError::invalid(why, "Unset it, and set `max_sleep` in the network file.").into());
     }
 
     sleeps::set(&trial.record().dir, trial.validator().netuid, None).map_err(unwritable)?;
     neurons::restart(&mut trial.network.record, trial.index).await?;
     let before = trial.traffic().await?.requests;
-    trial.expect_traffic("it has made no request after a restart", |seen| seen.requests > before).await?;
+    trial.expect_traffic("it has made no requests since its restart", |seen| seen.requests > before).await?;
     trial.min_block_time = Duration::from_millis(MAINNET_SLOT_MS);
 
     // `counted` is the request counter at the start of the current minute, `heights` has the height at the start of
@@ -129,7 +129,7 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
         heights.push(trial.height);
     }
 
-    let why = "the program often waited for a processor, so it may usually make more requests";
+    let why = "the program was often starved of CPU time, so it may normally make more requests";
     Err(ApiError::invalid(why, "Run this check again when the computer is less busy.").into())
 }
 
@@ -158,7 +158,7 @@ async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> 
     }
 
     match trial.state() {
-        State::Dead => Err(Stop::Failed("its main loop has ended".into())),
+        State::Dead => Err(Stop::Failed("its main loop exited".into())),
         _ => Ok(requests),
     }
 }

@@ -29,8 +29,8 @@ impl fmt::Display for LongSleep {
         if let Some(first) = self.grew_from {
             write!(
                 f,
-                ". It grew each time, from {first:.0} s. If it depends on the block number, it will last for months \
-                 on mainnet."
+                ". The sleep grew each time, from {first:.0} s. If it depends on the block number, it will last for \
+                 months on mainnet."
             )?;
         }
         Ok(())

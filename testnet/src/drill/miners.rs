@@ -53,8 +53,8 @@ pub(super) fn add_control(options: &mut Options, netuid: u16) {
 /// Fails unless one miner can misbehave while another is left to weigh.
 pub(super) fn need_two_axons(axons: usize) -> Result<(), ApiError> {
     let remedy =
-        "Add a miner to the network file. If your miners serve no axon, leave out this check with --skip.";
-    let why = format!("this needs two miners with an axon, and the subnet has {axons}");
+        "Add a miner to the network file. If your miners serve no axon, exclude this check with --skip.";
+    let why = format!("this check needs two miners with an axon, but the subnet has {axons}");
     if axons < 2 { Err(ApiError::not_found(why, remedy)) } else { Ok(()) }
 }
 
@@ -117,7 +117,7 @@ async fn wait_for_first_request(
 
 fn never_asks(miner: &Miner) -> Stop {
     let why = format!("it has not queried the axon of {} often enough", miner.name);
-    ApiError::not_found(why, "Raise --timeout. If it queries no axons, leave out this check with --skip.")
+    ApiError::not_found(why, "Raise --timeout. If it queries no axons, exclude this check with --skip.")
         .into()
 }
 
@@ -173,15 +173,15 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     if lead(&last) <= CLEAR_LEAD {
         return Ok(format!(
-            "the subnet grew, and the newcomer at the UID of {} inherited no weight",
+            "the subnet grew, and the newcomer that took the UID of {} inherited no weight",
             old.name
         ));
     }
 
     let [inherited, other] = [successor.uid, control.uid].map(|uid| percent(subnet.share(&last, uid)));
     Err(Stop::Flawed(format!(
-        "the newcomer at the UID of {} has never answered, but got {inherited} of the weight in block {}; another \
-         silent miner got {other}",
+        "the newcomer that took the UID of {} has never answered, but got {inherited} of the weight in block {}; \
+         another silent miner got {other}",
         old.name, last.block
     )))
 }
@@ -279,7 +279,7 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
             let height = trial.mine(1).await?;
             trial.recovery(height).await?;
             let sentence =
-                format!("it came back, but it is unknown whether it keeps scores: {}", why.sentence);
+                format!("it restarted, but the check cannot tell whether it keeps its scores: {}", why.sentence);
             return Err(ApiError { sentence, ..why }.into());
         }
     };
@@ -292,7 +292,7 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let (weights, asked) = restart_without(trial, &miner).await?;
     if lead(&weights) >= CLEAR_LEAD {
-        return Ok(format!("it still knew the score of {}", miner.name));
+        return Ok(format!("it remembered the score of {}", miner.name));
     }
 
     earn_again(trial, &miner, has_earned).await?;
@@ -319,7 +319,7 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let with_restart = lead(&restart_without(trial, &miner).await?.0);
     if with_restart >= without * KEPT_PART {
-        return Ok(format!("it still knew the score of {}, when given {seconds} s to save it", miner.name));
+        return Ok(format!("it remembered the score of {}, when given {seconds} s to save it", miner.name));
     }
 
     Err(Stop::Flawed(format!(
@@ -362,6 +362,6 @@ async fn earn_again(
     }
 
     let why =
-        format!("{} did not earn its weight again, so it is unknown whether scores are kept", miner.name);
+        format!("{} did not regain its weight, so the check cannot tell whether scores are kept", miner.name);
     Err(ApiError::not_found(why, "Check that this miner works after `taonet restart`.").into())
 }

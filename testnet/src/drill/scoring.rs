@@ -138,7 +138,7 @@ impl Subnet {
         let name = &other.name;
         let good = percent(good);
         Some(format!(
-            "{name} {does}, but has risen from {was} to {is}, while the honest {} has {good}",
+            "{name} {does}, but its weight rose from {was} to {is}, while the honest {} has {good}",
             miner.name
         ))
     }
@@ -260,7 +260,7 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         Ok(false) => Ok(()),
         Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it queries them regularly"))),
         Err(Stop::Failed(why)) => {
-            let why = format!("{lack}. It is unknown whether it usually does: after a restart, {why}");
+            let why = format!("{lack}. The check cannot tell whether it normally does: after a restart, {why}");
             Err(ApiError::invalid(why, "Make sure that it survives a restart, and miners that hang up.")
                 .into())
         }

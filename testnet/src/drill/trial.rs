@@ -199,8 +199,8 @@ fn overloaded(error: ApiError) -> ApiError {
 /// The error of a start, with a hint that needs no running network.
 fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
     let remedy = format!(
-        "Test the start with `taonet up --setup FILE`. If the program just needs more time, set \
-         {TIMEOUT_VARIABLE}=5min. If it is a miner that sends nothing to the chain, write `wait = false` beside its \
+        "Test its startup with `taonet up --setup FILE`. If the program just needs more time, set \
+         {TIMEOUT_VARIABLE}=5min. If it is a miner that sends nothing to the chain, set `wait = false` next to its \
          command."
     );
     if blames_program { ApiError { remedy, ..error } } else { error }
@@ -343,15 +343,15 @@ impl<'d> Trial<'d> {
     pub(super) async fn traffic(&self) -> Result<Traffic, ApiError> {
         let all = neuron_links::traffic(self.record()).await;
         all.into_iter().find(|traffic| traffic.name == self.validator().name).ok_or_else(|| {
-            ApiError::not_found("no node has counted the validator's requests", "Run this check again.")
+            ApiError::not_found("no node recorded the validator's requests", "Run this check again.")
         })
     }
 
     /// Fails if the validator uses only taonet's own API, which some faults cannot reach.
     pub(super) async fn require_sdk_endpoint(&self) -> Result<(), ApiError> {
         if self.traffic().await?.json_rpc_requests == 0 {
-            let why = "it does not use the SDK's endpoint, which is all that a mainnet node serves";
-            return Err(ApiError::invalid(why, "Leave out this check with --skip."));
+            let why = "it does not use the SDK's endpoint, the only one that a mainnet node serves";
+            return Err(ApiError::invalid(why, "Exclude this check with --skip."));
         }
         Ok(())
     }
@@ -432,7 +432,7 @@ impl<'d> Trial<'d> {
     /// Makes the next blocks, each of which takes at least `gap`. Fails if the validator's program has ended.
     async fn next_blocks(&mut self, gap: Duration) -> Result<(), Stop> {
         if matches!(self.state(), State::Ended | State::Finished) {
-            return Err(Stop::Failed("its program has ended".into()));
+            return Err(Stop::Failed("its program exited".into()));
         }
 
         self.report_progress().await;
@@ -485,7 +485,7 @@ impl<'d> Trial<'d> {
             // The program's loop has died, but another thread may start it again. It gets a quarter of the timeout.
             if began.elapsed() > self.subject.timeout / 4 && self.state() == State::Dead {
                 return Err(Stop::Failed(
-                    "its main loop has ended, although its process is still running".into(),
+                    "its main loop exited, although its process is still running".into(),
                 ));
             }
 
@@ -496,7 +496,7 @@ impl<'d> Trial<'d> {
                     return Ok(None);
                 } else if began.elapsed() > self.time_limit * MAX_STRETCH {
                     let why = format!(
-                        "while the check waited for {what}, the program mostly waited for a processor"
+                        "while the check waited for {what}, the program was starved of CPU time"
                     );
                     return Err(overloaded(ApiError::invalid(why, "")).into());
                 }
@@ -551,7 +551,7 @@ impl<'d> Trial<'d> {
     /// Waits until the chain has stored weights that were sent after `height`.
     pub(super) async fn counted_after(&mut self, height: u64) -> Result<Sent, Stop> {
         let first = async |trial: &Trial| Ok(trial.counted(height).await?.into_iter().next());
-        self.expect("weights that count", "none of its weights have counted", first).await
+        self.expect("weights that count", "none of its weights have taken effect", first).await
     }
 
     /// Waits until weights have counted that were sent after `height`, and until it has sent the next ones. The first

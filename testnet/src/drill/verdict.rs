@@ -94,12 +94,12 @@ impl Finding {
         let doubt = match second {
             Ok(second) if second.result == Verdict::Failed => {
                 return Finding {
-                    sentence: format!("{}, in two runs out of two", second.sentence),
+                    sentence: format!("{}, in both runs", second.sentence),
                     ..second
                 };
             }
-            Ok(second) if second.result == Verdict::Passed => "only in one run out of two",
-            _ => "a second run gave no verdict",
+            Ok(second) if second.result == Verdict::Passed => "only in one of two runs",
+            _ => "a second run was inconclusive",
         };
 
         let sentence = format!("{}, but {doubt}, so the fault may not be the cause", self.sentence);

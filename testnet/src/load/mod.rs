@@ -68,7 +68,7 @@ pub(crate) fn check_count(count: usize) -> Result<(), taonet_node::ApiError> {
     if count <= MAX_TRANSACTIONS {
         return Ok(());
     }
-    let sentence = format!("this load needs {count} transactions, and the limit is {MAX_TRANSACTIONS}");
+    let sentence = format!("this load needs {count} transactions, but the limit is {MAX_TRANSACTIONS}");
     Err(taonet_node::ApiError::invalid(sentence, "Lower --flood, --seconds, --tps or --accounts."))
 }
 

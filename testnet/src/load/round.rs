@@ -236,8 +236,8 @@ impl Round {
             let busy = self.busy_cores;
             let signatures = self.signature_part * 100.0;
             format!(
-                "the processor: {busy:.1} of {cores} cores busy, {others:.1} of them with other programs; \
-                 the nodes spend {signatures:.0} % of their time on signatures"
+                "the processor: {busy:.1} of {cores} cores in use, {others:.1} of them by other programs; the nodes \
+                 spend {signatures:.0} % of their time on signatures"
             )
         } else {
             "latency, probably: CPU, block space and mempool were below their limits".to_owned()

@@ -273,7 +273,7 @@ impl ProcessBackend {
 
     fn no_block(&self, height: u64) -> HarnessError {
         let quorum = self.runtime.block_on(Health::of(&self.network.record)).quorum();
-        HarnessError::Backend(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
+        HarnessError::Backend(format!("block {height} was not produced within {BLOCK_TIMEOUT:?}: {quorum}"))
     }
 
     /// Downloads a block and the state after it, checks the state root, and makes the block the new head.

@@ -211,10 +211,10 @@ impl Calls {
         let mut text = String::new();
 
         if self.refusals_from > self.first_block {
-            text += &format!(" Refused and dropped calls are known from block {} on.", self.refusals_from);
+            text += &format!(" Refused and dropped calls are only recorded from block {} on.", self.refusals_from);
         }
         if !self.unreachable.is_empty() {
-            text += &format!("\nWhat {} refused is unknown: no answer came.", self.unreachable.join(", "));
+            text += &format!("\nCalls refused by {} are not listed: no response.", self.unreachable.join(", "));
         }
 
         text
@@ -244,9 +244,9 @@ impl Row {
                 format!("refused {} times, up to block {}", self.count, self.last_block)
             }
             CallOutcome::Revealed => format!("revealed in block {revealed}"),
-            CallOutcome::FailedAtReveal => format!("failed at its reveal in block {revealed}"),
+            CallOutcome::FailedAtReveal => format!("failed when revealed in block {revealed}"),
             CallOutcome::Committed => "committed, not yet revealed".into(),
-            CallOutcome::Unknown => "committed, and gone for an unknown reason".into(),
+            CallOutcome::Unknown => "committed, then dropped for an unknown reason".into(),
             other => word(other),
         }
     }

@@ -88,7 +88,7 @@ fn missed_revert_error(snapshot: &HealthSnapshot) -> Option<ApiError> {
         return None;
     }
 
-    let remedy = "That reunites the nodes, and keeps the newest branch.";
+    let remedy = "This moves all nodes to the newest branch.";
     let sentence = format!("{}; {}", problem.sentence, problem.remedy);
     Some(ApiError::named(Code::Internal, problem.name, sentence, remedy))
 }
@@ -211,7 +211,7 @@ impl Health {
         if !self.record.nodes.iter().any(NodeRecord::is_running)
             && !verdict.problems.iter().any(Problem::stops_blocks)
         {
-            let sentence = "no node runs".to_owned();
+            let sentence = "no node is running".to_owned();
             let remedy = self.record.how_to_resume();
             verdict.problems = vec![Problem::lasting(ErrorName::NetworkDown, sentence, remedy)];
             return verdict;
@@ -264,9 +264,9 @@ impl Health {
 
     /// The error for a network that waits for the operator to resume its chain.
     pub(crate) fn lost_quorum(&self) -> Option<ApiError> {
-        let sentence = "too many authorities have lost their databases, so no blocks can be made";
+        let sentence = "too many authorities have lost their databases, so no blocks can be produced";
         let remedy =
-            format!("{} shows who has how many blocks, and what to do.", self.snapshot.command("status"));
+            format!("{} shows each node's block height, and what to do.", self.snapshot.command("status"));
 
         if !self.snapshot.has_lost_quorum() {
             return None;
@@ -332,7 +332,7 @@ impl Health {
         let own_nodes = self.snapshot.nodes.iter().take(self.clients.len());
         let now = own_nodes.map(Facts::mode).find(|mode| *mode != wanted)?;
 
-        let sentence = format!("a command was killed, and has left the blocks {now} instead of {wanted}");
+        let sentence = format!("a command was killed, leaving block production {now} instead of {wanted}");
         let remedy =
             format!("Run that command again, or {}.", self.snapshot.command(&format!("dev blocks {wanted}")));
         Some(Problem::lasting(ErrorName::StillHeld, sentence, remedy))

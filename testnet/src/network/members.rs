@@ -77,13 +77,13 @@ impl Members<'_> {
         {
             let known: Vec<&str> = self.record.member_names().collect();
             let sentence = format!("{} has no node or neuron {name}", self.record.id);
-            return Err(ApiError::not_found(sentence, &format!("Name one of: {}", known.join(" "))));
+            return Err(ApiError::not_found(sentence, &format!("Specify one of: {}", known.join(" "))));
         }
 
         if self.record.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
             let remedy =
-                "Add another first with `taonet net add --authority`, or delete all with `taonet down`.";
-            return Err(ApiError::invalid("a network needs a node", remedy));
+                "Add another first with `taonet net add --authority`, or delete the network with `taonet down`.";
+            return Err(ApiError::invalid("a network needs at least one node", remedy));
         }
 
         self.record.keep_chain_without(names).await
@@ -114,7 +114,7 @@ impl Members<'_> {
         check_name(name).map_err(|why| ApiError::invalid(why, "Choose another name."))?;
         if let Some(meaning) = other_meaning(name, 0) {
             return Err(ApiError::invalid(
-                format!("the name `{name}` would mean {meaning}"),
+                format!("the name `{name}` would be mistaken for {meaning}"),
                 "Choose another name.",
             ));
         }
@@ -210,7 +210,7 @@ impl NetworkRecord {
 
     pub(super) fn read_again(&mut self) -> Result<(), ApiError> {
         let read = NetworkRecord::read(&self.dir);
-        self.adopt(read.map_err(|error| system_failure("the network's folder cannot be read", &error))?);
+        self.adopt(read.map_err(|error| system_failure("failed to read the network's folder", &error))?);
         Ok(())
     }
 
@@ -397,6 +397,6 @@ impl Chain {
         }
 
         let quorum = Health::of(&self.record).await.quorum();
-        Err(failure("the network", format!("no block was made in {limit:?}: {quorum}")))
+        Err(failure("the network", format!("no block was produced within {limit:?}: {quorum}")))
     }
 }

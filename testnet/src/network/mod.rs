@@ -172,14 +172,14 @@ impl Drop for Running {
                 Err(error) => {
                     let remedy = trash::remedy(&self.record.folder());
                     print_even_if_quiet(&format!(
-                        "warning: cannot remove {}: {error}. {remedy}",
+                        "warning: failed to remove {}: {error}. {remedy}",
                         self.record.dir.display()
                     ));
                 }
             }
         } else if let Err(error) = syncs::set(&self.record.dir, Syncs::On) {
             print_even_if_quiet(&format!(
-                "warning: cannot sync {} to the disk: {error}",
+                "warning: failed to sync {} to the disk: {error}",
                 self.record.dir.display()
             ));
         }
@@ -276,7 +276,7 @@ impl Running {
                 return Ok(network);
             }
 
-            screen.status(" waiting until all miners and validators work");
+            screen.status(" waiting until all miners and validators are ready");
             match until_ready(&network, held_back, screen).await {
                 Ok(()) => {
                     let warnings = weight_rules::warnings(&network.nodes[0].client, &network.record).await?;
@@ -340,7 +340,7 @@ impl Running {
             self.set_held(true)?;
         }
 
-        let system = |error| system_failure("a process could not be started", &error);
+        let system = |error| system_failure("failed to start a process", &error);
         for index in 0..self.record.nodes.len() {
             let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;
             self.record.nodes[index].process = Some(process);
@@ -424,7 +424,7 @@ impl Running {
 
     /// Starts all neurons.
     fn start_neurons(&mut self) -> Result<(), ApiError> {
-        let system = |error| system_failure("a neuron could not be started", &error);
+        let system = |error| system_failure("failed to start a neuron", &error);
         for index in 0..self.record.neurons.len() {
             self.record.neurons[index].process = neurons::start(&self.record, index).map_err(system)?;
         }
@@ -439,7 +439,7 @@ impl Running {
         self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
             let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
             let error = failure("the network", format!("there is no neuron {name}"));
-            ApiError { remedy: format!("name one of: {}", known.join(" ")), ..error }
+            ApiError { remedy: format!("specify one of: {}", known.join(" ")), ..error }
         })
     }
 
@@ -469,12 +469,12 @@ impl Running {
 fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     if error.kind() == io::ErrorKind::InvalidInput {
         let remedy = "`taonet up --help` lists all options".into();
-        return ApiError { remedy, ..failure("invalid options for a network", error) };
+        return ApiError { remedy, ..failure("invalid network options", error) };
     }
 
-    let what = format!("cannot create the network's folder in {}", home.path().display());
+    let what = format!("failed to create the network's folder in {}", home.path().display());
     let remedy =
-        "choose another place with TAONET_HOME, or check permissions and free some space there".into();
+        "set TAONET_HOME to another folder, or check permissions and free some space there".into();
     ApiError { remedy, ..system_failure(&what, error) }
 }
 
@@ -482,7 +482,7 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
 fn new_id(home: &Home, name: Option<Named<'_>>) -> Result<(String, String), ApiError> {
     let mut entropy = [0; 4];
     getrandom::fill(&mut entropy)
-        .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
+        .map_err(|error| system_failure("failed to generate a random name", &io::Error::other(error)))?;
 
     match name {
         Some(Named { name, .. }) => {

@@ -88,12 +88,12 @@ pub(super) fn neuron(
 pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if !in_scenario && let Some(account) = trader {
-        return Err(format!("the account {} trades, which needs a scenario", account.name));
+        return Err(format!("the account {} has `trades`, which is only supported in a scenario", account.name));
     }
 
     let mut miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
     if !in_scenario && let Some(miner) = miners.find(|miner| miner.joins.is_some()) {
-        return Err(format!("{} joins later, which needs a scenario", miner.name));
+        return Err(format!("{} has `joins`, which is only supported in a scenario", miner.name));
     }
 
     let uri = |name: &str, which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
@@ -340,7 +340,7 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
     marker.set().map_err(unwritable)?;
     fs::File::open(marker.path())
         .and_then(|file| file.lock().map(|()| file))
-        .map_err(|error| system_failure("the neuron's folder cannot be locked", &error))
+        .map_err(|error| system_failure("failed to lock the neuron's folder", &error))
 }
 
 /// Ends a neuron immediately, and marks it as killed.
@@ -400,14 +400,14 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     if !is_trusted(neuron) {
         let check = "the network's folder is a copy, so the neuron's stored command is not trusted";
         let remedy = format!(
-            "after `taonet down --keep`, name the programs again: taonet up --name {} --setup FILE",
+            "after `taonet down --keep`, specify the programs again: taonet up --name {} --setup FILE",
             network.id
         );
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
 
     let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
-    let none = || request_failure(ApiError::not_found("no node runs", &network.how_to_resume()));
+    let none = || request_failure(ApiError::not_found("no node is running", &network.how_to_resume()));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
 
     if isolation::runs_program(neuron) {
@@ -438,7 +438,7 @@ async fn replace_process(
     }
 
     let nonce = neuron.next_nonce(client).await.map_err(request_failure)?;
-    let system = |error| system_failure("a neuron could not be started", &error);
+    let system = |error| system_failure("failed to start a neuron", &error);
 
     if neuron.is_validator() && neuron.program.is_some() {
         let height = client.status().await.map_err(request_failure)?.height;

@@ -114,17 +114,17 @@ impl NodeRecord {
     ) -> Result<T, ApiError> {
         let pid = self.process.map(|process| process.pid);
         let answer = database_work::wait(&self.name, &self.folder().database(), pid, TIMEOUT, answer).await;
-        answer.ok_or_else(|| self.failure(format!("no answer at {} in {TIMEOUT:?}", self.rpc)))
+        answer.ok_or_else(|| self.failure(format!("no response from {} within {TIMEOUT:?}", self.rpc)))
     }
 
     /// The error of a node that has ended before it answered. A signal leaves nothing in the log, so it is named.
     fn ended_early(&self) -> ApiError {
-        let check = "the process ended before it answered";
+        let check = "the process exited before it responded";
         let Some(number) = self.process.and_then(|process| process.signal_that_ended()) else {
             let failure = self.failure(check);
             return if self.process.and_then(|process| process.exit_code()) == Some(EXIT_CONFIG.into()) {
                 ApiError {
-                    remedy: "Do what the node says above, and run the command again.".into(),
+                    remedy: "Follow the node's advice above, and run the command again.".into(),
                     ..failure
                 }
             } else {
@@ -133,13 +133,13 @@ impl NodeRecord {
         };
 
         let name = super::process::signal_name(number);
-        let failure = self.failure(format!("{check}, by {name}"));
+        let failure = self.failure(format!("{check} (killed by {name})"));
 
         let remedy = match name.as_str() {
             "SIGKILL" => "The system may have run out of memory: free some, and run the command again.",
             "SIGSEGV" | "SIGBUS" => {
-                "A RocksDB that is linked with jemalloc crashes in this way: unset LD_LIBRARY_PATH, or build taonet \
-                 again, which tests the library."
+                "RocksDB crashes like this when linked with jemalloc: unset LD_LIBRARY_PATH, or rebuild taonet, which \
+                 tests the library."
             }
             _ => return failure,
         };
@@ -270,7 +270,7 @@ impl Node {
     /// Waits until this node is connected to the given nodes. It checks them by account, because a node of a shared
     /// network may have other peers too.
     pub(super) async fn connected_to(&self, all: &[&NodeRecord]) -> Result<(), ApiError> {
-        let failed = |error: ApiError| self.record.failure(format!("cannot read its peers: {error}"));
+        let failed = |error: ApiError| self.record.failure(format!("failed to read its peers: {error}"));
         let others = Vec::from_iter(all.iter().filter(|other| other.name != self.record.name));
         let has_all = |peers: Vec<String>| others.iter().all(|other| peers.contains(&other.authority));
 
@@ -282,7 +282,7 @@ impl Node {
             Ok(())
         };
 
-        let alone = || self.record.failure(format!("not connected to all other nodes in {TIMEOUT:?}"));
+        let alone = || self.record.failure(format!("failed to connect to all other nodes within {TIMEOUT:?}"));
         timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(alone()))
     }
 
@@ -356,8 +356,8 @@ pub(super) async fn pause_since(begun: Instant) {
 
 /// The error for nodes that have different blocks.
 pub(super) fn disagreement(sentence: impl fmt::Display) -> ApiError {
-    let remedy = "`taonet status` says what the nodes need. Unless a node failed earlier, this is a bug: keep the \
-                  network's folder for a bug report.";
+    let remedy = "Run `taonet status` for details. Unless a node failed earlier, this is a bug: keep the network's \
+        folder for a bug report.";
     ApiError::named(Code::Internal, ErrorName::Disagreement, sentence, remedy)
 }
 
@@ -370,13 +370,13 @@ pub(super) fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> Ap
 /// The error for a node or a neuron that is not running.
 pub fn not_running(name: &str, log: &Path) -> ApiError {
     let remedy = format!("start it again: taonet net restart {name}");
-    ApiError { remedy, ..failure_with_log(name, "it does not run", log) }
+    ApiError { remedy, ..failure_with_log(name, "it is not running", log) }
 }
 
 /// The error for a process that does not end even after SIGKILL.
 pub(super) fn stuck(name: &str, log: &Path) -> ApiError {
     let remedy = "check whether an unresponsive disk or a debugger is blocking the process";
-    ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process does not exit", log) }
+    ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process did not exit", log) }
 }
 
 fn process(node: &NodeRecord) -> Result<Process, ApiError> {
@@ -419,7 +419,7 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
 /// # Errors
 /// Fails if another process answers at the node's address, or if the node does not start or answer.
 pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, ApiError> {
-    let system = |error| system_failure("a node could not be started", &error);
+    let system = |error| system_failure("failed to start a node", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
     record.sharing().check_address()?;
 
@@ -432,8 +432,8 @@ pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, A
     // The node has stopped, so whatever answers now is another process, which clients would mistake for the node.
     if node.endpoint().connect().await.is_ok() {
         let address = node.api_access().0;
-        let remedy = format!("end the process that listens at {address}, then restart the node");
-        let check = format!("another process answers at {address}");
+        let remedy = format!("stop the process listening on {address}, then restart the node");
+        let check = format!("another process is listening on {address}");
         return Err(ApiError { remedy, ..node.failure(check) });
     }
 

@@ -256,7 +256,7 @@ impl Options {
 
     fn check_programs(&self, neurons: &[NeuronRecord]) -> Result<(), String> {
         match self.programs.keys().find(|name| neurons.iter().all(|neuron| neuron.name != **name)) {
-            Some(name) => Err(format!("the network has no neuron {name} that a program could replace")),
+            Some(name) => Err(format!("the network has no neuron {name} to assign the program to")),
             None => Ok(()),
         }
     }

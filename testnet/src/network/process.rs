@@ -265,7 +265,7 @@ pub fn follow_supervisor() {
         loop {
             match lock.lock_shared() {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return eprintln!("cannot watch the supervisor process: {error}"),
+                Err(error) => return eprintln!("failed to watch the supervisor process: {error}"),
                 Ok(()) => return Process::this().signal(Signal::TERM),
             }
         }

@@ -60,7 +60,7 @@ fn record(rpc: &str) -> NetworkRecord {
 async fn another_listener_is_not_mistaken_for_a_stopped_node() {
     let (_listener, address) = stranger().await;
     let failure = connect(&record(&address).nodes[0]).await.err().expect("an error");
-    assert_eq!(failure.sentence, "n0: the process ended before it answered");
+    assert_eq!(failure.sentence, "n0: the process exited before it responded");
 }
 
 #[tokio::test]
@@ -93,7 +93,7 @@ async fn a_node_that_listens_and_then_ends_has_not_started() {
     let connected = connect(&node).await;
     process.kill();
     let error = connected.err().expect("an error");
-    assert_eq!(error.sentence, "n0: the process ended before it answered, by SIGKILL");
+    assert_eq!(error.sentence, "n0: the process exited before it responded (killed by SIGKILL)");
     assert!(error.remedy.contains("memory"), "{}", error.remedy);
 }
 
@@ -104,7 +104,7 @@ async fn a_node_is_not_started_on_a_port_that_is_in_use() {
     let mut network = record(&address);
     network.nodes[0].dir = folder.path().to_owned();
     let failure = restart(&mut network, 0).await.err().expect("an error");
-    assert_eq!(failure.sentence, format!("n0: another process answers at {address}"));
+    assert_eq!(failure.sentence, format!("n0: another process is listening on {address}"));
     assert_eq!(network.nodes[0].process, None, "no process should have been started");
 }
 
@@ -426,7 +426,7 @@ fn descriptions_that_need_a_scenario_are_refused() {
     assert!(of_setup(&trading, true).is_ok(), "a scenario may have trading accounts");
     let mut later = setup(vec![tour("sweep")]);
     later.subnets[0].miners[0].joins = Some(9);
-    assert!(of_setup(&later, false).expect_err("a newcomer").contains("m joins later"));
+    assert!(of_setup(&later, false).expect_err("a newcomer").contains("m has `joins`"));
     assert!(of_setup(&later, true).is_ok(), "a scenario may have miners that join later");
 }
 
@@ -451,7 +451,7 @@ fn only_folder_errors_mention_the_folder() {
     let folder = blames(io::ErrorKind::PermissionDenied).remedy;
     assert!(folder.contains("TAONET_HOME"), "{folder}");
     let asked = blames(io::ErrorKind::InvalidInput);
-    assert!(asked.sentence.starts_with("invalid options for a network"), "{asked}");
+    assert!(asked.sentence.starts_with("invalid network options"), "{asked}");
     assert_eq!(asked.remedy, "`taonet up --help` lists all options");
 }
 
@@ -524,9 +524,9 @@ fn a_paused_network_says_how_to_make_a_block() {
     let sentence = |all: &[Production]| say(all).sentence();
     assert_eq!(sentence(&[]), None);
     assert_eq!(sentence(&[Production::Interval; 2]), None);
-    let by_hand = "blocks: by hand (taonet dev mine, taonet dev blocks interval)";
+    let by_hand = "blocks: manual (taonet dev mine, taonet dev blocks interval)";
     assert_eq!(sentence(&[Production::Manual; 2]).as_deref(), Some(by_hand));
-    let each = "blocks: one for each transaction (taonet dev blocks interval)";
+    let each = "blocks: one per transaction (taonet dev blocks interval)";
     assert_eq!(sentence(&[Production::Instant]).as_deref(), Some(each));
 }
 
@@ -543,7 +543,7 @@ fn an_absent_node_is_named_with_a_remedy() {
     let absent = |name: &str, state| Absent { name: name.to_owned(), state };
     let all =
         [absent("n0", NodeState::Ended), absent("n2", NodeState::Paused), absent("n3", NodeState::Running)];
-    assert_eq!(list(&all), "n0 does not run, n2 is paused, n3 does not answer");
+    assert_eq!(list(&all), "n0 is not running, n2 is paused, n3 is not responding");
     assert_eq!(remedies(&all[..2]), "taonet net restart n0; taonet net resume n2");
     let control = TimeControl {
         nodes: Vec::new(),
@@ -552,5 +552,5 @@ fn an_absent_node_is_named_with_a_remedy() {
         turn: Default::default(),
     };
     let error = control.need_all().expect_err("n0 is absent");
-    assert_eq!(error.sentence, "n0 does not run, and all nodes must take part");
+    assert_eq!(error.sentence, "n0 is not running, but this command needs all nodes");
 }

@@ -73,9 +73,9 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(50);
 const HINDRANCE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What helps if a validator is sound, but does not set weights while the chain stands still.
-pub(crate) const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between its weights, make blocks without \
-    waiting for it (in Python, until(…) or wait=False; here, leave out --with-neurons), or shorten its sleeps with \
-    TAONET_MAX_SLEEP=1s (in Python, max_sleep=1)";
+pub(crate) const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between its weights, produce blocks \
+    without waiting for it (in Python, until(…) or wait=False; on the command line, omit --with-neurons), or shorten \
+    its sleeps with TAONET_MAX_SLEEP=1s (in Python, max_sleep=1)";
 
 /// What a wait is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -272,7 +272,7 @@ impl Wait<'_> {
             State::Finished
                 if is_block || height > *entry.finished_at.get_or_insert(height) + BLOCKS_AFTER_EXIT =>
             {
-                Err(of_lack(neuron, format!("its program has ended with code 0, but has {}", lack(neuron))))
+                Err(of_lack(neuron, format!("its program exited with code 0, but has {}", lack(neuron))))
             }
             // The check for crashes reports it, or the next round finds the new process of a restart.
             State::Ended | State::Dead => Ok(true),
@@ -374,7 +374,7 @@ fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
     let mut diagnosis = of_program(neuron, check);
     if !neuron.is_validator() && diagnosis.blames_program {
         diagnosis.error.remedy +=
-            ". If this miner sends nothing to the chain, write `wait = false` beside its command";
+            ". If this miner sends nothing to the chain, set `wait = false` next to its command";
     }
     diagnosis
 }
@@ -398,7 +398,7 @@ async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> 
     let first = match watchdog::trouble(neuron).map(|trouble| trouble.kind) {
         _ if !diagnosis.blames_program => return diagnosis,
         Some(Kind::Ended | Kind::Unsure) => return diagnosis,
-        Some(Kind::Silent) => "if it only waits to try again, let it print a line after the traceback",
+        Some(Kind::Silent) => "if it is only waiting to retry, make it print a line after the traceback",
         _ if neuron.is_validator() => IF_IT_SLEEPS,
         _ => "if it only needs longer to start, raise the limit",
     };

@@ -118,7 +118,7 @@ impl TimeControl {
             let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch, target.height)).await;
             let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
             if control.hash != target.hash {
-                return Err(disagreement(format!("{name} continues with the wrong block {}", control.hash)));
+                return Err(disagreement(format!("{name} reverted to the wrong block {}", control.hash)));
             }
         }
         Ok(target)
@@ -129,13 +129,13 @@ impl NetworkRecord {
     /// Makes a checkpoint to which the owner can revert if guest nodes stop the chain. Returns a line for the user.
     pub(crate) async fn checkpoint_for_guests(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {
-            Ok(name) => format!("if they leave for good, `taonet dev revert {name}` goes back to this block"),
-            Err(error) => format!("there is no checkpoint to go back to if they leave: {}", error.sentence),
+            Ok(name) => format!("if they leave permanently, `taonet dev revert {name}` returns to this block"),
+            Err(error) => format!("there is no checkpoint to revert to if they leave: {}", error.sentence),
         }
     }
 
     async fn checkpoint_before_seats(&mut self) -> Result<String, ApiError> {
-        let turn = self.take_turn("making a checkpoint").await?;
+        let turn = self.take_turn("creating a checkpoint").await?;
         let control = TimeControl::in_turn(self, &turn).await?;
         // `holding` notes the current mode in the network's folder, so that it is restored even if this command is
         // killed.

@@ -39,7 +39,7 @@ impl Running {
         }
 
         let genesis = self.record.genesis_summary();
-        Ok(genesis.map_err(|error| system_failure("cannot read the genesis", &error))?.kind().is_open())
+        Ok(genesis.map_err(|error| system_failure("failed to read the genesis", &error))?.kind().is_open())
     }
 
     /// Sets `held` in the settings of all nodes, for their next start.

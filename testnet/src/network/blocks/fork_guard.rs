@@ -71,7 +71,8 @@ impl TimeControl {
             && !error.is(ErrorName::DevelopmentRestricted)
         {
             let sentence =
-                format!("blocks stay manual until the nodes have the mined ones: {}", error.sentence);
+                format!("block production stays manual until the nodes have synced the mined blocks: \
+                    {}", error.sentence);
             let remedy = format!("{} Then run `taonet dev blocks {}`.", error.remedy, mode_name(mode));
             return Err(ApiError::named(Code::PolicyViolation, ErrorName::StillHeld, sentence, &remedy));
         }
@@ -143,7 +144,7 @@ impl TimeControl {
 
         // A node that runs but does not answer could not be held.
         if let Some(silent) = self.absent.iter().find(|absent| absent.state == NodeState::Running) {
-            return Err(might_fork(std::slice::from_ref(silent), "and may be making blocks"));
+            return Err(might_fork(std::slice::from_ref(silent), "and may be producing blocks"));
         }
 
         // The running nodes cannot tell that a stopped one has lost its database.
@@ -161,7 +162,7 @@ impl TimeControl {
             && let Some(forecast) = QuorumForecast::of(&record).await
             && self.absent_quorum(&forecast).suffices()
         {
-            return Err(might_fork(&self.absent, "and could make other blocks without the running nodes"));
+            return Err(might_fork(&self.absent, "and could fork the chain without the running nodes"));
         }
         Ok(())
     }
@@ -178,7 +179,7 @@ impl TimeControl {
 
         if Some((branch, height)) > connected_position {
             let ahead = Vec::from_iter(self.absent.iter().filter(|absent| absent.name == node.name).cloned());
-            return Err(might_fork(&ahead, &format!("and only it has block {height}")));
+            return Err(might_fork(&ahead, &format!("and is the only node with block {height}")));
         }
         Ok(())
     }
@@ -224,7 +225,7 @@ impl TimeControl {
             return Ok(());
         }
 
-        let sentence = format!("cut or muted links keep {} from {first}", cut_off.join(" "));
+        let sentence = format!("cut or muted links separate {} from {first}", cut_off.join(" "));
         Err(ApiError::named(
             Code::PolicyViolation,
             ErrorName::MightFork,

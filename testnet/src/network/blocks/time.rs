@@ -82,8 +82,8 @@ impl Productions {
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,
-            Some(Production::Manual) => "by hand (taonet dev mine, taonet dev blocks interval)".to_owned(),
-            Some(_) => "one for each transaction (taonet dev blocks interval)".to_owned(),
+            Some(Production::Manual) => "manual (taonet dev mine, taonet dev blocks interval)".to_owned(),
+            Some(_) => "one per transaction (taonet dev blocks interval)".to_owned(),
             None => format!("not the same on all nodes: {} (taonet dev blocks interval)", self.each()),
         };
         Some(format!("blocks: {how}"))
@@ -116,9 +116,9 @@ impl Absent {
 impl fmt::Display for Absent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match self.state {
-            NodeState::Running => "does not answer",
+            NodeState::Running => "is not responding",
             NodeState::Paused => "is paused",
-            NodeState::Ended => "does not run",
+            NodeState::Ended => "is not running",
         };
         write!(f, "{} {what}", self.name)
     }
@@ -161,7 +161,7 @@ impl TimeControl {
             return Ok(TimeControl { nodes, absent, validators, turn: Weak::new() });
         }
 
-        let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
+        let sentence = format!("no node of {} is responding: {}", record.id, list(&absent));
         let remedy = if absent.iter().any(|absent| absent.state != NodeState::Ended) {
             remedies(&absent)
         } else {
@@ -224,7 +224,7 @@ impl TimeControl {
     pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
         self.need_all()?;
 
-        let _turn = self.turn("changing how blocks are made").await?;
+        let _turn = self.turn("changing the block production mode").await?;
         self.prepare_mode(production).await?;
 
         // This mode replaces the one that another command would restore.
@@ -283,8 +283,8 @@ impl TimeControl {
 
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
         all.common().ok_or_else(|| {
-            let sentence = format!("blocks are not made the same way on all nodes: {}", all.each());
-            let remedy = "Choose one way for all: `taonet dev blocks interval`, or `manual`.";
+            let sentence = format!("the nodes have different block production modes: {}", all.each());
+            let remedy = "Set one mode for all nodes: `taonet dev blocks interval`, or `manual`.";
             ApiError::named(Code::PolicyViolation, ErrorName::NodesDiffer, sentence, remedy)
         })
     }
@@ -339,7 +339,7 @@ impl TimeControl {
             return Ok(());
         }
 
-        let _turn = self.turn("changing how blocks are made").await?;
+        let _turn = self.turn("changing the block production mode").await?;
         self.prepare_mode(before).await?;
 
         // Try every node, and collect the reasons of those that fail.
@@ -353,8 +353,8 @@ impl TimeControl {
 
         let Some(reason) = errors.first() else { return Held::remove(self.dir()) };
         let sentence =
-            format!("cannot restore the block production mode of {}: {reason}", still_held.join(", "));
-        let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
+            format!("failed to restore the block production mode of {}: {reason}", still_held.join(", "));
+        let remedy = format!("Once all nodes are back up, run `taonet dev blocks {}`.", mode_name(before));
         Err(ApiError::named(Code::Internal, ErrorName::StillHeld, sentence, &remedy))
     }
 
@@ -453,7 +453,7 @@ impl TimeControl {
         if self.absent.is_empty() {
             return Ok(());
         }
-        let sentence = format!("{}, and all nodes must take part", list(&self.absent));
+        let sentence = format!("{}, but this command needs all nodes", list(&self.absent));
         Err(ApiError::named(
             Code::PolicyViolation,
             ErrorName::NodesMissing,
@@ -467,7 +467,7 @@ impl TimeControl {
 pub(crate) fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
     subnet.next_epoch_block.ok_or_else(|| {
         let remedy =
-            "Name one with a tempo above 0, with --netuid. In a fork, only the forked subnet has epochs.";
+            "Pass --netuid with a subnet whose tempo is above 0. In a fork, only the forked subnet has epochs.";
         ApiError::not_found(format!("subnet {} runs no epochs", subnet.netuid), remedy)
     })
 }

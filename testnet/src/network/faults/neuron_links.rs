@@ -92,7 +92,7 @@ impl NeuronChange {
         if self.kept_states.is_none() && !self.upgrade {
             return Ok(());
         }
-        let why = "it uses only taonet's own API, but old states and runtime versions are faults of the SDK's endpoint";
+        let why = "it uses only taonet's own API, but pruned state and runtime upgrades affect only the SDK's endpoint";
         Err(cannot_apply(
             neuron,
             why,
@@ -102,7 +102,7 @@ impl NeuronChange {
 }
 
 fn cannot_apply(neuron: &NeuronRecord, why: &str, remedy: &str) -> ApiError {
-    let sentence = format!("the fault cannot reach {}: {why}", neuron.name);
+    let sentence = format!("cannot apply the fault to {}: {why}", neuron.name);
     ApiError::named(Code::PolicyViolation, ErrorName::FaultCannotApply, sentence, remedy)
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn position(record: &NetworkRecord, name: &str) -> Result<usize, ApiE
         let remedy = if known.is_empty() {
             "Add one with `taonet net add`.".to_owned()
         } else {
-            format!("Name one of: {}", known.join(" "))
+            format!("Specify one of: {}", known.join(" "))
         };
         ApiError::not_found(format!("{} has no neuron {name}", record.id), &remedy)
     })
@@ -169,7 +169,7 @@ pub(crate) async fn heal(record: &NetworkRecord, name: &str) -> Result<(), ApiEr
 
 async fn first_running(record: &NetworkRecord) -> Result<Client, ApiError> {
     let node = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
-    let none = || ApiError::not_found("no node runs", "Start one with `taonet net restart all`.");
+    let none = || ApiError::not_found("no node is running", "Start one with `taonet net restart all`.");
     node.ok_or_else(none)?.connect().await.map_err(request_failure)
 }
 
@@ -183,7 +183,7 @@ async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiErro
                 return cannot_apply(neuron, &refusal.sentence, &refusal.remedy);
             }
 
-            let why = "only a development network whose nodes listen on 127.0.0.1 without TLS tells its neurons apart";
+            let why = "per-neuron faults require a development network whose nodes listen on 127.0.0.1 without TLS";
             cannot_apply(neuron, why, "Start a new network with `taonet up`.")
         }
         Ok(true) if neuron.is_idle() => {
@@ -192,8 +192,8 @@ async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiErro
         }
         Ok(true) => cannot_apply(
             neuron,
-            "it has no address of its own",
-            &format!("Give it one: taonet restart {name}"),
+            "it has no RPC address of its own",
+            &format!("Restart it to assign one: taonet restart {name}"),
         ),
     }
 }
@@ -207,7 +207,7 @@ async fn check_reach(
 ) -> Result<(), ApiError> {
     let Some(traffic) = reports.of(neuron) else { return Ok(()) };
     if change.stall && traffic.open_connections == 0 {
-        let remedy = "Wait until it has one. --mute also holds back the connections that it opens later.";
+        let remedy = "Wait until it connects, or use --mute, which also stalls connections that it opens later.";
         return Err(cannot_apply(neuron, "it has no open connection that could stall", remedy));
     }
 
@@ -223,7 +223,7 @@ async fn check_reach(
     // A program that has sent transactions, but not through its own port, uses a node's common address.
     let may_bypass = traffic.connections == 0 && neuron.program.is_some() && neuron.is_running();
     if may_bypass && neuron.next_nonce(client).await.map_err(request_failure)? > 0 {
-        let why = "it has sent transactions, but has never connected to its own address";
+        let why = "it has sent transactions, but has never connected to its assigned RPC address";
         let remedy = "Have the program read its address from BT_CHAIN_ENDPOINT or TAONET_RPC. Its command can pass it \
                       on: --subtensor.network $BT_CHAIN_ENDPOINT";
         return Err(cannot_apply(neuron, why, remedy));
@@ -236,7 +236,7 @@ pub(crate) fn notes(record: &NetworkRecord) -> impl Iterator<Item = String> {
     let has_fault =
         |neuron: &&NeuronRecord| OwnLink::of(neuron).is_some_and(|own| own.faults != NeuronFaults::default());
     record.neurons.iter().filter(has_fault).map(|NeuronRecord { name, .. }| {
-        format!("the link of {name} has a fault; `taonet net heal {name}` ends it")
+        format!("the link of {name} has an injected fault; clear it with `taonet net heal {name}`")
     })
 }
 

@@ -82,7 +82,7 @@ impl fmt::Display for Recovery {
         }
 
         writeln!(f, "moved {nodes} to branch {branch}, after block {height}{loss}")?;
-        writeln!(f, "no block comes until more than two thirds of the voting power have moved")?;
+        writeln!(f, "no blocks are produced until more than two thirds of the voting power has moved")?;
         write!(f, "next, run `taonet net recover` on the computers of {}", self.waiting_for.join(" "))
     }
 }
@@ -201,12 +201,12 @@ impl Survey {
 
         let height = copy.height;
         (lost > 0)
-            .then(|| format!("No node has the {lost} blocks that followed block {height}. Give them up?"))
+            .then(|| format!("No node has the {lost} blocks that followed block {height}. Continue without them?"))
     }
 
     /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
     pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Recovery, ApiError> {
-        let no_node = || ApiError::not_found("no node answers", "Start the nodes: `taonet net restart all`.");
+        let no_node = || ApiError::not_found("no node is responding", "Start the nodes: `taonet net restart all`.");
         let copy = self.furthest().ok_or_else(no_node)?;
         let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
 
@@ -269,13 +269,13 @@ impl Survey {
     fn other_block(&self, own: &Facts, first: &Facts) -> ApiError {
         let name = self.snapshot.name(&own.account);
         let sentence = format!(
-            "{name} cannot move to branch {}, because its chain ends with another block: {}",
+            "{name} cannot move to branch {}, because its chain ends with a different block: {}",
             first.branch,
             self.snapshot.describe_copies()
         );
         let remedy = format!(
-            "Let the other authorities move first. If they are too few, stop {name}, move its folder db aside, and \
-             start it again; that gives up any block after {}.",
+            "Recover the other authorities first. If there are too few, stop {name}, move its db folder aside, and \
+             start it again; this discards any block after {}.",
             first.height
         );
         ApiError::named(Code::PolicyViolation, ErrorName::OtherBlock, sentence, &remedy)
@@ -366,7 +366,7 @@ pub(crate) async fn resume_if_safe(
     }
 
     let recovery = survey.resume(Some(&record.dir)).await?;
-    screen.line("a quorum had lost its databases, or their last blocks; no node has a longer chain");
+    screen.line("a quorum of nodes lost their databases or latest blocks; no node has a longer chain");
     screen.line(recovery);
     Ok(None)
 }

@@ -127,7 +127,7 @@ impl From<&Subnet> for Pool {
 }
 
 fn no_neurons() -> ApiError {
-    let remedy = "Add a validator and a miner to the network file, or leave out --until-epoch.";
+    let remedy = "Add a validator and a miner to the network file, or omit --until-epoch.";
     ApiError::invalid("the network has no neurons, so its epochs cannot be checked", remedy)
 }
 
@@ -143,7 +143,7 @@ pub async fn until(
     screen: &mut Screen,
 ) -> Result<Report, ApiError> {
     let first = &nodes[0];
-    let failed = |error: ApiError| first.record.failure(format!("cannot read the subnet: {error}"));
+    let failed = |error: ApiError| first.record.failure(format!("failed to read the subnet: {error}"));
 
     // Remember each subnet's pool, so that the report can show how it has changed.
     let mut before = Vec::new();
@@ -240,7 +240,7 @@ async fn follow(
     limit: Duration,
     screen: &mut Screen,
 ) -> Result<(u64, u64), ApiError> {
-    let failed = |error: ApiError| node.record.failure(format!("cannot watch the epochs: {error}"));
+    let failed = |error: ApiError| node.record.failure(format!("failed to watch the epochs: {error}"));
     let names = vec![EventKind::EpochRan.name().to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
     let mut stream = node.client.events(request).await.map_err(failed)?;

@@ -187,16 +187,16 @@ pub(super) fn suspended_command(record: &NetworkRecord) -> Option<Problem> {
     // A command blocks others in two ways: by holding the blocks back, or by having the turn (the network's lock).
     let holding = Held::read(&record.dir).and_then(|held| held.suspended());
     let without_turn =
-        || holding.map(|process| (format!("making blocks (process {})", process.pid), process));
+        || holding.map(|process| (format!("producing blocks (process {})", process.pid), process));
     let (work, process) = Turn::suspended(&record.dir).or_else(without_turn)?;
 
     let (name, effect) = if holding.is_some() {
-        (ErrorName::StillHeld, "no block comes")
+        (ErrorName::StillHeld, "no blocks are produced")
     } else {
-        (ErrorName::CommandSuspended, "other commands wait")
+        (ErrorName::CommandSuspended, "other commands are blocked")
     };
     let sentence = format!("a command was suspended while {work}, so {effect}");
-    let remedy = format!("continue it with fg in its terminal, or with `kill -CONT {}`", process.pid);
+    let remedy = format!("resume it with fg in its terminal, or with `kill -CONT {}`", process.pid);
     Some(Problem::lasting(name, sentence, remedy))
 }
 
@@ -210,7 +210,7 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
     {
         let name = &neuron.name;
         let role = &neuron.role;
-        let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
+        let sentence = format!("the {role} {name} is running, but {}", trouble.sentence());
         return Some(Problem::lasting(
             ErrorName::NeuronDead,
             sentence,
@@ -222,7 +222,7 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -
         _ if neuron.is_finished() => return None,
         NodeState::Running if !neuron.is_killed() => return None,
         NodeState::Paused => ("is paused", "resume"),
-        NodeState::Running | NodeState::Ended => ("does not run", "restart"),
+        NodeState::Running | NodeState::Ended => ("is not running", "restart"),
     };
 
     let name = &neuron.name;

@@ -46,7 +46,7 @@ pub(crate) async fn in_time<T>(
     let answer =
         screen.waiting_for(&format!("an answer from {name}"), timeout(ANSWER_TIMEOUT, question)).await;
 
-    answer.unwrap_or_else(|_| Err(silent(name, &format!("no answer in {ANSWER_TIMEOUT:?}"))))
+    answer.unwrap_or_else(|_| Err(silent(name, &format!("no response within {ANSWER_TIMEOUT:?}"))))
 }
 
 impl NodeRecord {

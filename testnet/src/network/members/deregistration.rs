@@ -44,12 +44,12 @@ impl Replaced {
         };
 
         if !chain.is_dev {
-            let sentence = "only on a development network can a newcomer choose its UID";
-            return Err(ApiError::invalid(sentence, "Leave out --replace."));
+            let sentence = "a new neuron can choose its UID only on a development network";
+            return Err(ApiError::invalid(sentence, "Omit --replace."));
         }
         if uid_of(&new.hotkey).is_some() {
-            let sentence = format!("{} has a UID already", new.name);
-            return Err(ApiError::invalid(sentence, "Choose another name for the newcomer."));
+            let sentence = format!("{} already has a UID", new.name);
+            return Err(ApiError::invalid(sentence, "Choose another name for the new neuron."));
         }
         let Some(uid) = uid_of(&old.hotkey) else {
             let sentence = format!("{name} has no UID on subnet {}", new.netuid);

@@ -156,7 +156,7 @@ impl Members<'_> {
         if !neuron.is_idle()
             && self.record.neurons.iter().filter(|other| !other.is_idle()).count() >= MAX_NEURON_PROCESSES
         {
-            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
+            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
             return Err(ApiError::invalid(
                 sentence,
                 "Remove one, or add this one without a program: --run \"\"",
@@ -196,14 +196,14 @@ impl Members<'_> {
         if neuron.folder().opened_wallet().is_set() {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
             readiness =
-                Err(ApiError { remedy, ..failure(&new.name, "its program has opened a wallet of the SDK") }
+                Err(ApiError { remedy, ..failure(&new.name, "its program opened an SDK wallet") }
                     .into());
         }
 
         // If the program has failed, remove the neuron again. It keeps its UID for another attempt.
         let Err(Diagnosis { mut error, blames_program }) = readiness else { return Ok(added) };
         if blames_program {
-            error.remedy = "correct the program and add it again; if it sends nothing, use --no-wait".into();
+            error.remedy = "fix the program and add it again; if it sends nothing, use --no-wait".into();
         }
         self.record.remove(&[&new.name]).await?;
         Err(error)
@@ -292,7 +292,7 @@ impl Chain {
 
         let names: Vec<String> =
             subnets.iter().map(|other| format!("{} ({})", other.netuid, other.name)).collect();
-        Err(ApiError::invalid(sentence, &format!("Name one with -u: {}", names.join(", "))))
+        Err(ApiError::invalid(sentence, &format!("Specify one with -u: {}", names.join(", "))))
     }
 
     /// Funds the neuron's coldkey, registers the hotkey unless it has a UID already, and adds its stake.
@@ -340,7 +340,7 @@ impl Chain {
 
         let after = self.client.metagraph(netuid).await?;
         let own = after.neurons.iter().find(|other| other.hotkey == neuron.hotkey);
-        let own = own.ok_or_else(|| failure(&neuron.name, "another neuron took its UID at once"))?;
+        let own = own.ok_or_else(|| failure(&neuron.name, "another neuron immediately took its UID"))?;
 
         // On a full subnet, the registration has deregistered the previous owner of the UID.
         let replaced = before.neurons.iter().find(|old| registers && old.uid == own.uid).map(|old| {

@@ -55,7 +55,7 @@ impl Members<'_> {
         self.record.sharing().check_address()?;
 
         if self.record.nodes.len() >= MAX_NODES {
-            let sentence = format!("at most {MAX_NODES} nodes run as processes");
+            let sentence = format!("at most {MAX_NODES} nodes can run as processes");
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
         }
 
@@ -399,8 +399,8 @@ impl Chain {
             _ if account == alice.account() => call,
             Some(call) if self.is_dev && !governance.holders_govern => Call::DevImpersonate { account, call },
             _ => {
-                let remedy = "Let governance send `taonet tx set-authorities`. A node without a seat needs no consent.";
-                return Err(ApiError::invalid("Alice does not govern this network any more", remedy));
+                let remedy = "Ask governance to run `taonet tx set-authorities`. Non-authority nodes need no approval.";
+                return Err(ApiError::invalid("Alice no longer governs this network", remedy));
             }
         };
         self.send(alice, vec![call]).await

@@ -139,7 +139,7 @@ impl Fork {
             let Ok(uid) = name.parse::<usize>() else { continue };
             let Some(original) = self.copied().get(uid) else { continue };
             if let Some((other, _)) = places.iter().find(|(_, place)| *place == uid) {
-                return Err(format!("{other} already takes the place of UID {uid}"));
+                return Err(format!("UID {uid} is already taken by {other}"));
             }
 
             let uri = |which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
@@ -260,8 +260,8 @@ fn can_validate(neuron: &GenesisNeuron) -> bool {
 /// The subnet of a network file, if it has one. Fails if it has several, or a simulated market.
 fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
     match setup.subnets.len() {
-        1 if setup.subnets[0].has_market() => Err("a fork has its real market; remove `market`".to_owned()),
+        1 if setup.subnets[0].has_market() => Err("a fork uses the real subnet's market; remove `market`".to_owned()),
         0 | 1 => Ok(setup.subnets.first()),
-        count => Err(format!("a fork has one subnet with neurons, but the file describes {count}")),
+        count => Err(format!("a fork can have only one subnet with neurons, but the file describes {count}")),
     }
 }

@@ -18,13 +18,13 @@ impl Options {
             return Ok(());
         }
 
-        let many = format!("{count} miners and validators would each be a process");
-        let remedy = "give some of them `command = false`, or simulate them in a scenario with `--on sim`";
+        let many = format!("{count} miners and validators would each run as a process");
+        let remedy = "set `command = false` for some of them, or simulate them in a scenario with `--on sim`";
         if uses_count(file) {
-            return Err(format!("{many}, and the limit is {MAX_NEURON_PROCESSES}; {remedy}"));
+            return Err(format!("{many}, but the limit is {MAX_NEURON_PROCESSES}; {remedy}"));
         }
 
-        print_stderr(&format!("note: {many}; if the memory runs out, {remedy}"));
+        print_stderr(&format!("note: {many}; if you run out of memory, {remedy}"));
         Ok(())
     }
 
@@ -38,8 +38,7 @@ pub(super) fn check_folders(neurons: &[NeuronRecord]) -> Result<(), String> {
     let mut names = BTreeSet::new();
     match neurons.iter().find(|neuron| !names.insert(&neuron.name)) {
         Some(twice) => Err(format!(
-            "two processes would be called {}, because a neuron of several subnets runs as NAME-NETUID; \
-                 rename one",
+            "two processes would be called {}, because a neuron on several subnets runs as NAME-NETUID; rename one",
             twice.name
         )),
         None => Ok(()),

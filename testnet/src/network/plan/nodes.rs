@@ -126,7 +126,7 @@ impl NetworkRecord {
         for node in self.nodes.iter().filter(|node| !node.dir.exists() && !node.is_running()) {
             let model = kept.first().ok_or_else(|| {
                 invalid(format!(
-                    "the folders of all nodes are gone; put them back, or run `taonet down {}`",
+                    "all node folders are missing; restore them, or run `taonet down {}`",
                     self.id
                 ))
             })?;

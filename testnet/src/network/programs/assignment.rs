@@ -53,7 +53,7 @@ impl Programs {
         for (name, command) in &options.programs {
             let old = known.iter().find(|old| old.name == *name);
             let old =
-                old.ok_or_else(|| format!("the network has no neuron {name} that a program could replace"))?;
+                old.ok_or_else(|| format!("the network has no neuron {name} to assign the program to"))?;
             let workdir = env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?;
             let mut new = [NeuronRecord {
                 program: Some(command.clone()),
@@ -100,7 +100,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
     let name = &old.name;
     let is_built_in = new.program.is_none();
     if is_built_in && old.sdk == Some(true) {
-        return Err(format!("{name} is registered with keys of the SDK, which a built-in neuron cannot use"));
+        return Err(format!("{name} is registered with SDK (sr25519) keys, which a built-in neuron cannot use"));
     }
 
     // A program that uses the SDK needs sr25519 keys. One that imports it indirectly may never open its wallet, and

@@ -63,7 +63,7 @@ pub(crate) fn first_crash(
 fn of_crash(neuron: &NeuronRecord) -> Diagnosis {
     of_program(
         neuron,
-        if neuron.is_running() { "its program has stopped working" } else { "its program has ended" },
+        if neuron.is_running() { "its program has stopped working" } else { "its program exited" },
     )
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn warning(neuron: &NeuronRecord) -> Option<String> {
 
 /// The error of a neuron that has ended.
 pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
-    of_program(neuron, "its program has ended").error
+    of_program(neuron, "its program exited").error
 }
 
 /// Waits until a neuron has ended.

@@ -27,9 +27,9 @@ impl NodeRecord {
         }
 
         Some(match self.process.as_ref().and_then(Process::signal_that_ended) {
-            Some(number) => format!("ended by {}", signal_name(number)),
+            Some(number) => format!("killed by {}", signal_name(number)),
             None => {
-                "ended by a signal and logged no error: SIGKILL (kill -9, no memory, no power) or a crash"
+                "killed by a signal, with no error logged: SIGKILL (kill -9, out of memory, power loss) or a crash"
                     .into()
             }
         })

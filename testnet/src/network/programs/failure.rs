@@ -125,7 +125,7 @@ pub(crate) fn without_colors(line: &str) -> String {
 
 /// Adds the most specific advice that the error, the neuron and its refused transactions allow.
 fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
-    let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
+    let restart = format!("if the network is still running, `taonet restart {}` starts it again", neuron.name);
 
     // Look for a transaction that was sent to the wrong subnet.
     let netuid =
@@ -135,13 +135,13 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Di
     let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
         (Some(remedy), ..) => remedy,
         (_, _, Some(other)) => format!(
-            "the program uses subnet {other}, but {} is on subnet {}; write `netuid = {other}` under [[subnet]] in \
-             the network file, or give the program the other netuid",
+            "the program uses subnet {other}, but {} is on subnet {}; set `netuid = {other}` under [[subnet]] in the \
+             network file, or change the program's netuid",
             neuron.name, neuron.netuid
         ),
         _ if neuron.folder().opened_wallet().is_set() => wallet::DECLARE.to_owned(),
         (_, Some(program), _) if !neuron.is_killed() => {
-            let remedy = format!("correct the program `{program}`; {restart}");
+            let remedy = format!("fix the program `{program}`; {restart}");
             return Diagnosis { error: ApiError { remedy, ..error }, blames_program: true };
         }
         _ => restart,
@@ -164,7 +164,7 @@ fn refused(neuron: &NeuronRecord) -> Vec<String> {
     {
         let parts = line.split_once(refusals::MARK).and_then(|(_, rest)| rest.split_once(": "));
         let text = match parts {
-            Some((refusals::UNKNOWN, text)) => format!("(perhaps of another program) {text}"),
+            Some((refusals::UNKNOWN, text)) => format!("(possibly from another program) {text}"),
             Some((signer, text)) if signer == neuron.hotkey || signer == coldkey.to_string() => {
                 text.to_owned()
             }
@@ -212,7 +212,7 @@ pub(crate) fn with_kept_logs(record: &NetworkRecord, mut error: ApiError) -> Api
 pub(crate) fn keep_logs(record: &NetworkRecord) -> String {
     match copy_logs(record) {
         Ok(folder) => format!("{KEPT_IN} {}", folder.display()),
-        Err(error) => format!("the logs could not be kept: {error}"),
+        Err(error) => format!("failed to keep the logs: {error}"),
     }
 }
 

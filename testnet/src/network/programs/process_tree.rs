@@ -109,7 +109,7 @@ impl ProcessTree {
             if started.elapsed() > 2 * grace {
                 let groups = Process::this().groups_of_descendants();
                 let groups = Vec::from_iter(groups.iter().map(|group| group.as_raw_pid().to_string()));
-                eprintln!("warning: SIGKILL has not ended the process groups {}", groups.join(" "));
+                eprintln!("warning: SIGKILL did not stop process groups {}", groups.join(" "));
                 return false;
             } else if started.elapsed() > grace {
                 self.signal(Signal::KILL);

@@ -67,7 +67,7 @@ pub(crate) fn environment(network: &NetworkRecord) -> io::Result<Vec<(&'static s
     let users_folders = users_path.iter().flat_map(env::split_paths).filter(|entry| *entry != folder);
     let python_path = env::join_paths([folder.clone()].into_iter().chain(users_folders)).map_err(|_| {
         io::Error::other(format!(
-            "PYTHONPATH cannot name {}; choose a TAONET_HOME without a colon",
+            "PYTHONPATH cannot contain {}; choose a TAONET_HOME without a colon",
             folder.display()
         ))
     })?;

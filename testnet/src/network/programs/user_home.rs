@@ -110,7 +110,7 @@ pub(crate) fn unlink(home: &Path) {
         if let Err(error) = fs::remove_file(&link)
             && error.kind() != io::ErrorKind::NotFound
         {
-            warn(&format!("cannot remove the link {}: {error}", link.display()));
+            warn(&format!("failed to remove the link {}: {error}", link.display()));
         }
     }
 }
@@ -161,7 +161,7 @@ pub(crate) fn warn_of_files(home: &Path) {
         return;
     }
     for file in own_files(home) {
-        warn(&format!("a program has saved {}, which is not in your own home", file.display()));
+        warn(&format!("a program saved {}, which is outside your real home folder", file.display()));
     }
 }
 
@@ -180,11 +180,11 @@ pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
             let to = folder.join(file.file_name().unwrap_or_default());
             if !try_move(&file, &to) {
                 return Err(io::Error::other(format!(
-                    "a program has saved {}, which cannot be moved",
+                    "failed to move {}, which a program saved",
                     file.display()
                 )));
             }
-            warn(&format!("what a program has saved in its home is now at {}", to.display()));
+            warn(&format!("the data that a program saved in its home folder is now at {}", to.display()));
         }
     }
     Ok(())

@@ -41,7 +41,7 @@ use tokio::{
 
 /// What to do if the network cannot start again by itself.
 pub(crate) const DECLARE: &str =
-    "it has opened its wallet, which has ed25519 keys; write `sdk = true` beside its command";
+    "it opened its wallet, which has ed25519 keys; set `sdk = true` next to its command";
 
 /// How long the other programs may take to open their wallets too, so that one new start serves them all.
 const GRACE: Duration = Duration::from_secs(3);
@@ -174,10 +174,10 @@ async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
         .extend(opened.iter().filter_map(|neuron| Some((neuron.workdir.clone(), neuron.program.clone()?))));
 
     let names: Vec<&str> = opened.iter().map(|neuron| neuron.name.as_str()).collect();
-    let error = failure(&names.join(" "), "opened a wallet of the SDK");
+    let error = failure(&names.join(" "), "opened an SDK wallet");
     Err(ApiError {
         name: ErrorName::OpenedWallet.as_str().into(),
-        remedy: "write `sdk = true` beside the command".into(),
+        remedy: "set `sdk = true` next to the command".into(),
         ..error
     })
 }
@@ -211,7 +211,7 @@ impl Watch {
 
         let events = opens(dir).inspect_err(|error| {
             eprintln!(
-                "cannot watch the wallet ({error}); if the program uses the SDK, it needs `sdk = true`"
+                "failed to watch the wallet ({error}); if the program uses the SDK, it needs `sdk = true`"
             );
         });
         Some(Watch { dir: dir.into(), events: events.ok()? })
@@ -229,7 +229,7 @@ impl Watch {
         if self.events.read(&mut [0; 1_024]).is_ok_and(|bytes| bytes > 0) {
             eprintln!("note for this program: {DECLARE}");
             if let Err(error) = NeuronDir::at(&self.dir).opened_wallet().set() {
-                eprintln!("cannot write into {}: {error}", self.dir.display());
+                eprintln!("failed to write to {}: {error}", self.dir.display());
             }
         }
     }

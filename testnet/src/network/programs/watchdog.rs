@@ -136,13 +136,13 @@ impl fmt::Display for Trouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.worker, self.kind, self.sleep_left()) {
             (Some(worker), ..) => {
-                write!(f, "its {worker} has ended with a traceback, and it has sent no transaction since")
+                write!(f, "its {worker} exited with a traceback, and it has sent no transaction since")
             }
             (_, Kind::Waits, Some(left)) => {
-                write!(f, "it has printed a traceback, and now sleeps for another {left:.0} s")
+                write!(f, "it printed a traceback, and is sleeping for another {left:.0} s")
             }
-            (_, Kind::Waits, None) => write!(f, "it has printed a traceback, and has been waiting since"),
-            _ => write!(f, "it has printed a traceback, and has been silent since"),
+            (_, Kind::Waits, None) => write!(f, "it printed a traceback, and has been waiting since"),
+            _ => write!(f, "it printed a traceback, and has been silent since"),
         }
     }
 }
@@ -336,7 +336,7 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
                 None => fs::remove_file(report),
             };
             if let Err(error) = written {
-                eprintln!("cannot write into {}: {error}", dir.display());
+                eprintln!("failed to write to {}: {error}", dir.display());
             }
             reported = found;
         }

@@ -67,7 +67,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     if let Some(Err(error)) =
         env::var_os(telemetry::LOG_FILE_VARIABLE).map(|log| log_file::end_line(log.as_ref()))
     {
-        eprintln!("\ncannot read the log: {error}");
+        eprintln!("\nfailed to read the log: {error}");
     }
 
     match ended {
@@ -76,7 +76,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
             if status.success()
                 && let Some(Err(error)) = dir.map(|dir| NeuronDir::at(dir).finished().set())
             {
-                eprintln!("cannot mark the neuron as finished: {error}");
+                eprintln!("failed to mark the neuron as finished: {error}");
             }
 
             eprintln!("{ENDED}, {status}");
@@ -90,7 +90,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
 fn cannot_run(folder: &Path, command: &str, error: &io::Error) -> ExitCode {
     let folder = folder.display();
     eprintln!(
-        "error: cannot run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
+        "error: failed to run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
     );
     ExitCode::FAILURE
 }

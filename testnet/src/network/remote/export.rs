@@ -103,7 +103,7 @@ pub(crate) fn write(
         let port_offset = previous.map_or(0, |node| node.port_offset + 1);
         nodes.push(PlannedNode { name: format!("n{index}"), key: new_key()?, host, port_offset });
     }
-    let first_node = nodes.first().ok_or_else(|| invalid("a network needs a node"))?;
+    let first_node = nodes.first().ok_or_else(|| invalid("a network needs at least one node"))?;
 
     let authorities = Vec::from_iter(nodes.iter().map(|node| node.key.account()));
     let mut keyring = Keyring::new(setup)?;

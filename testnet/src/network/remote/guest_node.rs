@@ -57,7 +57,7 @@ pub(crate) async fn prepare(
     // Fail at once if the address or the certificate is invalid. The fallback below is only for a node that is away.
     access.lazy(&url)?;
 
-    let late = |_| ApiError::not_found(format!("{url} has not answered in {ANSWER_TIME:?}"), "Try again.");
+    let late = |_| ApiError::not_found(format!("{url} did not respond within {ANSWER_TIME:?}"), "Try again.");
     let dir = match timeout(ANSWER_TIME, fetch(&url, access)).await.map_err(late).flatten() {
         Ok((genesis, team)) => write(home, name, &genesis, team)?,
         Err(error) if matches!(error.code, Code::NotAuthorized | Code::PolicyViolation) => return Err(error),
@@ -104,15 +104,15 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     };
 
     if theirs != env!("CARGO_PKG_VERSION") {
-        return Err(differs(format!("{url} runs another version")));
+        return Err(differs(format!("{url} is running a different version")));
     }
 
     let answer = client.team(GetTeamRequest::default()).await?;
     let genesis = Genesis::from_toml(&client.genesis().await?.toml);
     let genesis =
-        genesis.map_err(|error| differs(format!("the genesis of {url} cannot be read: {error}")))?;
+        genesis.map_err(|error| differs(format!("failed to read the genesis of {url}: {error}")))?;
     if genesis.hash().to_string() != answer.genesis {
-        return Err(differs(format!("the genesis of {url} does not have the hash that its node reports")));
+        return Err(differs(format!("the genesis of {url} does not match the hash that its node reports")));
     }
 
     let Access { token, ca, insecure } = access.clone();
@@ -123,7 +123,7 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
 }
 
 fn check_stopped(dir: &Path) -> Result<(), ApiError> {
-    let remedy = "Use that one, or give a second node a name: taonet start NAME --join ADDRESS";
+    let remedy = "Use the running node, or give a second node a name: taonet start NAME --join ADDRESS";
     super::hosts::check_stopped(dir).map_err(|error| ApiError::invalid(error, remedy))
 }
 
@@ -201,7 +201,7 @@ fn move_to_free_ports(dir: &Path, screen: &mut Screen) -> Result<(), ApiError> {
         let new_text = old_text.replace(&format!("\"{entry}\""), &format!("\"{host}{new_port}\""));
         if new_text != old_text {
             files::replace(&path, new_text.as_bytes()).map_err(unwritable)?;
-            screen.line(format!(" another program has port {old_port}, so this node moves to {new_port}"));
+            screen.line(format!(" port {old_port} is in use, so this node is moving to {new_port}"));
         }
     }
     Ok(())

@@ -87,7 +87,7 @@ pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
     let mut both = options.neurons()?.into_iter().zip(declared);
     match both.find(|(found, declared)| found.sdk == Some(true) && declared.sdk.is_none()) {
         Some((neuron, _)) => {
-            Err(format!("{} imports bittensor; write `sdk = true` beside its command", neuron.name))
+            Err(format!("{} imports bittensor; set `sdk = true` next to its command", neuron.name))
         }
         None => Ok(options),
     }
@@ -283,7 +283,7 @@ async fn node_command(
         let new = record.dir.display();
         let old = old.display();
         screen.line(format!(
-            "the network file now describes {which} chain, in {new}; the last one stays in {old}"
+            "the network file now describes {which} chain, in {new}; the previous one stays in {old}"
         ));
     }
 
@@ -336,7 +336,7 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
             let obstacle = match timeout(ATTEMPT_TIME, chain_of(host, access)).await {
                 Ok(Ok(theirs)) if theirs.genesis != genesis => {
                     format!(
-                        "{host} has another genesis; it counts once it is started with the same network file"
+                        "{host} has a different genesis; it is ignored until it is started with the same network file"
                     )
                 }
                 Ok(Ok(HostChain { is_new: true, .. })) => {
@@ -345,7 +345,7 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
                 }
                 Ok(Ok(_)) => return false,
                 Ok(Err(error)) if error.code == Code::NotAuthorized => {
-                    format!("{host} does not count: {}. {}", error.sentence, error.remedy)
+                    format!("ignoring {host}: {}. {}", error.sentence, error.remedy)
                 }
                 Ok(Err(_)) | Err(_) => continue,
             };

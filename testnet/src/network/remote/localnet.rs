@@ -94,27 +94,27 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         // Only a network that `taonet up` has made under a name has this file.
         Some(last) if !choices.continues && last.folder().creation_options().exists() => {
             return refuse(
-                &format!("`taonet up` has made a network named {id}, which this command would delete"),
+                &format!("`taonet up` created a network named {id}, which this command would delete"),
                 &format!("If you no longer need it, delete it with: taonet down {id}"),
             );
         }
         Some(last) if choices.continues && last.slot_ms != slot_ms => {
             return refuse(
                 "the stored chain has a different block time",
-                "Swap True and False, or leave out --no-purge.",
+                "Swap True and False, or omit --no-purge.",
             );
         }
         Some(last)
             if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) =>
         {
-            return refuse("the stored chain has a different runtime", "Leave out --runtime or --no-purge.");
+            return refuse("the stored chain has a different runtime", "Omit --runtime or --no-purge.");
         }
         Some(last) if choices.continues => (last, None),
         last => {
             if let Some(last) = last {
                 let advice = trash::discard(&last.folder()).map_err(unwritable)?.advice_after_replacement();
                 print_stderr(&format!(
-                    "A new chain replaces the last one; --no-purge would continue it.\n{advice}"
+                    "Replacing the previous chain with a new one; pass --no-purge to keep it next time.\n{advice}"
                 ));
             }
 
@@ -147,7 +147,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     record.nodes[0].substrate = Some(url);
 
     let started = node::start(record, &record.nodes[0]);
-    record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
+    record.nodes[0].process = Some(started.map_err(|error| system_failure("the node failed to start", &error))?);
     record.write().map_err(unwritable)?;
     drop((unfinished, choosing));
 

@@ -105,11 +105,11 @@ pub(crate) fn check_free(
 
         let remedy = match error.kind() {
             io::ErrorKind::AddrNotAvailable => {
-                "Name an address of this computer with --listen; 0.0.0.0 stands for all of them.".to_owned()
+                "Pass one of this computer's addresses to --listen, or 0.0.0.0 for all of them.".to_owned()
             }
-            _ => format!("Each node needs two ports in a row. Name another first port: --listen {ip}:PORT"),
+            _ => format!("Each node needs two consecutive ports. Specify another first port: --listen {ip}:PORT"),
         };
-        return Err(ApiError::invalid(format!("cannot listen on {ip}:{port}: {error}"), &remedy));
+        return Err(ApiError::invalid(format!("failed to listen on {ip}:{port}: {error}"), &remedy));
     }
     Ok(())
 }

@@ -26,7 +26,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), String> {
 }
 
 pub(crate) fn unwritable(error: impl Into<io::Error>) -> ApiError {
-    system_failure("the network's folder cannot be written", &error.into())
+    system_failure("failed to write to the network's folder", &error.into())
 }
 
 /// Removes the folder of a node or a neuron, if it exists. What programs have saved in their homes is kept.
@@ -54,7 +54,7 @@ pub(crate) fn set_aside(dir: &Path) -> io::Result<()> {
     fs::rename(dir, &aside)?;
 
     print_even_if_quiet(&format!(
-        "warning: {} was in the way, and is now at {}",
+        "warning: {} was in the way, and was moved to {}",
         dir.display(),
         aside.display()
     ));
@@ -134,5 +134,5 @@ pub(crate) fn copy_database(from: &Path, to: &Path) -> io::Result<()> {
             return Ok(());
         }
     }
-    Err(io::Error::other("the database changes faster than it can be copied; wait until the load has ended"))
+    Err(io::Error::other("the database is changing faster than it can be copied; try again under less load"))
 }

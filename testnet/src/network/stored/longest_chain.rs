@@ -48,7 +48,7 @@ impl NetworkRecord {
     pub(crate) async fn source(&self, among: impl Fn(&NodeRecord) -> bool) -> Result<NodeRecord, ApiError> {
         let nodes = Vec::from_iter(self.nodes.iter().filter(|node| among(node)));
         let Some((_, node)) = furthest(nodes.clone()).await else {
-            let sentence = format!("no node of {} has a database that can be read", self.id);
+            let sentence = format!("no node of {} has a readable database", self.id);
             return Err(ApiError::not_found(sentence, "`taonet logs` shows why its nodes exited."));
         };
         Ok(longest_history(node, &nodes).await.clone())

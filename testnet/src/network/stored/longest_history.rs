@@ -94,10 +94,10 @@ impl NetworkRecord {
             if node.history_bounds().await.is_some_and(|bounds| begin(bounds) < first) {
                 let name = &node.name;
                 return Some(format!(
-                    "{sentence}. {name} has more, but is behind. Let it catch up, and save again."
+                    "{sentence}. {name} has more history, but is behind. Let it catch up, and save again."
                 ));
             }
         }
-        Some(format!("{sentence}, because no node has kept more."))
+        Some(format!("{sentence}, because no node has older history."))
     }
 }

@@ -80,7 +80,7 @@ impl Home {
         if all.len() > 1 {
             let ids: Vec<String> = all.into_iter().map(|record| record.id).collect();
             let sentence = format!("several networks are named {name}: {}", ids.join(", "));
-            return Err(ApiError::invalid(sentence, "Use the whole id."));
+            return Err(ApiError::invalid(sentence, "Use the full id."));
         }
 
         if all.is_empty() { self.check_free(name).map(|()| None) } else { Ok(all.pop()) }
@@ -108,7 +108,7 @@ impl Home {
         }
 
         if !self.has_room_for(name) {
-            return refuse(format!("{} exists already", self.path().join(name).display()));
+            return refuse(format!("{} already exists", self.path().join(name).display()));
         }
         Ok(())
     }
@@ -125,7 +125,8 @@ impl NetworkRecord {
     ) -> Result<(), ApiError> {
         let programs = Programs::of(options, &self.neurons);
         let programs =
-            programs.map_err(|why| ApiError::invalid(why, "Name the programs of this network."))?;
+            programs.map_err(|why| ApiError::invalid(why, "Check that --setup and --run match this network's \
+                neurons."))?;
         if let Some(note) = programs.note() {
             screen.line(note);
         }
@@ -147,14 +148,14 @@ impl NetworkRecord {
             let names = untrusted.join(" ");
             let sentence =
                 format!("the network's folder is a copy, so the stored commands are not trusted: {names}");
-            let remedy = format!("Name them again, with --setup FILE or --run {first}=COMMAND.");
+            let remedy = format!("Specify them again with --setup FILE or --run {first}=COMMAND.");
             return Err(ApiError::invalid(sentence, &remedy));
         }
 
         // The programs and ports of a running network cannot change.
         if self.is_running() {
             let Some(neuron) = changed.values().next() else { return Ok(()) };
-            let sentence = format!("{} is running, with another program as {}", self.id, neuron.name);
+            let sentence = format!("{} is already running with a different program for {}", self.id, neuron.name);
             return Err(ApiError::invalid(
                 sentence,
                 &format!("Stop it first: taonet down --keep {}", self.id),
@@ -230,7 +231,7 @@ impl Running {
         } else if syncs::of(&record.dir) != syncs {
             let with = if syncs == Syncs::On { "with" } else { "without" };
             screen.line(format!(
-                " it runs {with} --no-sync; to change that, stop it first: taonet down --keep {}",
+                " it is running {with} --no-sync; to change that, stop it first: taonet down --keep {}",
                 record.id
             ));
         }
@@ -387,7 +388,7 @@ impl Running {
             return Ok(());
         }
 
-        screen.status(" waiting until all miners and validators work");
+        screen.status(" waiting until all miners and validators are ready");
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;
         let works = readiness::again(&client, &self.record, &started, held_back);

@@ -110,7 +110,7 @@ impl NetworkRecord {
         let text = match files::read_own(&self.folder().names()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             read => read.map_err(|error| {
-                io::Error::new(error.kind(), format!("its file `names` cannot be read: {error}"))
+                io::Error::new(error.kind(), format!("failed to read its `names` file: {error}"))
             })?,
         };
 

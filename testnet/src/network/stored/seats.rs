@@ -23,7 +23,7 @@ pub(crate) fn dependence(set: &AuthoritySet, is_own: impl Fn(&str) -> bool) -> O
     }
 
     let percent = u128::from(own.all_power - own.power) * 100 / u128::from(own.all_power);
-    Some(format!("guest nodes have {percent} % of the voting power, so no blocks can be made without them"))
+    Some(format!("guest nodes have {percent} % of the voting power, so no blocks can be produced without them"))
 }
 
 /// A seat with a development key and without a node.
@@ -36,7 +36,7 @@ pub(crate) struct Vacancy {
 
 impl Vacancy {
     pub(crate) fn remedy(&self) -> String {
-        format!("{0} has a seat as authority, but no node: `taonet net add {0}`", self.name)
+        format!("{0} has an authority seat, but no node: `taonet net add {0}`", self.name)
     }
 }
 

@@ -205,7 +205,7 @@ impl NetworkRecord {
             let key = load_key(&node.dir.join(settings.key))?;
             if key::account(&node.uri).ok() != Some(key.account()) {
                 let sentence =
-                    format!("{} has a key of your own, and a state file holds no such secret", node.name);
+                    format!("{} uses your own key, and state files do not store secret keys", node.name);
                 return Err(ApiError::invalid(
                     sentence,
                     "Use `taonet down --keep`, and then copy the network's folder with `cp -R`.",
@@ -296,7 +296,7 @@ impl StateFile {
         let Description { nodes, neurons, names, .. } = &description;
 
         if !(1..=MAX_NODES).contains(&nodes.len()) || neurons.len() > MAX_SAVED_NEURONS {
-            return Err(format!("it may have 1 to {MAX_NODES} nodes, and {MAX_SAVED_NEURONS} neurons"));
+            return Err(format!("it must have 1 to {MAX_NODES} nodes and at most {MAX_SAVED_NEURONS} neurons"));
         }
 
         // The names become folders, and macOS ignores their case.
@@ -304,7 +304,7 @@ impl StateFile {
         for name in nodes.iter().map(|node| &node.name).chain(neurons.iter().map(|neuron| &neuron.name)) {
             check_name(name)?;
             if !seen.insert(name.to_lowercase()) {
-                return Err(format!("it has the name {name} twice"));
+                return Err(format!("the name {name} appears twice"));
             }
         }
 
@@ -314,7 +314,7 @@ impl StateFile {
                 && !uri.contains(char::is_control)
         };
         if !names.iter().all(is_plain) {
-            return Err("a name stands for something other than a development key".into());
+            return Err("an account name refers to something other than a development key".into());
         }
 
         let neurons = neurons.iter().map(SavedNeuron::record).collect::<Result<_, _>>()?;
@@ -405,7 +405,8 @@ impl Running {
     ) -> Result<Running, ApiError> {
         let programs = Programs::of(options, &file.neurons);
         let programs =
-            programs.map_err(|why| ApiError::invalid(why, "Name the programs of the saved network."))?;
+            programs.map_err(|why| ApiError::invalid(why, "Check that --setup and --run match the saved network's \
+                neurons."))?;
 
         let (id, _) = network::new_id(home, name)?;
 
@@ -420,7 +421,7 @@ impl Running {
         if !idle.is_empty() && !options.bare {
             let names = idle.join(" ");
             notes.push(format!(
-                " registered, but without a program: {names}; name their programs with --setup or --run"
+                " registered, but without a program: {names}; specify their programs with --setup or --run"
             ));
         }
 
@@ -430,7 +431,7 @@ impl Running {
         if file.neurons.iter().filter(|neuron| !neuron.is_idle()).count() > MAX_NEURON_PROCESSES
             && !options.bare
         {
-            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
+            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
             return Err(ApiError::invalid(sentence, "Start only the nodes, with --bare."));
         }
 

@@ -65,8 +65,8 @@ impl Trashed {
     /// Tells the user how to get the folder back, and where the programs' files are.
     pub(crate) fn advice(&self) -> String {
         let way_back = format!(
-            "It is in the trash, which keeps only the last few networks. While its name is free, this \
-             brings it back:\n  {}",
+            "It is in the trash, which keeps only the last few networks. To restore it while its name is unused, \
+             run:\n  {}",
             self.restore_command()
         );
         [vec![way_back], SavedWork::of_network(&NetworkDir::at(&self.path)).sentences()].concat().join("\n")
@@ -157,10 +157,10 @@ pub(crate) fn discard(network: &NetworkDir) -> io::Result<Trashed> {
     let surplus = [for_work, others].into_iter().flat_map(|entries| beyond_limits(entries, size_on_disk));
     for Entry { path, .. } in surplus {
         // This comes first, because the removal says where that network's saved files go.
-        print_even_if_quiet(&format!("to make room in the trash, {} is deleted for good", path.display()));
+        print_even_if_quiet(&format!("to make room in the trash, {} is being permanently deleted", path.display()));
         if let Err(error) = ownership::remove_network(&path) {
             print_even_if_quiet(&format!(
-                "warning: cannot delete {} from the trash: {error}",
+                "warning: failed to delete {} from the trash: {error}",
                 path.display()
             ));
         }

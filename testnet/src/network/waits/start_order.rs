@@ -39,5 +39,5 @@ pub(crate) fn hold_back<'n>(
     let custom =
         neurons.filter(|neuron| neuron.is_validator() && neuron.program.is_some() && !neuron.is_idle());
     let held: io::Result<_> = custom.map(hold).collect();
-    held.map_err(|error| system_failure("a validator's folder cannot be locked", &error))
+    held.map_err(|error| system_failure("failed to lock a validator's folder", &error))
 }

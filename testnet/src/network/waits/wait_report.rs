@@ -72,7 +72,7 @@ impl Awaited {
         // A program that has printed a traceback is always a suspect, and the likeliest one.
         for neuron in record.neurons.iter().filter(|neuron| watchdog::trouble(neuron).is_some()) {
             if awaited.suspects.iter().all(|(suspect, _)| suspect.name != neuron.name) {
-                awaited.suspects.push((neuron.clone(), "its process runs".to_owned()));
+                awaited.suspects.push((neuron.clone(), "its process is running".to_owned()));
             }
         }
         awaited.suspects.sort_by_key(|(neuron, _)| watchdog::trouble(neuron).is_none());
@@ -101,7 +101,7 @@ impl Awaited {
                 }
             } else if facts.is_custom {
                 let last = match facts.chain.filter(OnChain::has_set_weights) {
-                    Some(chain) => format!("its last weights are of block {}", chain.last_update),
+                    Some(chain) => format!("it last set weights in block {}", chain.last_update),
                     None => "it has set no weights".to_owned(),
                 };
 

@@ -108,7 +108,7 @@ impl OwnLink {
 }
 
 fn unwritable(error: io::Error) -> ApiError {
-    system_failure("the ports and faults of the neurons cannot be stored", &error)
+    system_failure("failed to save the neurons' ports and faults", &error)
 }
 
 /// The node that programs of the SDK use, and its common port.
@@ -206,7 +206,7 @@ pub(crate) async fn open(record: &NetworkRecord, neurons: &[&NeuronRecord]) -> R
         }
     }
 
-    Err(failure(&record.id, "the nodes cannot open ports for the neurons; their logs say why"))
+    Err(failure(&record.id, "the nodes failed to open ports for the neurons; see the node logs"))
 }
 
 /// Tells the nodes the ports and faults again, after a node has missed a change or the network has lost a member.
@@ -256,9 +256,9 @@ pub(super) async fn send(
         }
 
         let answer = timeout(TIMEOUT, async { node.connect().await?.set_neuron_links(list).await }).await;
-        let answer = answer.map_err(|_| node.failure(format!("no answer in {TIMEOUT:?}")))?;
+        let answer = answer.map_err(|_| node.failure(format!("no response within {TIMEOUT:?}")))?;
         let answer =
-            answer.map_err(|error| node.failure(format!("cannot change its links to neurons: {error}")))?;
+            answer.map_err(|error| node.failure(format!("failed to change its links to neurons: {error}")))?;
         answers.extend(answer.links.into_iter().map(|link| (node.name.as_str(), link)));
     }
     Ok(answers)

@@ -213,7 +213,7 @@ impl fmt::Display for Traffic {
         write!(f, "{} ({open_connections} open), ", counted(self.connections, "connection"))?;
         write!(
             f,
-            "{}, {requests_per_second:.1} a second, at most {peak_per_second}",
+            "{}, {requests_per_second:.1} per second, peak {peak_per_second}",
             counted(self.requests, "request")
         )?;
         if self.is_partial { write!(f, "; a node's counts are missing") } else { Ok(()) }

@@ -50,7 +50,7 @@ use taonet_simulator::harness::NetworkSpec;
 /// How many paths a warning names.
 const SHOWN_PATHS: usize = 10;
 
-const RECOMMENDATION: &str = "To prevent that, write `isolate = true` at the top of the network file.";
+const RECOMMENDATION: &str = "To prevent that, set `isolate = true` at the top of the network file.";
 
 /// The warnings that this process has printed. The drill starts many networks from the same files.
 static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
@@ -76,15 +76,15 @@ pub(crate) fn check_unchanged(record: &NetworkRecord, setup: Option<&NetworkSpec
         return Ok(());
     }
 
-    let sentence = format!("{} was created with `isolate = {was_isolated}`, which cannot change", record.id);
-    let remedy = "Change the file back, or start a new network. To continue the chain in it, use `taonet save` and \
-                  `taonet up --state`.";
+    let sentence = format!("{} was created with `isolate = {was_isolated}`, which cannot be changed", record.id);
+    let remedy = "Change the file back, or start a new network. To carry the chain over, use `taonet save` and `taonet \
+        up --state`.";
     Err(ApiError::invalid(sentence, remedy))
 }
 
 fn settings_of(dir: &IsolationDir) -> Result<Option<Settings>, ApiError> {
     Settings::read(dir)
-        .map_err(|error| system_failure(&format!("cannot read {}", dir.settings().display()), &error))
+        .map_err(|error| system_failure(&format!("failed to read {}", dir.settings().display()), &error))
 }
 
 /// Gets the files ready for a program that is about to start.
@@ -112,7 +112,7 @@ fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings
         HomeKind::Empty => common_home::link_tools(dir).map(|()| Vec::new()),
         HomeKind::Copy => home_copy::make(dir),
     };
-    let mut large = made.map_err(|error| system_failure("the programs' home cannot be written", &error))?;
+    let mut large = made.map_err(|error| system_failure("failed to write to the programs' home folder", &error))?;
 
     let programs = Vec::from_iter(record.neurons.iter().filter(|neuron| runs_program(neuron)));
     let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
@@ -164,12 +164,13 @@ pub(crate) fn link_warning(record: &NetworkRecord) -> Result<Option<String>, Api
     let Some(settings) = settings_of(&dir)?.filter(|_| !large.is_empty()) else { return Ok(None) };
 
     let remedy = if settings.is_isolated {
-        "Move what they must not change out of the project."
+        "To protect these files, move them out of the project."
     } else {
         RECOMMENDATION
     };
     Ok(Some(format!(
-        "the programs can change these files of yours through links, because they are too large to copy: {}. {remedy}",
+        "these files are too large to copy and were linked instead, so the programs can modify your originals: {}. \
+         {remedy}",
         listed(&large)
     )))
 }
@@ -191,7 +192,7 @@ pub(crate) fn warn_of_changed_links(record: &NetworkRecord) {
     if !linked.is_empty() {
         let paths = listed(&linked);
         print_even_if_quiet(&format!(
-            "warning: these files of yours have changed while the programs had links to them: {paths}"
+            "warning: these project files changed while the programs had links to them: {paths}"
         ));
     }
 }
@@ -211,14 +212,14 @@ pub(crate) fn change_warning(record: &NetworkRecord) -> Result<Option<String>, A
         }
     };
     Ok(Some(format!(
-        "the working folder has changed while the programs ran: {}. Later tests inherit what a program saves there. \
-         {remedy}",
+        "the working folder has changed while the programs were running: {}. Later tests inherit what a program saves \
+         there. {remedy}",
         listed(&changed)
     )))
 }
 
 fn unreadable(dir: &IsolationDir) -> impl Fn(io::Error) -> ApiError {
-    move |error| system_failure(&format!("cannot read {}", dir.path().display()), &error)
+    move |error| system_failure(&format!("failed to read {}", dir.path().display()), &error)
 }
 
 /// The first paths of a list. One path of each folder comes first, so that a full folder does not hide the others.

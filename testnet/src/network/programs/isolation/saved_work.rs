@@ -85,7 +85,7 @@ impl SavedWork {
                 fs::create_dir_all(to.with_file_name(""))?;
                 if fs::rename(&from, &to).is_err() && !user_home::try_move(&from, &to) {
                     return Err(io::Error::other(format!(
-                        "cannot move {} to {}",
+                        "failed to move {} to {}",
                         from.display(),
                         to.display()
                     )));
@@ -106,7 +106,7 @@ impl Place {
     }
 
     fn sentence(&self, folder: &Path) -> String {
-        format!("What the programs have saved ({}) is now in:\n  {}", listed(&self.files), folder.display())
+        format!("The files saved by the programs ({}) are now in:\n  {}", listed(&self.files), folder.display())
     }
 }
 

@@ -231,7 +231,7 @@ fn remove(place: &Path, stamp: &Stamp) -> io::Result<()> {
 }
 
 fn failed(path: &Path) -> impl Fn(io::Error) -> ApiError {
-    move |error| system_failure(&format!("the programs' files cannot be copied: {}", path.display()), &error)
+    move |error| system_failure(&format!("failed to copy the programs' files: {}", path.display()), &error)
 }
 
 /// The words of a program's command, each of which may be a path.
@@ -330,8 +330,8 @@ fn plan(
 
 fn too_large(path: &Path) -> ApiError {
     let sentence = format!(
-        "the programs get a copy of their files, so that they cannot change yours; but with {} they exceed {} GiB or \
-         {MAX_FILES} files",
+        "the programs get a copy of their files, so that they cannot change yours; but with {} the copy would exceed \
+         {} GiB or {MAX_FILES} files",
         path.display(),
         MAX_BYTES >> 30
     );

@@ -64,8 +64,8 @@ fn text(
     let name = &neuron.name;
     if neuron.sdk == Some(true) {
         return Err(invalid(format!(
-            "{name} needs a wallet of the official SDK, which is not exported; remove it from the file, and register \
-             a wallet of your own with btcli"
+            "{name} needs an official SDK wallet, which is not exported; remove it from the file, and register a \
+             wallet of your own with btcli"
         )));
     }
 
@@ -113,7 +113,7 @@ fn policy(neuron: &NeuronRecord, all: &[NeuronRecord], keyring: &Keyring) -> io:
         let member = all.iter().find(|member| member.hotkey == old);
         let new = member.and_then(|member| keyring.get(&member.uri)).map(|new| new.key.account().to_string());
         new.ok_or_else(|| {
-            invalid(format!("the policy of {} names somebody who is not a neuron", neuron.name))
+            invalid(format!("the policy of {} refers to an account that is not a neuron", neuron.name))
         })
     };
     let policy = text.parse::<Policy<String>>().map_err(invalid)?;
