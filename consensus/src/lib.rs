@@ -122,7 +122,7 @@ pub enum Error {
     #[error("the mempool is full of transactions with higher tips")]
     MempoolFull,
     /// The network is not a development network.
-    #[error("blocks are mined on development networks only")]
+    #[error("blocks can only be mined on development networks")]
     NotDevelopment,
     /// The next height is allowed to start, or has started. Mining could create a second block at the same height.
     #[error("cannot mine while block production is running")]
@@ -131,7 +131,7 @@ pub enum Error {
     #[error("the authorities with development keys have no quorum")]
     NoQuorum,
     /// The transaction must fail after one that waits already, such as a second commit within the rate limit.
-    #[error("a commit of weights or a proof of work of this hotkey is already waiting for a block")]
+    #[error("a weight commit or proof of work from this hotkey is already waiting for a block")]
     Conflict,
 }
 
@@ -162,13 +162,13 @@ impl Error {
             ),
             Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or raise the tip."),
             Error::NotDevelopment => cannot_mine(
-                "Start a development network with `taonet up`. To give it mainnet's limits, \
-                 write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.",
+                "Start a development network with `taonet up`. To give it mainnet's limits, set `network.preset = \
+                 \"mainnet\"` in a file and pass it to `taonet up --setup`.",
             ),
             Error::InProgress => cannot_mine("Pause all nodes first, as `taonet dev` does."),
             Error::NoQuorum => cannot_mine(
                 "Give the authorities with development keys more than two thirds of the power (`taonet authorities \
-                 set`), or let all vote: `taonet dev blocks interval`.",
+                 set`), or let all authorities vote: `taonet dev blocks interval`.",
             ),
         }
     }

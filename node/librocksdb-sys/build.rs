@@ -49,7 +49,7 @@ fn main() -> ExitCode {
         }
         return ExitCode::SUCCESS;
     }
-    eprintln!("taonet needs RocksDB 7.8 or newer, and has found none that works.\n{reasons}{REMEDY}");
+    eprintln!("taonet needs RocksDB 7.8 or newer, but no working installation was found.\n{reasons}{REMEDY}");
     ExitCode::FAILURE
 }
 

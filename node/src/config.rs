@@ -108,7 +108,7 @@ pub fn read_genesis(file: &Path) -> Result<String, Error> {
 
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
-    let remedy = "copy the network's genesis file there, or correct its path in node.toml";
+    let remedy = "copy the network's genesis file there, or fix its path in node.toml";
     if !file.exists() {
         return Err(unreadable(file, io::ErrorKind::NotFound.into(), remedy));
     }

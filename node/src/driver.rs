@@ -347,7 +347,7 @@ impl Driver {
     fn observe(&mut self) {
         let now = self.clock.now();
 
-        contained("note the node's state", || self.observer.observe(&self.replica, &self.config, now));
+        contained("record the node's state", || self.observer.observe(&self.replica, &self.config, now));
     }
 
     fn check_invariants(&self) -> Result<(), Error> {
@@ -428,7 +428,7 @@ impl Driver {
 
         let next = self.replica.head().height.saturating_add(1);
         let dropped = self.replica.take_dropped();
-        contained("note the dropped transactions", || self.refusals.dropped(next, dropped));
+        contained("record the dropped transactions", || self.refusals.dropped(next, dropped));
 
         let mut rejection = None;
         let mut halted = None;

@@ -64,13 +64,13 @@ pub enum Error {
     #[error("{0}")]
     Access(ApiError),
     /// The system does not let the process listen on an address.
-    #[error("cannot listen on {address}: {source}")]
+    #[error("failed to listen on {address}: {source}")]
     Listen { address: SocketAddr, source: io::Error },
     /// The peer-to-peer network cannot start.
-    #[error("cannot connect to peers: {0}")]
+    #[error("failed to connect to peers: {0}")]
     Peers(#[from] taonet_p2p::Error),
     /// Another call to the operating system failed.
-    #[error("cannot {doing}: {source}")]
+    #[error("failed to {doing}: {source}")]
     System { doing: &'static str, source: io::Error },
     /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
     #[error("after block {height} an invariant does not hold: {violation}")]
@@ -86,7 +86,7 @@ pub enum Error {
 
 fn why_halted(reason: &taonet_chain::Error) -> String {
     match reason {
-        taonet_chain::Error::NotNext => "it belongs to another history than this node's blocks".to_owned(),
+        taonet_chain::Error::NotNext => "it belongs to a different history than this node's blocks".to_owned(),
         _ => format!("this node cannot execute it: {reason}"),
     }
 }
@@ -134,7 +134,7 @@ impl Error {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::OtherNetwork { dir, .. } => {
                 return format!(
-                    "use the genesis that made it; or, if this genesis is right, move {} away",
+                    "use the genesis that it was created with; or, if this genesis is right, move {} away",
                     dir.display()
                 );
             }
@@ -149,7 +149,7 @@ impl Error {
                 );
             }
             Error::NoSpace { .. } => {
-                "free some disk space and start the node again: it continues after its last block"
+                "free some disk space and start the node again: it will resume from its last block"
             }
             Error::Storage { detail, .. } if remedy_for_full_disk(detail).is_some() => {
                 "the disk is full: free some space, then start again"
@@ -175,8 +175,8 @@ impl Error {
                  Choose one, and on each node that has the other, move the folder `db` aside and start the node again"
             }
             Error::Halted { .. } => {
-                "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of the \
-                 node's directory and start the node again: it takes the chain of its peers"
+                "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of \
+                 the node's directory and start the node again: it will sync the chain from its peers"
             }
             Error::Internal(_) => "keep the log for a bug report, move the database away and sync again",
         };

@@ -116,7 +116,7 @@ pub(crate) async fn run_with(
                 if set_aside.is_none() {
                     return Err(error).inspect_err(failed);
                 }
-                tracing::warn!("{error}; the node keeps them aside, and fetches the network's chain");
+                tracing::warn!("{error}; moving the local blocks aside and syncing the network's chain");
                 Some(Team::load(&config.dir).map(Option::unwrap_or_default))
             }
             Some(outdated) = OptionFuture::from(following) => Some(outdated),
@@ -411,7 +411,7 @@ async fn serve(
 async fn end_reason(ended: &mut driver::Ended) -> Error {
     match ended.await {
         Ok(Err(error)) => error,
-        _ => Error::Internal("the driver ended without a reason".into()),
+        _ => Error::Internal("the driver exited unexpectedly".into()),
     }
 }
 
@@ -424,7 +424,7 @@ async fn join_peers(
     let p2p = &config.settings.p2p;
     let parse = |key: &str, texts: &[String]| {
         let file = config.dir.join(FILE_NAME);
-        let remedy = "correct the address under [p2p]";
+        let remedy = "fix the address under [p2p]";
         let parse_one = |(at, text): (usize, &String)| {
             text.parse::<Address>()
                 .map_err(|error| Error::config_key(&file, &format!("p2p.{key}.{at}"), error, remedy))
@@ -482,7 +482,7 @@ impl Handle {
         let ended = self.driver_thread.ended;
         let result = if ended.is_terminated() { Ok(Ok(())) } else { ended.await };
         let _ = self.server.await;
-        result.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
+        result.unwrap_or_else(|_| Err(Error::Internal("the driver exited without a result".into())))
     }
 }
 

@@ -12,26 +12,26 @@ use std::{
 pub(crate) enum Cause {
     #[error("the lookup of its host name has not finished")]
     SlowLookup,
-    #[error("its host name cannot be resolved")]
+    #[error("its host name could not be resolved")]
     UnknownHost,
     #[error("this computer cannot open a connection: {0}")]
     System(String),
     #[error("there is no route to that host")]
     NoRoute,
-    #[error("that host does not answer")]
+    #[error("that host is not responding")]
     NoAnswer,
-    #[error("nothing listens on that port")]
+    #[error("nothing is listening on that port")]
     PortClosed,
     /// The port is open, but the handshake or the greeting after it has timed out.
-    #[error("it did not answer in time")]
+    #[error("it did not respond in time")]
     Silent,
-    #[error("the program on that port does not answer as a peer")]
+    #[error("the program on that port is not a taonet peer")]
     OtherProtocol,
     #[error("it belongs to another network, or to another copy of this network")]
     OtherCopy,
     #[error("the link is cut or muted")]
     LinkClosed,
-    #[error("the node at that address has another key, with the peer id {0}")]
+    #[error("the node at that address has a different key, with peer id {0}")]
     OtherKey(PeerId),
     #[error("that is this node itself, or another node with its key")]
     OwnKey,
@@ -39,11 +39,11 @@ pub(crate) enum Cause {
     OtherKeyType,
     #[error("it is banned for a minute, because it sent invalid messages")]
     Banned,
-    #[error("it closes the connection after the handshake")]
+    #[error("it closed the connection after the handshake")]
     TurnedAway,
     #[error("its genesis is {theirs}, and this node's is {ours}")]
     OtherGenesis { theirs: String, ours: String },
-    #[error("it speaks the protocol {0}")]
+    #[error("it speaks protocol {0}")]
     OtherVersion(String),
 }
 
@@ -120,15 +120,15 @@ impl Cause {
             Cause::NoAnswer => "check the address, that the host is on, and that no firewall blocks the port",
             Cause::PortClosed => "start that node, or compare the address with p2p.listen in its node.toml",
             Cause::Silent => {
-                "check the port, whether that node is paused or overloaded, and that your key runs only once"
+                "check the port, whether that node is paused or overloaded, and that no other node is using your key"
             }
             Cause::OtherProtocol | Cause::OtherKeyType => {
-                "use the port of p2p.listen in that node's node.toml, not that of its API"
+                "use the port of p2p.listen in that node's node.toml, not its API port"
             }
             Cause::OtherCopy => "check the address, and which network runs there",
-            Cause::LinkClosed => "taonet net heal opens it",
+            Cause::LinkClosed => "restore it with taonet net heal",
             Cause::OtherKey(_) => {
-                "check the address, and if that is the right node, correct the id after /p2p/"
+                "check the address, and if that is the right node, fix the id after /p2p/"
             }
             Cause::OwnKey => "to join a network, a node needs its own key and the address of another node",
             Cause::Banned | Cause::OtherVersion(_) => {

@@ -56,7 +56,7 @@ impl SwarmLoop {
         let bootnode = self.dialer.bootnode_address(&peer).cloned();
         if !info.protocols.contains(&self.names.kademlia) {
             if let Some(address) = bootnode {
-                tracing::warn!(%address, "this bootnode is too old to name other nodes; upgrade it");
+                tracing::warn!(%address, "this bootnode is too old to support peer discovery; upgrade it");
             }
             return;
         }

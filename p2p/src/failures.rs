@@ -224,7 +224,7 @@ mod tests {
             ] {
                 assert_eq!(failures.add(target(1, peer, false), &cause, now).is_some(), is_logged, "{cause}");
             }
-            assert_eq!(failures.watch().borrow()[0].cause, "nothing listens on that port");
+            assert_eq!(failures.watch().borrow()[0].cause, "nothing is listening on that port");
 
             failures.clear(peer, &[]);
             assert!(failures.watch().borrow().is_empty());

@@ -32,7 +32,7 @@ pub fn check_link(link: &Link) -> Result<(), Error> {
     let sentence = if Duration::from_millis(link.latency_ms.saturating_add(link.jitter_ms)) > MAX_DELAY {
         format!("latency and jitter together must not exceed {MAX_DELAY:?}")
     } else if link.loss_ppm > MAX_LOSS_PPM {
-        format!("at most {} % of the packets may be lost", MAX_LOSS_PPM / Link::PERCENT)
+        format!("packet loss must not exceed {} %", MAX_LOSS_PPM / Link::PERCENT)
     } else if link.duplicate_percent > 0 || link.reorder_percent > 0 {
         "a TCP connection cannot duplicate or reorder messages".to_owned()
     } else {

@@ -103,13 +103,13 @@ pub use {
 #[allow(missing_docs)]
 pub enum Error {
     /// Another process listens on the address.
-    #[error("{address} is taken by another process; stop that process or choose another port")]
+    #[error("{address} is in use by another process; stop that process or choose another port")]
     PortTaken { address: String },
     /// Listening failed for another reason.
-    #[error("cannot listen on {address}: {reason}")]
+    #[error("failed to listen on {address}: {reason}")]
     Listen { address: String, reason: String },
     /// An invalid address.
-    #[error("invalid address {text:?} ({reason}); write 127.0.0.1:4000 or /ip4/127.0.0.1/tcp/4000")]
+    #[error("invalid address {text:?} ({reason}); use 127.0.0.1:4000 or /ip4/127.0.0.1/tcp/4000")]
     Address { text: String, reason: String },
     /// The key of the node is unusable.
     #[error("the node key is not an ed25519 key: {0}")]
@@ -118,7 +118,7 @@ pub enum Error {
     #[error("invalid link: {0}")]
     LinkFaults(String),
     /// The libp2p protocols cannot be set up.
-    #[error("the network cannot be set up: {0}")]
+    #[error("failed to set up networking: {0}")]
     Setup(String),
     #[error("too many connections from this peer")]
     TooManyOfPeer,

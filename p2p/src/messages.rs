@@ -134,7 +134,7 @@ impl SwarmLoop {
                 }
             }
             gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
-                tracing::debug!(%peer_id, ?failed_messages, "a peer reads its gossip too slowly");
+                tracing::debug!(%peer_id, ?failed_messages, "a peer is reading gossip too slowly");
                 self.metrics.dropped(DropReason::Slow);
             }
             _ => {}

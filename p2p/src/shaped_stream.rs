@@ -196,7 +196,7 @@ fn cut() -> io::Error {
 }
 
 fn unread() -> io::Error {
-    io::Error::new(io::ErrorKind::TimedOut, "the peer does not read")
+    io::Error::new(io::ErrorKind::TimedOut, "the peer is not reading")
 }
 
 type Deadline = Option<Pin<Box<Sleep>>>;

@@ -84,7 +84,7 @@ fn register_exit_handler() {
     // SAFETY: the handler takes no arguments, and does not call `exit`.
     let status = unsafe { atexit(stop_using_rocksdb) };
 
-    assert_eq!(status, 0, "there is no memory for an exit handler");
+    assert_eq!(status, 0, "failed to register an exit handler: out of memory");
 }
 
 extern "C" fn stop_using_rocksdb() {

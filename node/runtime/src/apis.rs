@@ -91,7 +91,7 @@ macro_rules! apis {
             })*)*
 
             let sentence = format!("there is no runtime API {}", quoted(method));
-            Err(ApiError::not_found(sentence, "Connect again to read the current metadata, which lists all APIs."))
+            Err(ApiError::not_found(sentence, "Reconnect to read the current metadata, which lists all APIs."))
         }
 
         const APIS: &[(&str, &[Method])] = &[$((stringify!($api), &[$(
@@ -323,7 +323,7 @@ structure! {
 
 fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {
     let sentence = format!("the arguments do not match {method}({})", expected.join(", "));
-    ApiError::invalid(sentence, "Encode them with SCALE as the metadata says, with no extra bytes.")
+    ApiError::invalid(sentence, "Encode them with SCALE as described in the metadata, with no extra bytes.")
 }
 
 /// The version of an API in subtensor. polkadot.js chooses the types of some methods by it.
@@ -351,7 +351,7 @@ pub(super) fn runtime_version(form: Form) -> RuntimeVersion {
 
 /// The fee of an extrinsic in the next block, without its tip. The signature is not checked.
 fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchInfo, ApiError> {
-    let invalid = |error: taonet_chain::Error| ApiError::invalid(error, "Build the extrinsic anew.");
+    let invalid = |error: taonet_chain::Error| ApiError::invalid(error, "Rebuild the extrinsic.");
     let settings = params::settings(at.state);
 
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));

@@ -212,14 +212,14 @@ async fn go_to_named(node: &mut Reader<'_>, url: &str, height: u64) -> Result<()
         let sentence = format!("block {height} is not final yet: the last final block of {url} is {last}");
         return Err(ApiError::not_found(
             sentence,
-            "Name that block or an earlier one, or leave out --block.",
+            "Specify that block or an earlier one, or omit --block.",
         ));
     }
     go_to(node, height).await.map_err(|error| naming_block(error, url, height, LATER_BLOCK))
 }
 
 /// What a user can do instead of naming an archive node, if `--block` names a pruned state.
-const LATER_BLOCK: &str = "Or name a later block.";
+const LATER_BLOCK: &str = "Or specify a later block.";
 
 /// Moves `node` to a final block. Some nodes answer queries for a pruned state as if it were empty, so this also checks
 /// that the state contains the right block number.
@@ -236,10 +236,10 @@ fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> Api
     if !error.is(ErrorName::StateDiscarded) {
         return error;
     }
-    let sentence = format!("{url} has pruned the state after block {height}, or has never had it");
+    let sentence = format!("{url} has pruned the state after block {height}, or never had it");
     let remedy = format!(
-        "Name an archive node, which keeps every state: wss://archive.chain.opentensor.ai:443, or a network that \
-         was started with `taonet up --archive`. {otherwise}"
+        "Use an archive node, which keeps every state: wss://archive.chain.opentensor.ai:443, or a network that was \
+         started with `taonet up --archive`. {otherwise}"
     );
     ApiError { sentence, remedy, ..error }
 }
@@ -248,8 +248,8 @@ fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> Api
 fn check_size(url: &str, source: &Source, wanted: usize) -> Result<(), ApiError> {
     let bytes: usize = source.values.values().flatten().map(Vec::len).sum();
     if source.values.len().saturating_add(wanted) > MAX_VALUES || bytes > MAX_BYTES {
-        let sentence = format!("{url} has more data about the subnet than a node of Bittensor can have");
-        return Err(ApiError::invalid(sentence, "Name another node."));
+        let sentence = format!("{url} returned more data about the subnet than a Bittensor node can hold");
+        return Err(ApiError::invalid(sentence, "Use a different node."));
     }
     Ok(())
 }
@@ -279,7 +279,7 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
         return Ok(Attempt::Missing(missing));
     }
 
-    let no_runtime = || ApiError::invalid("that network names no runtime", "Name another node.");
+    let no_runtime = || ApiError::invalid("that network did not report a runtime version", "Use a different node.");
     let mut genesis = match genesis.unwrap_or_else(|| Err(no_runtime())) {
         Ok(genesis) => genesis,
         Err(error) => {
@@ -290,7 +290,7 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
     };
 
     let broken = |error| {
-        ApiError::invalid(format!("the copy of subnet {netuid} cannot start: {error}"), "Correct that field.")
+        ApiError::invalid(format!("failed to start the fork of subnet {netuid}: {error}"), "Fix that field.")
     };
     let Err(error) = checked.and_then(|()| genesis.build().map_err(broken)) else {
         return Ok(Attempt::Complete(Box::new(genesis)));

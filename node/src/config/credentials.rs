@@ -133,7 +133,7 @@ impl Settings {
     pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, Error> {
         let Some(file) = &self.rpc.token else { return Ok(None) };
         let file = dir.join(file);
-        let token = read_secret(&file, "write a token there, such as 32 random hex digits, mode 0600")?;
+        let token = read_secret(&file, "save a token in that file, such as 32 random hex digits, with mode 0600")?;
         let token = token.trim().to_owned();
 
         if token.len() >= SHORTEST_TOKEN {
@@ -141,7 +141,7 @@ impl Settings {
         }
 
         let sentence = format!("the token is shorter than {SHORTEST_TOKEN} characters");
-        Err(Error::config_at(&file, Some(1), sentence, "write a longer token of random characters"))
+        Err(Error::config_at(&file, Some(1), sentence, "use a longer token of random characters"))
     }
 }
 
@@ -150,16 +150,16 @@ fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
     let certificate = dir.join(&settings.certificate);
     let key = dir.join(&settings.key);
 
-    let text = read(&certificate, "write the node's certificate there, as PEM")?;
+    let text = read(&certificate, "save the node's certificate in that file, in PEM format")?;
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or_else(|| {
-        let remedy = "write PEM there: -----BEGIN CERTIFICATE----- ...";
+        let remedy = "use PEM format: -----BEGIN CERTIFICATE----- ...";
         Error::config(&certificate, "no certificate found", remedy)
     })?;
 
-    let text = read_secret(&key, "write the key of the node's certificate there, as PEM, mode 0600")?;
+    let text = read_secret(&key, "save the certificate's private key in that file, in PEM format, with mode 0600")?;
     let secret = PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
-        Error::config(&key, "no private key found", "write PEM there: -----BEGIN PRIVATE KEY----- ...")
+        Error::config(&key, "no private key found", "use PEM format: -----BEGIN PRIVATE KEY----- ...")
     })?;
 
     let config = ServerConfig::builder().with_no_client_auth().with_single_cert(chain, secret);

@@ -173,7 +173,7 @@ impl Settings {
             // Lines count from 1.
             let line =
                 span.map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
-            Error::config_at(file, line, message, "correct the line; `taonet node --help` lists all fields")
+            Error::config_at(file, line, message, "fix the line; `taonet node --help` lists all fields")
         })
     }
 

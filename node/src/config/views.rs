@@ -133,7 +133,7 @@ impl Config {
         // A program that brings its own settings needs no valid file.
         let stored = Settings::load(&file).unwrap_or_else(|error| {
             if file.exists() {
-                print_note(&format!("warning: {error}; the node starts without this file"));
+                print_note(&format!("warning: {error}; starting the node without this file"));
             }
             Settings::default()
         });
@@ -154,7 +154,7 @@ impl NodeFile {
     pub fn to_toml(&self) -> String {
         self.with_defaults()
             .to_toml()
-            .unwrap_or_else(|error| panic!("{FILE_NAME} cannot be written: {error}"))
+            .unwrap_or_else(|error| panic!("failed to write {FILE_NAME}: {error}"))
     }
 
     /// The address of the API and the credentials for it, for programs that can read the node's directory. The
@@ -233,8 +233,8 @@ fn warn_of_lost_keys(prefix: &str, whole: &Value, view: &Value) {
     for (key, value) in whole.as_object().into_iter().flatten() {
         match view.get(key) {
             None => print_note(&format!(
-                "warning: `NodeFile` has no field for `{prefix}{key}`; a node still reads it from its \
-                 {FILE_NAME}, but `to_toml` leaves it out"
+                "warning: `NodeFile` has no field for `{prefix}{key}`; a node still reads it from its {FILE_NAME}, \
+                 but `to_toml` omits it"
             )),
             Some(kept) => warn_of_lost_keys(&format!("{prefix}{key}."), value, kept),
         }

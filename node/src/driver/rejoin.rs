@@ -102,8 +102,7 @@ impl Driver {
                 && self.replica.rejoining().is_some()
             {
                 tracing::warn!(
-                    "the database ends at block {}, and does not have all that this key has signed, which was last \
-                     at height {} of branch {}",
+                    "the database ends at block {}, but this key last signed at height {} of branch {}",
                     self.replica.head().height,
                     last.height,
                     last.branch
@@ -115,10 +114,10 @@ impl Driver {
         let is_alone = peers.is_empty() && owners.is_none();
         if is_alone && self.replica.rejoining() == Some(Rejoining::QuorumLost) {
             let sentence =
-                "the only node of this network has lost its chain: it had blocks, and this database has none";
+                "the only node of this network has lost its chain: it had blocks before, but its database is now empty";
             let marker = quoted(&self.rejoin.dir.join(NEVER_SIGNED).to_string_lossy());
             let remedy = format!(
-                "put the database back, or add a node that has the chain to `peers` in {FILE_NAME}; to begin a new \
+                "restore the database, or add a node that has the chain to `peers` in {FILE_NAME}; to start a new \
                  chain, run `touch {marker}` and start the node again"
             );
             return Err(Error::config(&self.rejoin.dir.join(DATABASE_NAME), sentence, remedy));
@@ -126,7 +125,7 @@ impl Driver {
 
         if may_vote && (*had_blocks || !self.config.trust_empty) {
             tracing::warn!(
-                "the database has no blocks, and this node votes at once: it may begin a new chain"
+                "the database has no blocks, but this node will vote immediately and may start a new chain"
             );
         }
         Ok(())
@@ -148,7 +147,7 @@ impl Driver {
     pub(super) fn check_may_mine(&self) -> Result<(), ApiError> {
         let may_sign = self.replica.may_sign_mined_blocks();
         let (name, why) = if self.replica.is_blank() && !may_sign {
-            (ErrorName::ChainIsGone, "the node has lost its chain, and would begin another one")
+            (ErrorName::ChainIsGone, "the node has lost its chain and would start a new one")
         } else if self.replica.has_lost_quorum() {
             (
                 ErrorName::QuorumLost,
@@ -163,7 +162,7 @@ impl Driver {
             return Ok(());
         };
 
-        let remedy = "`taonet status` says what the network needs.";
+        let remedy = "Run `taonet status` to see how to recover.";
         Err(ApiError::named(Code::PolicyViolation, name, format!("nothing was mined: {why}"), remedy))
     }
 
@@ -182,7 +181,7 @@ impl Driver {
         let file = self.rejoin.dir.join(HAS_BLOCKS);
         let text = "This node has had blocks. If its database has none, it does not begin a new chain.\n";
         if let Err(error) = fs::write(&file, text) {
-            tracing::warn!("cannot write {}, so a lost database may go unnoticed: {error}", file.display());
+            tracing::warn!("failed to write {}, so a lost database may go unnoticed: {error}", file.display());
         }
     }
 
@@ -198,26 +197,25 @@ impl Driver {
 
         match now {
             Some(Rejoining::QuorumLost) => tracing::error!(
-                "too many authorities have lost their databases, so this node fetches the longest chain that a peer \
-                 has, and waits; `taonet status` shows who has how many blocks, and `taonet net recover` resumes the \
-                 chain"
+                "too many authorities have lost their databases, so this node will sync the longest chain from its \
+                 peers and wait; `taonet status` shows each node's height, and `taonet net recover` resumes the chain"
             ),
             Some(Rejoining::BelowLastSigned) => tracing::error!(
-                "this key has signed at height {}, but no authority has a block after {}, so this node does not vote; \
-                 put back a database that has those blocks, or give them up with `taonet net recover`",
+                "this key has signed at height {}, but no authority has a block after {}, so this node is not voting; \
+                 restore a database that has those blocks, or discard them with `taonet net recover`",
                 self.replica.last_signed().map_or(0, |last| last.height),
                 self.replica.head().height
             ),
             Some(_) if before.is_none() && self.rejoin.surroundings.has_secret_key => tracing::warn!(
-                "this authority does not know what its key has signed; it waits for the answers of the other \
-                 authorities, and checks that no other node votes with its key"
+                "this authority does not know what its key has signed; waiting for the other authorities to respond, \
+                 and checking that no other node is voting with its key"
             ),
             Some(_) if before.is_none() => tracing::warn!(
-                "this authority does not know what its key has signed; it votes again as soon as all other authorities \
-                 have answered, or have decided two blocks without it"
+                "this authority does not know what its key has signed; it will resume voting once all other \
+                 authorities have responded or have decided two blocks without it"
             ),
             None if self.replica.guard().is_open() => {
-                tracing::info!("this authority votes again, after block {}", self.replica.head().height);
+                tracing::info!("this authority resumed voting after block {}", self.replica.head().height);
             }
             _ => {}
         }
@@ -231,7 +229,7 @@ impl Driver {
             _ if now == before => {}
             Some(check) => tracing::warn!("{}", check.describe("this node")),
             None if self.replica.guard().is_open() => {
-                tracing::info!("no other node is voting with this node's key, so this one takes part again");
+                tracing::info!("no other node is voting with this node's key, so this one is rejoining consensus");
             }
             None => {}
         }

@@ -60,8 +60,8 @@ impl Driver {
     /// Checks that an operator may resume the chain after `block`. Returns the latest branch that this node knows.
     pub(super) fn check_resume(&self, block: BlockId) -> Result<u32, ApiError> {
         if self.replica.hears_voting_quorum() {
-            let sentence = "a quorum of the authorities votes, so the chain needs no recovery";
-            let remedy = "`taonet status` says whether anything else is wrong.";
+            let sentence = "a quorum of the authorities is voting, so the chain needs no recovery";
+            let remedy = "Run `taonet status` to check for other problems.";
             return Err(ApiError::named(Code::PolicyViolation, ErrorName::QuorumVotes, sentence, remedy));
         }
         if self.replica.head().id != block {
@@ -130,7 +130,7 @@ impl Driver {
             transactions: self.replica.mempool().transactions().cloned().collect(),
             difference: None,
             confirm: Box::new(|| {
-                tracing::info!("reset the node's clock, because the chain agrees with the computer's")
+                tracing::info!("reset the node's clock, because the chain agrees with the system clock")
             }),
         });
     }

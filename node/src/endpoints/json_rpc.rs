@@ -15,7 +15,7 @@ pub(crate) const REFUSED: &str = "Invalid Transaction";
 pub(crate) fn note(text: &'static str) {
     static LOGGED: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     if locked(&LOGGED).insert(text) {
-        tracing::warn!("an irregular JSON-RPC request: {text}");
+        tracing::warn!("irregular JSON-RPC request: {text}");
     }
 }
 
@@ -60,7 +60,7 @@ impl RpcError {
 
     /// An answer would exceed its limit.
     pub(crate) fn too_long() -> RpcError {
-        RpcError::new(-32000, "the answer is too long; request less data at a time")
+        RpcError::new(-32000, "the response is too long; request less data at a time")
     }
 
     pub(crate) fn to_json(&self) -> Value {

@@ -83,7 +83,7 @@ fn check(request: &HttpRequest, token: Option<&str>) -> Result<(), ApiError> {
 
     let is_own = |origin: &[u8]| origin == [b"http://", header(HOST).unwrap_or_default()].concat();
     if !header(ORIGIN).is_none_or(is_own) || Guard::new(None, true).check_upgrade(request).is_err() {
-        let sentence = "a page of another site cannot use this network";
+        let sentence = "requests from another site are not allowed";
         return Err(ApiError::named(Code::PolicyViolation, ErrorName::ForeignName, sentence, remedy));
     }
 

@@ -82,7 +82,7 @@ impl Branches {
         }
 
         tracing::warn!(
-            "the peers are on another branch, so this node now fetches the chain of branch {number}"
+            "the peers are on another branch, so this node is now syncing the chain of branch {number}"
         );
         let genesis = Box::new(context.genesis.clone());
         let branch = Branch { number, first_height: genesis.height };
@@ -91,7 +91,7 @@ impl Branches {
 
         // The outer error means that the node is stopping.
         if let Ok(Err(error)) = followed {
-            tracing::error!("cannot move to branch {number}: {error}");
+            tracing::error!("failed to switch to branch {number}: {error}");
         }
     }
 

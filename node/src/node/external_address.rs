@@ -15,7 +15,7 @@ const LOOKUP_TIME: Duration = Duration::from_secs(5);
 pub(super) async fn read(config: &NodeConfig) -> Result<Option<SocketAddr>, Error> {
     let Some(text) = &config.settings.p2p.external_address else { return Ok(None) };
     let invalid = |sentence: String| {
-        let remedy = "write the host and port at which other nodes can reach this one";
+        let remedy = "specify the host and port at which other nodes can reach this one";
         Error::config_key(&config.dir.join(FILE_NAME), "p2p.external_address", sentence, remedy)
     };
 
@@ -36,7 +36,7 @@ pub(super) async fn read(config: &NodeConfig) -> Result<Option<SocketAddr>, Erro
 
     // A failure of the DNS must not keep an authority from starting.
     tracing::warn!(
-        "cannot resolve the external address {text}; peers will use its port with the IP address at which they see \
+        "failed to resolve the external address {text}; peers will use its port with the IP address at which they see \
          this node"
     );
     Ok(Some(address.socket()))

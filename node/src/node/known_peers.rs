@@ -19,7 +19,7 @@ pub(super) fn read(dir: &Path) -> Vec<Address> {
     let file = dir.join(FILE_NAME);
     let text = files::read(&file).unwrap_or_else(|error| {
         if error.kind() != ErrorKind::NotFound {
-            tracing::warn!("cannot read {}: {error}; the node asks its bootnodes instead", file.display());
+            tracing::warn!("failed to read {}: {error}; using the bootnodes instead", file.display());
         }
         String::new()
     });
@@ -41,7 +41,7 @@ pub(super) async fn keep(dir: PathBuf, mut learned: watch::Receiver<Vec<Address>
             learned.borrow_and_update().iter().map(|address| address.to_string() + "\n").collect();
         if let Err(error) = files::replace(&file, text.as_bytes()) {
             tracing::warn!(
-                "cannot write {}: {error}; after a restart, the node needs a bootnode",
+                "failed to write {}: {error}; after a restart, the node will need a bootnode",
                 file.display()
             );
         }

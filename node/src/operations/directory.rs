@@ -195,7 +195,7 @@ async fn look_up(file: &Path, uri: &Uri) -> Option<Bytes> {
     let netuid = uri.query()?.strip_prefix("netuid=")?.parse().ok()?;
     let mut reports = ScoreReport::collect(&scorers, netuid).await;
     for report in reports.iter_mut().filter(|report| report.scores.is_err()) {
-        report.scores = Err("the network's owner can see why".to_owned());
+        report.scores = Err("ask the network's owner for details".to_owned());
     }
     serde_json::to_vec(&reports).ok().map(Bytes::from)
 }

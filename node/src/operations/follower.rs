@@ -88,7 +88,7 @@ impl Follower {
                     let members = Member::all_of(&answer, url);
                     if answer.instance != team.instance {
                         tracing::warn!(
-                            "the network has been started anew, so this node fetches its chain again"
+                            "the network was recreated, so this node is syncing its chain again"
                         );
                         return Ok(Team { instance: answer.instance, members, ..team });
                     }
@@ -107,8 +107,8 @@ impl Follower {
                 }
                 // Another genesis is fatal only at the address through which this node has joined.
                 Ok(None) if *url == joined.address => {
-                    let remedy = "to join that one, run `taonet start --join` again";
-                    let sentence = format!("{url} runs another network now");
+                    let remedy = "to join the new network, run `taonet start --join` again";
+                    let sentence = format!("{url} is now running a different network");
                     return Err(Error::config(&self.dir.join(TEAM_FILE), sentence, remedy));
                 }
                 Ok(None) => {}
@@ -117,8 +117,8 @@ impl Follower {
                     failures += 1;
                     if failures == node_urls.len() {
                         tracing::warn!(
-                            "none of the network's nodes answers, so this one waits; if they have moved, run \
-                             `taonet start --join` with their new address; {url}: {error}"
+                            "none of the network's nodes is responding, so this one is waiting; if they have moved, \
+                             run `taonet start --join` with their new address; {url}: {error}"
                         );
                     }
                 }
@@ -150,7 +150,7 @@ impl Follower {
             Ok(Some((team, leading.map_or(0, |facts| facts.branch))))
         };
 
-        let late = |_| ApiError::not_found(format!("no answer in {ANSWER_TIME:?}"), "Ask another node.");
+        let late = |_| ApiError::not_found(format!("no response within {ANSWER_TIME:?}"), "Try another node.");
         timeout(ANSWER_TIME, both).await.map_err(late)?
     }
 

@@ -79,6 +79,6 @@ pub(crate) fn note_end(dir: &Path, end: Option<&Error>) {
     if let Err(error) = noted
         && error.kind() != ErrorKind::NotFound
     {
-        tracing::warn!("cannot write {}: {error}", file.display());
+        tracing::warn!("failed to write {}: {error}", file.display());
     }
 }

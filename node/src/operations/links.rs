@@ -61,12 +61,12 @@ pub fn load_on(dir: &Path, is_dev: bool) -> Result<NodeFaults, Error> {
     };
 
     if !is_dev {
-        let sentence = "link faults exist on development networks only";
+        let sentence = "link faults are available on development networks only";
         let remedy = "remove the file, or use the genesis of a development network";
         return Err(Error::config(&file, sentence, remedy));
     }
 
-    let remedy = "correct the file, or remove it to run without link faults";
+    let remedy = "fix the file, or remove it to run without link faults";
     let invalid = |error: &dyn ToString| Error::config(&file, error.to_string(), remedy);
     let LinksFile { seed, link } = read_toml(&text, &[]).map_err(|(message, span)| {
         Error::config_at(&file, span.map(|span| line_at(&text, span.start)), message, remedy)

@@ -72,12 +72,12 @@ pub fn check(faults: &NeuronFaults) -> Result<(), ApiError> {
     } else if faults.latency_ms.saturating_add(faults.jitter_ms) > MAX_NEURON_DELAY_MS {
         format!("latency and jitter together must not exceed {}s", MAX_NEURON_DELAY_MS / 1_000)
     } else if faults.loss_ppm > MAX_LOSS_PPM {
-        format!("at most {} % of the packets may be lost", MAX_LOSS_PPM / 10_000)
+        format!("packet loss must not exceed {} %", MAX_LOSS_PPM / 10_000)
     } else if faults.limit.is_some() && !PERIODS_MS.contains(&faults.period_ms) {
-        "the period of a limit must be from a second to an hour".to_owned()
+        "the rate limit period must be between one second and one hour".to_owned()
     } else if faults.upgrades.len() > MAX_UPGRADES {
         let sentence = format!("at most {MAX_UPGRADES} runtime versions can be announced to a neuron");
-        return Err(ApiError::invalid(sentence, "Take them back with `taonet net heal`."));
+        return Err(ApiError::invalid(sentence, "Clear them with `taonet net heal`."));
     } else {
         return Ok(());
     };
@@ -240,7 +240,7 @@ impl NeuronLink {
         let name = quoted(&self.name);
         let warn = |error: &io::Error| {
             tracing::warn!(
-                "cannot listen for {name} on port {port}: {error}; a restart gives it another port"
+                "failed to listen for {name} on port {port}: {error}; a restart gives it another port"
             );
         };
         listener.inspect_err(warn).ok()
@@ -317,7 +317,7 @@ impl NeuronLink {
     }
 
     fn remedy(&self) -> String {
-        format!("This is a fault of the test. `taonet net heal {}` takes it back.", quoted(&self.name))
+        format!("This fault was injected. Clear it with `taonet net heal {}`.", quoted(&self.name))
     }
 
     /// Fails if a fault has discarded the state of the block that is `age` blocks before the last one. The error says
@@ -363,7 +363,7 @@ impl NeuronLink {
             None => Ok(()),
             Some(old) => {
                 self.refuse(|hits| &mut hits.outdated);
-                let sentence = format!("it is signed for the runtime version {old}, but the node has {now}");
+                let sentence = format!("it was signed for runtime version {old}, but the node has {now}");
                 let remedy = "Read the runtime version again before signing.";
                 Err(ApiError::named(Code::InvalidArgument, ErrorName::BadSignature, sentence, remedy))
             }

@@ -237,8 +237,8 @@ fn error_of(cause: Cause) -> ApiError {
         Cause::Invalid(error) => error.into(),
         Cause::Replaced => {
             let remedy =
-                "Let only one program sign with a key, and give each transaction a nonce of its own.";
-            let sentence = "another transaction of the signer has taken its place";
+                "Use each key in only one program, and give each transaction a unique nonce.";
+            let sentence = "it was replaced by another transaction from the same signer";
             ApiError::named(Code::AlreadyExists, ErrorName::Replaced, sentence, remedy)
         }
         Cause::Evicted => taonet_consensus::Error::MempoolFull.into(),

@@ -37,7 +37,7 @@ pub(crate) fn contained(what: &str, work: impl FnOnce()) {
         std::panic::resume_unwind(reason);
     }
 
-    tracing::error!("cannot {what}, but the node goes on; this is a bug: report it with the lines above");
+    tracing::error!("failed to {what}, but the node is still running; this is a bug: report it with the lines above");
 }
 
 /// The metrics of a node.

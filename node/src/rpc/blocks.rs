@@ -85,7 +85,7 @@ impl StoredBlock {
                 let id = convert::hash(text)?;
                 view.height_of(&id)?.ok_or_else(|| {
                     let sentence = format!("this node has no block with the hash {id}");
-                    ApiError::not_found(sentence, "Check the hash, or ask by height.")
+                    ApiError::not_found(sentence, "Check the hash, or query by height.")
                 })?
             }
         };
@@ -152,7 +152,7 @@ fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
     let reason = if height < first {
         format!("this node's record begins at block {first}")
     } else {
-        "it had no transaction and no epoch".to_owned()
+        "it had no transactions and no epoch".to_owned()
     };
     Ok(ApiError::not_found(format!("block {height} is no longer kept: {reason}"), remedy))
 }

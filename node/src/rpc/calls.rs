@@ -53,7 +53,7 @@ grpc_service! {
         let account = convert::account(&request.account)?;
         let limit = request.limit as usize;
         if !(1..=MAX_CALLS).contains(&limit) {
-            let remedy = "Ask for fewer calls. `until` leads to the older ones.";
+            let remedy = "Request fewer calls, and use `until` to page through older ones.";
             return Err(ApiError::invalid(format!("the limit must be from 1 to {MAX_CALLS}"), remedy));
         }
 

@@ -188,7 +188,7 @@ grpc_service! {
     async fn prove_state(service, request: ProveStateRequest) -> proto::ProvenValue {
         let tree = service.context.read_replica(history::CertifiedTree::of).await?;
         let tree = tree.ok_or_else(|| {
-            let remedy = "Ask again when there is a block. The genesis file defines the initial state.";
+            let remedy = "Try again after the first block. The genesis file defines the initial state.";
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
         })?;
 
@@ -227,7 +227,7 @@ impl Service {
                     progress.reached(height.saturating_add(1)).await?;
                 }
                 (None, _) => {
-                    let sentence = format!("the transaction was not executed up to block {until}");
+                    let sentence = format!("the transaction was not executed by block {until}");
                     let remedy = "Sign it again with a new validity period, and submit it.";
                     return Err(ApiError::named(Code::Expired, ErrorName::NotExecuted, sentence, remedy));
                 }

@@ -137,7 +137,7 @@ impl Context {
     /// Notes that a client's transaction was refused. A duplicate of one in the mempool does not count.
     pub(crate) fn refuse(&self, transaction: &Transaction, error: &ApiError) {
         if *error != taonet_consensus::Error::Known.into() {
-            contained("note a refusal", || self.refusals.refuse(self.next_height(), transaction, error));
+            contained("record a refusal", || self.refusals.refuse(self.next_height(), transaction, error));
         }
     }
 
@@ -288,7 +288,7 @@ impl StateReader {
     ) -> Result<T, ApiError> {
         let _permit = self.waiting.try_acquire().map_err(|_| ApiError::busy("requests"))?;
         if self.limiter.is_full() {
-            return Err(ApiError::busy("requests (too many earlier answers are unread)"));
+            return Err(ApiError::busy("requests (too many earlier responses are unread)"));
         }
         self.read_for_stream(read).await
     }
@@ -350,11 +350,11 @@ impl StateReader {
         });
 
         done.await.map_err(|error| {
-            let remedy = "This is a bug: report it with the node's log. The request has changed nothing.";
+            let remedy = "This is a bug: report it with the node's log. The request had no effect.";
             ApiError::named(
                 Code::Internal,
                 ErrorName::Broken,
-                format!("the state cannot be read: {error}"),
+                format!("failed to read the state: {error}"),
                 remedy,
             )
         })

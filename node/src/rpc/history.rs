@@ -108,7 +108,7 @@ pub(super) fn prove(
 
 pub(super) fn future_block(height: u64, last: u64) -> ApiError {
     let sentence = format!("block {height} does not exist yet; the last one is {last}");
-    ApiError::not_found(sentence, "Ask again when the chain has reached it.")
+    ApiError::not_found(sentence, "Try again when the chain has reached it.")
 }
 
 fn not_kept(height: u64) -> ApiError {
@@ -122,7 +122,7 @@ fn not_kept(height: u64) -> ApiError {
 fn require_current_rules(view: &View<'_>, height: u64) -> Result<(), ApiError> {
     let Some(last) = view.migrated_at()?.filter(|last| height <= *last) else { return Ok(()) };
     let sentence =
-        format!("an earlier version of taonet made block {height}, so it cannot be explained or proven");
+        format!("an earlier version of taonet produced block {height}, so it cannot be explained or proven");
     let remedy = format!("The network was migrated at block {last}. Choose a later block, or wait for one.");
     Err(ApiError::not_found(sentence, &remedy))
 }

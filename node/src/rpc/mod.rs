@@ -179,8 +179,8 @@ async fn with_detail(response: Response) -> Response {
     let error = match status.code() {
         _ if !status.details().is_empty() => return response,
         Code::Internal => {
-            let sentence = format!("the request cannot be decoded: {}", status.message());
-            ApiError::invalid(sentence, "Send a message of the package taonet.v1.")
+            let sentence = format!("failed to decode the request: {}", status.message());
+            ApiError::invalid(sentence, "Send a message from the taonet.v1 package.")
         }
         Code::OutOfRange => {
             let sentence = format!("a request may have at most {MAX_REQUEST_BYTES} bytes");

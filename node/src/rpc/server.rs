@@ -273,7 +273,7 @@ async fn handle_request(
         match timeout(timeouts.answer, answer).await {
             Ok(response) => response?,
             Err(_) => {
-                let sentence = format!("the node had no answer within {:?}", timeouts.answer);
+                let sentence = format!("the node did not respond within {:?}", timeouts.answer);
                 protocol.reject(
                     late(sentence, "Try again later, or ask another node."),
                     StatusCode::SERVICE_UNAVAILABLE,
@@ -328,7 +328,7 @@ impl HttpBody for CountedBody {
         let frame = ready!(Pin::new(&mut self.body).poll_frame(context));
         Poll::Ready(frame.map(|frame| match frame?.into_data() {
             Ok(bytes) => {
-                let unread = || axum::Error::new("too many answers for your IP address are still unread");
+                let unread = || axum::Error::new("too many responses for your IP address are still unread");
                 self.connection.count_bytes(bytes).map(Frame::data).ok_or_else(unread)
             }
             Err(trailers) => Ok(trailers),
@@ -528,7 +528,7 @@ mod tests {
 
         let (slow_node, _stop) = server(Timeouts { answer: SHORT, ..PATIENT });
         let answer = exchange(&slow_node, &GET_AND_GO.replace("quick", "never")).await;
-        assert!(answer.starts_with("HTTP/1.1 503 ") && answer.contains("no answer within 20ms"), "{answer}");
+        assert!(answer.starts_with("HTTP/1.1 503 ") && answer.contains("did not respond within 20ms"), "{answer}");
     }
 
     #[tokio::test]

@@ -56,7 +56,7 @@ const REPLACED_SUFFIX: &str = ".replaced";
 /// Migrates the database in `dir`, which had format 2 a moment ago.
 pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
     let progress = Progress::begin(dir);
-    let io = |error: io::Error| Error::storage(dir, format!("it cannot be migrated: {error}"));
+    let io = |error: io::Error| Error::storage(dir, format!("failed to migrate it: {error}"));
     let dir = &dir.canonicalize().map_err(io)?;
 
     // The nodes of a network take turns, so that none renames a database while another reads it.
@@ -161,14 +161,14 @@ impl OldDatabase {
                 Ok(old) if old.network()? == self.network()? => old,
                 Ok(_) => continue,
                 Err(error) => {
-                    tracing::warn!("cannot take blocks from a neighbour: {error}");
+                    tracing::warn!("failed to copy blocks from a neighbour: {error}");
                     continue;
                 }
             };
 
             let has_my_head = old.database.get::<u64>(Column::Heights, &self.head.id.0)?.is_some();
             if found == other && Lock::is_taken(&other) {
-                let sentence = "an earlier version of taonet still runs this node of the same network";
+                let sentence = "this node of the same network is still running an earlier version of taonet";
                 let remedy = "stop all nodes (taonet down --keep), then start them (taonet restart all)";
                 return Err(Error::config(&other, sentence, remedy));
             }
@@ -208,7 +208,7 @@ impl OldDatabase {
         if let Some(ahead) = ahead {
             let from = self.head.height + 1;
             let to = ahead.head.height;
-            tracing::info!("taking the blocks {from} to {to} from {}", ahead.database.dir.display());
+            tracing::info!("copying blocks {from} to {to} from {}", ahead.database.dir.display());
         }
 
         self.write_blocks(new)?;

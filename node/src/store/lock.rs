@@ -16,7 +16,7 @@ pub(super) struct Lock(File);
 impl Lock {
     /// Locks the database in `dir`, and notes the id of this process in the lock file.
     pub(super) fn take(dir: &Path) -> Result<Arc<Lock>, Error> {
-        let io = |error: io::Error| Error::storage(dir, format!("it cannot be locked: {error}"));
+        let io = |error: io::Error| Error::storage(dir, format!("failed to lock it: {error}"));
         // Use mode 0600, because any user with read access to the file could take the lock.
         let mut file = File::options();
         file.write(true).create(true).truncate(false).mode(0o600);

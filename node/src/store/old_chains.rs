@@ -52,18 +52,18 @@ impl OldChains {
 
     /// Makes `chain` the newest of the kept chains.
     fn add(&self, chain: &Path) -> Result<(), Error> {
-        let failed = |error| Error::storage(chain, format!("it cannot be kept: {error}"));
+        let failed = |error| Error::storage(chain, format!("failed to move it aside: {error}"));
         let older = self.numbers().map_err(failed)?;
         let newest = older.iter().max().map_or(1, |number| number.saturating_add(1));
         let kept = self.path(newest);
 
         fs::rename(chain, &kept).map_err(failed)?;
         sync(self.folder()).map_err(failed)?;
-        tracing::warn!("the chain that this node had so far is kept in {}", kept.display());
+        tracing::warn!("this node's previous chain is kept in {}", kept.display());
 
         // The chain is safe by now, so a failure to free space must not stop the node.
         if let Err(error) = self.delete_surplus(&older) {
-            tracing::warn!("cannot delete an older chain: {error}");
+            tracing::warn!("failed to delete an older chain: {error}");
         }
         Ok(())
     }

@@ -157,7 +157,7 @@ pub(super) fn put_block_zero(
     genesis: &Genesis,
     batch: &mut WriteBatch,
 ) -> Result<Head, Error> {
-    let cannot_build = |error| Error::storage(&database.dir, format!("block 0 cannot be built: {error}"));
+    let cannot_build = |error| Error::storage(&database.dir, format!("failed to build block 0: {error}"));
     let (head, state) = genesis.build().map_err(cannot_build)?;
 
     let column = database.column(Column::State)?;

@@ -64,7 +64,7 @@ impl Progress {
     }
 
     pub(super) fn announce_migration(&self, from: &str) {
-        let warning = format!("migrating the database of {from}, which cannot open it afterwards");
+        let warning = format!("migrating the database of {from}; that version will no longer be able to open it");
         tracing::warn!("{warning}");
         self.update(|note| note.warning = Some(warning));
     }
@@ -87,7 +87,7 @@ impl Progress {
 
         // The work goes on, even if no command learns of it.
         if let Err(error) = files::replace(&file(&self.dir), serde_json::json!(note).to_string().as_bytes()) {
-            tracing::warn!("cannot report the progress: {error}");
+            tracing::warn!("failed to report progress: {error}");
         }
     }
 }

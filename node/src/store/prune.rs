@@ -75,7 +75,7 @@ impl PruningThread {
 impl Drop for PruningThread {
     fn drop(&mut self) {
         if let Some(Ok(Err(error))) = self.0.take().map(JoinHandle::join) {
-            tracing::warn!("cannot prune the history: {error}");
+            tracing::warn!("failed to prune the history: {error}");
         }
     }
 }
@@ -129,7 +129,7 @@ impl RocksStore {
         // Whole steps make the result independent of how the blocks were grouped.
         let thread = thread::Builder::new().name("prune".into()).spawn(move || job.run(head - head % step));
         let thread =
-            thread.map_err(|error| Error::storage(self.dir(), format!("cannot start a thread: {error}")))?;
+            thread.map_err(|error| Error::storage(self.dir(), format!("failed to start a thread: {error}")))?;
         self.pruning.replace(PruningThread(Some(thread)));
         Ok(())
     }

@@ -117,7 +117,7 @@ impl Saved {
             put(&mut entries, value);
             check_size(dir, entries.len())
         })?;
-        Saved::new(String::new(), entries).ok_or_else(|| database.corrupt(Column::Meta, "it cannot be read"))
+        Saved::new(String::new(), entries).ok_or_else(|| database.corrupt(Column::Meta, "its contents are invalid"))
     }
 
     /// Like [`Saved::of_database`] followed by [`Saved::restore`], for a chain of any size. Returns its height.
@@ -189,8 +189,8 @@ impl Saved {
         check_size(file, bytes.len())?;
         files::remove_abandoned(file);
         files::write(file, &bytes).and_then(|()| files::sync_name(file)).map_err(|error| {
-            let remedy = "Check that its folder exists, may be written, and has free space.";
-            Error::config(file, format!("cannot write the file: {error}"), remedy)
+            let remedy = "Check that its folder exists, is writable, and has free space.";
+            Error::config(file, format!("failed to write the file: {error}"), remedy)
         })?;
         Ok(bytes.len())
     }
@@ -202,8 +202,9 @@ impl Saved {
     pub fn read(file: &Path) -> Result<Saved, Error> {
         let mut bytes = files::read_bytes(file, MAX_STATE_FILE_BYTES)?;
         let damaged = || {
-            let remedy = "Copy or save it again. It is binary, so no tool may change its line ends.";
-            Error::config(file, "the state file is cut off or damaged", remedy)
+            let remedy = "Copy or save it again. It is a binary file, so make sure that no tool converts its line \
+                 endings.";
+            Error::config(file, "the state file is truncated or damaged", remedy)
         };
         let newer =
             || Error::config(file, "a newer version of taonet wrote this state file", "Upgrade taonet.");
@@ -212,7 +213,7 @@ impl Saved {
             return Err(Error::config(
                 file,
                 "this is not a state file",
-                "Name a file that `taonet save` wrote.",
+                "Specify a file created by `taonet save`.",
             ));
         }
 
@@ -237,7 +238,7 @@ impl Saved {
                 Invalid::TooLarge => {
                     let sentence =
                         format!("the state file expands to more than {} MiB", MAX_STATE_FILE_BYTES >> 20);
-                    Error::config(file, sentence, "Name a file that `taonet save` wrote.")
+                    Error::config(file, sentence, "Specify a file created by `taonet save`.")
                 }
             })?
         } else {
@@ -299,7 +300,7 @@ fn head_of(database: &Database) -> Result<Head, Error> {
     match database.get(Column::Meta, meta::HEAD)? {
         Some(head) => Ok(head),
         None if journal::exists(&database.dir) => {
-            let remedy = "Start the node if it is stopped, and try again when it answers.";
+            let remedy = "Start the node if it is stopped, and try again once it responds.";
             Err(Error::config(&database.dir, "the node is in the middle of a revert", remedy))
         }
         None => Err(database.corrupt(Column::Meta, "the last block is missing")),

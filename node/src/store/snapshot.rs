@@ -182,14 +182,14 @@ impl StateCopy {
             let state = job.database.db.snapshot();
             let _ = started.send(());
             if let Err(error) = job.run(&state, &manifest, &differences) {
-                tracing::warn!("cannot take a snapshot for joining nodes: {error}");
+                tracing::warn!("failed to take a snapshot for joining nodes: {error}");
                 job.discard();
             }
         };
 
         let thread = thread::Builder::new().name("snapshot".into()).spawn(body);
         let thread = thread
-            .map_err(|error| Error::storage(&database.dir, format!("cannot start a thread: {error}")))?;
+            .map_err(|error| Error::storage(&database.dir, format!("failed to start a thread: {error}")))?;
 
         // Wait until the thread has its fixed view of the state. This fails only if the thread has already ended.
         let _ = is_started.recv();

@@ -33,7 +33,7 @@ impl Database {
         record: &[u8],
         mut visit: impl FnMut(OldValue<'_>),
     ) -> Result<(), Error> {
-        let damaged = || self.corrupt(Column::Undo, "a record is cut off");
+        let damaged = || self.corrupt(Column::Undo, "a record is truncated");
 
         // The record begins with the number of its entries.
         let mut rest = record.get(size_of::<u32>()..).ok_or_else(damaged)?;

@@ -46,13 +46,13 @@ async fn each_failure_is_reported_with_its_address_and_cause() {
     let cases = [
         // On macOS, a port that is only bound does not answer at all.
         #[cfg(target_os = "linux")]
-        (Address::tcp(closed.local_addr().expect("bound")), "nothing listens on that port"),
-        (silent_address, "did not answer in time"),
-        (web_address, "does not answer as a peer"),
+        (Address::tcp(closed.local_addr().expect("bound")), "nothing is listening on that port"),
+        (silent_address, "did not respond in time"),
+        (web_address, "is not a taonet peer"),
         (same_key.address(), "another node with its key"),
-        (other_key.address().of_node(config(6).key.account()), "has another key"),
+        (other_key.address().of_node(config(6).key.account()), "has a different key"),
         (copy.address(), "another copy of this network"),
-        (full.address(), "closes the connection after the handshake"),
+        (full.address(), "closed the connection after the handshake"),
         (foreign.address(), "its genesis is abababab, and this node's is 05050505"),
     ];
     let peers = cases.iter().map(|(address, _)| address.clone()).collect();

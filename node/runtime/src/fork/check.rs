@@ -125,11 +125,11 @@ impl Download {
 
             // If the state before the epoch turns out to be pruned, this is the alternative to an archive node.
             let otherwise = match (height, next) {
-                (Some(_), _) => "Or leave out --block.".to_owned(),
+                (Some(_), _) => "Or omit --block.".to_owned(),
                 (None, Some(next)) => {
                     format!("Or check right after the subnet's next epoch, in block {next}.")
                 }
-                (None, None) => "Or name a subnet that still runs epochs.".to_owned(),
+                (None, None) => "Or choose a subnet that still runs epochs.".to_owned(),
             };
             let checked = self.check_block(&mut node, url, netuid, block, save).await;
             checked.map_err(|error| naming_block(error, url, block - 1, &otherwise))
@@ -150,7 +150,7 @@ impl Download {
         self.is_resumed = self.block == node.block();
         let (genesis, mut source) = self.copy(node, url, netuid, save).await?;
         let broken =
-            |error| ApiError::invalid(format!("the fork cannot start: {error}"), "Name another node.");
+            |error| ApiError::invalid(format!("failed to start the fork: {error}"), "Use a different node.");
         let fork = MemoryChain::new(&genesis).map_err(broken)?;
         let notes = source.notes.take();
 
@@ -214,14 +214,14 @@ fn epochs(source: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> 
 
     if !exists || netuid == 0 {
         let sentence = format!("that network has no subnet {netuid} with epochs");
-        return Err(ApiError::not_found(sentence, "Name another one with --netuid."));
+        return Err(ApiError::not_found(sentence, "Choose another subnet with --netuid."));
     }
 
     if last == 0 {
-        let remedy = next.map_or("Name another subnet with --netuid.".to_owned(), |next| {
+        let remedy = next.map_or("Choose another subnet with --netuid.".to_owned(), |next| {
             format!("Check after its first epoch, in block {next}.")
         });
-        let sentence = format!("subnet {netuid} has run no epoch, so there is nothing to compare");
+        let sentence = format!("subnet {netuid} has not run an epoch yet, so there is nothing to compare");
         return Err(ApiError::named(Code::NotFound, ErrorName::NoEpoch, sentence, &remedy));
     }
 

@@ -39,7 +39,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
     if !netuids.contains(&netuid) {
         let known = netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
         let sentence = format!("that network has no subnet {netuid}; it has: {known}");
-        return Err(ApiError::not_found(sentence, "Name another one with --netuid."));
+        return Err(ApiError::not_found(sentence, "Choose another subnet with --netuid."));
     }
 
     let owners = neurons::add(source, &mut forked);
@@ -104,7 +104,7 @@ fn other_subnet(source: &Source, netuid: u16) -> Option<GenesisSubnet> {
         // The earlier notes about this subnet no longer matter.
         source.notes.borrow_mut().retain(|note| note.netuid != netuid);
         let effect = if subnet.started { Effect::Markets } else { Effect::Nothing };
-        source.note(netuid, effect, format!("Subnet {netuid} is left out, because its pool is empty."));
+        source.note(netuid, effect, format!("Subnet {netuid} was skipped because its pool is empty."));
         return None;
     }
     Some(subnet)

@@ -47,7 +47,7 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
     let miners_part = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
 
     if Split::from_parts([burn, recycle, owner, validator, miners_part]).check_copy().is_err() {
-        let clause = "its split breaks the limits of a split; the fork has the default";
+        let clause = "its split is outside the allowed limits; the fork uses the default";
         return source.note_on(subnet.netuid, Effect::Rewards, clause);
     }
 
@@ -58,7 +58,8 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
     if unmodelled > 0 {
         let part = values::show_percent(unmodelled, WHOLE);
         let clause =
-            format!("its split gives {part} to what taonet lacks, such as Gamma; that part is burned here");
+            format!("its split gives {part} to recipients that taonet does not model, such as Gamma; that part is \
+                 burned here");
         source.note_on(subnet.netuid, Effect::Nothing, clause);
     } else if miner > miners_part {
         source.note_change(

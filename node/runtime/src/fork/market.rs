@@ -80,7 +80,7 @@ fn identity(source: &Source, netuid: u16) -> Option<SubnetIdentity> {
         source.note(
             netuid,
             Effect::Nothing,
-            format!("The identity of subnet {netuid} is left out, because it is too long or not UTF-8."),
+            format!("The identity of subnet {netuid} was skipped because it is too long or not UTF-8."),
         );
     }
 

@@ -103,7 +103,7 @@ fn hotkeys(source: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
         source.note_on(
             netuid,
             Effect::Epoch,
-            format!("UID {uid} has no hotkey of its own; it gets one without stake"),
+            format!("UID {uid} has no hotkey of its own; it was assigned one with no stake"),
         );
         let mut bytes = *b"taonet/placeholder/of/the/uid/..";
         bytes[30..].copy_from_slice(&uid.to_be_bytes());
@@ -123,7 +123,7 @@ pub(super) fn row(source: &Source, name: &str, index: u16, uid: u16) -> Row {
         source.note_on(
             source.forked.get(),
             if name == "Bonds" { Effect::Bonds } else { Effect::Epoch },
-            format!("the {name} of UID {uid} name a UID twice; the first counts"),
+            format!("the {name} of UID {uid} list a UID twice; using the first entry"),
         );
     }
 
@@ -214,7 +214,7 @@ fn children(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisC
         source.note_on(
             netuid,
             Effect::Epoch,
-            format!("{} is its own child; that link is left out", link.child),
+            format!("{} is its own child; that link was skipped", link.child),
         );
     }
     all

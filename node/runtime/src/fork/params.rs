@@ -111,7 +111,7 @@ pub(super) fn of_forked(source: &Source, netuid: u16, neurons: u16) -> ParamText
 
     if values.get(&ParamId::commit_reveal_enabled) == Some(&1) {
         // A check replays the commits, so for it nothing is missing.
-        let clause = "it uses commit-reveal; weights that are committed but not revealed are left out";
+        let clause = "it uses commit-reveal; weights that are committed but not revealed are not copied";
         source.note_on(netuid, Effect::Nothing, clause);
     }
 

@@ -149,7 +149,7 @@ fn commitments(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkC
         source.note_on(
             netuid,
             Effect::Nothing,
-            format!("commitments with an unknown or too long field are left out: {left_out}"),
+            format!("skipped commitments with an unknown or oversized field: {left_out}"),
         );
     }
     all
@@ -168,7 +168,7 @@ fn revealed(source: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<F
         source.note_on(
             netuid,
             Effect::Nothing,
-            format!("a revealed commitment of UID {uid} is too long, and is left out"),
+            format!("a revealed commitment of UID {uid} is too long and was skipped"),
         );
     }
 

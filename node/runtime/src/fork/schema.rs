@@ -90,7 +90,7 @@ impl Schema {
     pub(super) fn read(mut input: &[u8]) -> Result<Schema, codec::Error> {
         let (magic, version) = <([u8; 4], u8)>::decode(&mut input)?;
         if magic != *b"meta" || !(14..=15).contains(&version) {
-            return Err("it has neither version 14 nor 15".into());
+            return Err("only versions 14 and 15 are supported".into());
         }
 
         let types =
@@ -139,10 +139,10 @@ impl Schema {
             {
                 (*own, *theirs)
             }
-            _ => return Some("has other keys"),
+            _ => return Some("has different keys"),
         };
 
-        if self.is_same(other, own_value, their_value, 0) { None } else { Some("has another type") }
+        if self.is_same(other, own_value, their_value, 0) { None } else { Some("has a different type") }
     }
 
     /// Whether two items are maps with the same keys.

@@ -99,7 +99,7 @@ impl Source {
     pub(super) fn new(spec_version: u32, encoded_metadata: &[u8]) -> Result<Source, ApiError> {
         let read = |bytes: &[u8]| {
             Schema::read(bytes)
-                .map_err(|error| incompatible(format!("that network's metadata cannot be read: {error}")))
+                .map_err(|error| incompatible(format!("failed to read that network's metadata: {error}")))
         };
 
         let schema = read(encoded_metadata)?;
@@ -155,7 +155,7 @@ impl Source {
     pub(super) fn has_optional(&self, name: &str) -> bool {
         let Some(difference) = self.own.difference(&self.schema, &full_name(name)) else { return true };
         if self.has(name) {
-            self.note(ROOT, Effect::Nothing, format!("{name} {difference} there; the fork has its default."));
+            self.note(ROOT, Effect::Nothing, format!("{name} {difference} in the source; the fork uses the default."));
         }
         false
     }
@@ -204,7 +204,7 @@ impl Source {
         }
 
         Err(ApiError {
-            remedy: "Name a later block with --block, or a network with a newer runtime.".to_owned(),
+            remedy: "Specify a later block with --block, or use a network with a newer runtime.".to_owned(),
             ..incompatible(format!(
                 "that block has runtime {version}, whose storage is too old for a fork: {wrong}"
             ))
@@ -224,7 +224,7 @@ impl Source {
             Ok(())
         } else {
             Err(incompatible(format!(
-                "that network's storage is not as taonet expects: {}",
+                "that network's storage has an unexpected layout: {}",
                 wrong.join("; ")
             )))
         }
@@ -246,7 +246,7 @@ impl Source {
             self.note_on(
                 netuid,
                 Effect::of_item(name),
-                format!("a value of {name} cannot be read, and is left out"),
+                format!("skipped an unreadable value of {name}"),
             );
         } else {
             self.unreadable.borrow_mut().insert(full_name(name));
@@ -298,7 +298,7 @@ impl Source {
     /// It is 0 if the source lacks it.
     pub(super) fn counter(&self, name: &str, beside: &str, key: &impl Encode) -> u64 {
         if !self.schema.have_same_keys(&full_name(name), &full_name(beside)) {
-            self.used.borrow_mut().insert(full_name(name), self.has(name).then_some("has other keys"));
+            self.used.borrow_mut().insert(full_name(name), self.has(name).then_some("has different keys"));
             return 0;
         }
 

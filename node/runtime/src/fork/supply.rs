@@ -51,7 +51,7 @@ impl Budget {
             source.note_on(
                 netuid,
                 effect,
-                format!("{what} exceeds the supply; it shrinks from {units} to {granted} base units"),
+                format!("{what} exceeds the supply; reduced from {units} to {granted} base units"),
             );
         }
         granted

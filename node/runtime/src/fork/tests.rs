@@ -354,7 +354,7 @@ fn a_fork_notes_what_it_cannot_copy() {
     for part in [
         "subnet_moving_alpha is -1.0",
         "root_claim_threshold is -1",
-        "Subnet 2 is left",
+        "Subnet 2 was skipped",
         "identity of subnet 1",
     ] {
         assert!(notes.iter().any(|note| note.contains(part)), "{part}: {notes:?}");

@@ -15,13 +15,13 @@ pub(super) fn take<const N: usize>(params: &Value) -> Answer<[&Value; N]> {
         Value::Object(named) if named.is_empty() => {}
         _ if N == 0 => note(SURPLUS),
         _ => {
-            return Err(RpcError::params("Ethereum's methods take their arguments by position; send a list"));
+            return Err(RpcError::params("Ethereum methods take positional arguments; pass a list"));
         }
     }
     Ok(std::array::from_fn(|index| &params[index]))
 }
 
-const SURPLUS: &str = "an argument that the method does not have is ignored";
+const SURPLUS: &str = "ignoring an unexpected argument";
 
 /// The fields `names` of an object. `what` is the object's name in an error.
 pub(super) fn fields<'a, const N: usize>(
@@ -31,7 +31,7 @@ pub(super) fn fields<'a, const N: usize>(
 ) -> Answer<[&'a Value; N]> {
     require(value.is_object() || value.is_null(), &format!("{what} must be an object"))?;
     if has_other_fields(value, &names) {
-        note("an unknown field of a transaction, a filter or a block is ignored");
+        note("ignoring an unknown field in a transaction, filter or block");
     }
     Ok(names.map(|name| &value[name]))
 }
@@ -77,17 +77,17 @@ fn digits(value: &Value) -> Option<&str> {
 fn decoded<T: TryFrom<Vec<u8>>>(value: &Value, otherwise: &str) -> Answer<T> {
     let bytes = digits(value).or(value.as_str()).and_then(|digits| hex::decode(digits).ok());
     if bytes.is_some() && digits(value).is_none() {
-        note("hex digits are read although they lack their 0x");
+        note("accepting hex digits without the 0x prefix");
     }
     bytes.and_then(|bytes| bytes.try_into().ok()).ok_or_else(|| RpcError::params(otherwise))
 }
 
 pub(super) fn bytes(value: &Value) -> Answer<Vec<u8>> {
-    decoded(value, "bytes must be 0x and an even number of hex digits")
+    decoded(value, "bytes must be 0x followed by an even number of hex digits")
 }
 
 pub(super) fn address(value: &Value) -> Answer<Address> {
-    decoded(value, "an address must be 0x and 40 hex digits").map(Address)
+    decoded(value, "an address must be 0x followed by 40 hex digits").map(Address)
 }
 
 pub(super) fn hash(value: &Value) -> Answer<Hash> {
@@ -97,9 +97,9 @@ pub(super) fn hash(value: &Value) -> Answer<Hash> {
     }
 
     let hash = slot(value)
-        .map_err(|_| RpcError::params("a hash, a topic or a word must be 0x and 64 hex digits"))?;
+        .map_err(|_| RpcError::params("a hash, a topic or a word must be 0x followed by 64 hex digits"))?;
     if digits(value).is_some_and(|digits| digits.len() < 64) {
-        note("a hash, a topic or a word with fewer than 64 hex digits gets leading zeros");
+        note("a hash, a topic or a word with fewer than 64 hex digits is padded with leading zeros");
     }
     Ok(hash)
 }
@@ -108,7 +108,7 @@ pub(super) fn hash(value: &Value) -> Answer<Hash> {
 pub(super) fn slot(value: &Value) -> Answer<Hash> {
     let digits = digits(value).filter(|digits| !digits.is_empty());
     let slot = digits.and_then(|digits| Hash::from_hex(&format!("{digits:0>64}")));
-    slot.ok_or_else(|| RpcError::params("a storage key must be 0x and 1 to 64 hex digits"))
+    slot.ok_or_else(|| RpcError::params("a storage key must be 0x followed by 1 to 64 hex digits"))
 }
 
 /// Reads a JSON number, or `0x` and hex digits.
@@ -117,7 +117,8 @@ pub(super) fn number<T: TryFrom<u128>>(value: &Value) -> Answer<T> {
     let number = value.as_u64().map(u128::from).or_else(from_text).and_then(|number| number.try_into().ok());
 
     let bits = 8 * size_of::<T>();
-    number.ok_or_else(|| RpcError::params(format!("a number must be 0x and hex digits, and fit {bits} bits")))
+    number.ok_or_else(|| RpcError::params(format!("a number must be 0x followed by hex digits, and fit in \
+         {bits} bits")))
 }
 
 /// How a request names a block.
@@ -136,7 +137,7 @@ impl Block {
     /// Reads a number or a tag.
     fn numbered(value: &Value) -> Answer<Block> {
         let text =
-            "a block must be 0x and at most 16 hex digits, or earliest, latest, safe, finalized or pending";
+            "a block must be 0x followed by at most 16 hex digits, or earliest, latest, safe, finalized or pending";
         match value.as_str() {
             Some("earliest") => Ok(Block::Earliest),
             Some("latest" | "safe" | "finalized") => Ok(Block::Latest),
@@ -165,7 +166,7 @@ impl Block {
                     canonical.is_null() || canonical.is_boolean(),
                     "requireCanonical must be true or false",
                 )?;
-                require(number.is_null() != hash.is_null(), "give either blockNumber or blockHash")?;
+                require(number.is_null() != hash.is_null(), "specify either blockNumber or blockHash")?;
                 if hash.is_null() { Block::numbered(number) } else { Block::hashed(hash) }
             }
             _ => Block::numbered(value),

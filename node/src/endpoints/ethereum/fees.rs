@@ -21,7 +21,7 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
     let [count, newest, percentiles] = take(params)?;
     let count: u64 = number(count)?;
     if count > MAX_FEE_HISTORY {
-        note("eth_feeHistory answers for fewer blocks than it is asked for");
+        note("eth_feeHistory returned fewer blocks than requested");
     }
 
     let percentiles = read_percentiles(percentiles)?;
@@ -30,7 +30,7 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
 
     let newest = match Block::any(newest)? {
         Block::Number(height) if height > chain.head.height => {
-            note("eth_feeHistory ends at the last block, although it is asked for a later one");
+            note("eth_feeHistory stopped at the latest block, although a later one was requested");
             Block::Latest
         }
         newest => newest,
@@ -79,7 +79,7 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
 }
 
 fn read_percentiles(value: &Value) -> Answer<Vec<f64>> {
-    let wrong = || format!("give at most {MAX_PERCENTILES} percentiles from 0 to 100, in ascending order");
+    let wrong = || format!("specify at most {MAX_PERCENTILES} percentiles from 0 to 100, in ascending order");
     let read = |item: &Value| {
         item.as_f64()
             .filter(|percentile| (0.0..=100.0).contains(percentile))

@@ -82,8 +82,8 @@ impl Filters {
         let of_owner = all.values().filter(|installed| owner.is_some() && installed.owner == owner).count();
         if all.len() >= MAX_FILTERS || of_owner >= MAX_FILTERS_PER_ADDRESS {
             let text = format!(
-                "too many filters: a node keeps {MAX_FILTERS}, and {MAX_FILTERS_PER_ADDRESS} for one address; remove \
-                 some with eth_uninstallFilter"
+                "too many filters: the limit is {MAX_FILTERS} per node and {MAX_FILTERS_PER_ADDRESS} per address; \
+                 remove some with eth_uninstallFilter"
             );
             return Err(RpcError::new(-32005, text));
         }
@@ -117,7 +117,7 @@ impl Filters {
         let topic = locked(&*self.find(id)?).watch.topic.clone();
         let Topic::Logs(query) = topic else {
             return Err(RpcError::params(
-                "this filter is not one of eth_newFilter; use eth_getFilterChanges",
+                "this filter was not created by eth_newFilter; use eth_getFilterChanges",
             ));
         };
         query.search(chain)

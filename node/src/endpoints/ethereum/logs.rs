@@ -76,7 +76,7 @@ impl Query {
         let count = self.addresses.len() + self.topics.iter().map(BTreeSet::len).sum::<usize>();
         require(
             count <= MAX_CHOICES,
-            &format!("a filter can name at most {MAX_CHOICES} addresses and topics"),
+            &format!("a filter can specify at most {MAX_CHOICES} addresses and topics"),
         )
     }
 
@@ -104,7 +104,7 @@ impl Query {
 
         if first > last || last > chain.head.height {
             note(
-                "a range of logs that is reversed or ends after the last block has only the blocks that exist",
+                "the log range is reversed or ends after the latest block; searching only the blocks that exist",
             );
         }
 

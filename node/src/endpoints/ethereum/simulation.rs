@@ -212,7 +212,7 @@ fn read_overrides(overrides: &Value) -> Answer<Vec<(Address, Override)>> {
         Ok((address(&owner.as_str().into())?, change))
     };
 
-    require(overrides.is_null() || overrides.is_object(), "state overrides must be an object, by address")?;
+    require(overrides.is_null() || overrides.is_object(), "state overrides must be an object, keyed by address")?;
     overrides.as_object().into_iter().flatten().map(read).collect()
 }
 
@@ -220,12 +220,12 @@ fn read_balance(value: &Value) -> Answer<Tao> {
     let amount = number::<u128>(value).ok().filter(|amount| whole_rao(*amount) == *amount);
     let rao = amount.and_then(|amount| u64::try_from(amount / u128::from(WEI_PER_RAO)).ok());
 
-    let text = "a balance must be whole RAO (10^9 wei each), and fewer than 2^64 of them; try 10^24 wei";
+    let text = "a balance must be a whole number of RAO (10^9 wei each) below 2^64 RAO; try 10^24 wei";
     rao.map(Tao::new).ok_or_else(|| RpcError::params(text))
 }
 
 fn read_storage(words: &Value) -> Answer<Vec<(Hash, Hash)>> {
-    require(words.is_null() || words.is_object(), "state and stateDiff must be objects, by storage key")?;
+    require(words.is_null() || words.is_object(), "state and stateDiff must be objects, keyed by storage slot")?;
     let read = |(index, word): (&String, &Value)| Ok((slot(&index.as_str().into())?, hash(word)?));
     words.as_object().into_iter().flatten().map(read).collect()
 }

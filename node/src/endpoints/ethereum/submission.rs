@@ -81,7 +81,7 @@ impl Endpoint {
         };
 
         if matches!(error, Error::Known) {
-            note("a transaction that is sent again gets its hash, and not the error `already known`");
+            note("returning the hash of a resubmitted transaction instead of the error `already known`");
             return Ok(hex_text(&hash.0).into());
         }
 

@@ -132,7 +132,7 @@ impl Endpoint {
     pub(super) fn accepted(&self, is_full: &Value) -> Answer<Topic> {
         require(
             is_full.is_null() || is_full.is_boolean(),
-            "give true for whole transactions, or false for hashes",
+            "pass true for whole transactions, or false for hashes",
         )?;
         Ok(Topic::Accepted { next: locked(&self.filters.accepted).next, is_full: is_full == true })
     }

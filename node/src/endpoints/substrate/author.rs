@@ -110,7 +110,7 @@ impl Endpoint {
             }
             refused(&ApiError::invalid(
                 error,
-                "Look at the calls and the signed extensions in this network's metadata.",
+                "Check the calls and the signed extensions in this network's metadata.",
             ))
         };
 

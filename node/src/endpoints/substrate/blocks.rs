@@ -150,7 +150,7 @@ pub(super) fn with_state<T>(
         _ if height == head.height => (head.id, head.timestamp_ms),
         _ => {
             let missing =
-                || ApiError::not_found(format!("block {height} is no longer kept"), "Ask for a later one.");
+                || ApiError::not_found(format!("block {height} is no longer kept"), "Request a later block.");
             let header = view.block(height)?.ok_or_else(missing)?.block.header;
             (header.id(), header.timestamp_ms)
         }
@@ -222,7 +222,7 @@ fn replay(network: Network, before: &dyn StateRead, block: &Block) -> Result<Vec
     result.map_err(|cause| {
         let height = block.header.height;
         let sentence =
-            format!("block {height} cannot be executed again to find its movements of TAO: {cause}");
+            format!("failed to replay block {height} to find its TAO movements: {cause}");
         ApiError::invalid(sentence, &format!("`taonet query block {height}` shows its other events."))
     })
 }
@@ -233,7 +233,7 @@ fn earlier_not_kept(error: ApiError, height: u64) -> ApiError {
         return error;
     }
     ApiError::invalid(
-        format!("this value is one of block {height}, whose state this node no longer has"),
+        format!("this value comes from block {height}, whose state this node no longer has"),
         "Read it after the subnet's next epoch, or start the network with `taonet up --archive`.",
     )
 }

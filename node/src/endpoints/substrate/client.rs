@@ -76,9 +76,9 @@ pub(super) fn quoted(reason: impl Display) -> String {
 }
 
 pub(super) fn unreachable(url: &str, reason: impl Display) -> ApiError {
-    let sentence = format!("cannot read from {url}: {}", quoted(reason));
-    let remedy = "Name a node that speaks JSON-RPC over WebSocket, such as ws://127.0.0.1:9944 or \
-                  wss://entrypoint-finney.opentensor.ai:443.";
+    let sentence = format!("failed to read from {url}: {}", quoted(reason));
+    let remedy = "Specify a node that speaks JSON-RPC over WebSocket, such as ws://127.0.0.1:9944 or \
+         wss://entrypoint-finney.opentensor.ai:443.";
     ApiError::named(Code::Unknown, ErrorName::Unreachable, sentence, remedy)
 }
 
@@ -112,12 +112,12 @@ impl Client {
 
     /// Calls a method and returns its result.
     pub(super) async fn call(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
-        let timed_out = |_| (Cause::Lost, format!("no answer within {ANSWER_TIME:?}"));
+        let timed_out = |_| (Cause::Lost, format!("no response within {ANSWER_TIME:?}"));
         let mut answer = timeout(ANSWER_TIME, self.answer(method, params)).await.map_err(timed_out)??;
 
         let Some(error) = answer.get("error") else { return Ok(answer["result"].take()) };
         let reason = error["message"].as_str().map_or_else(|| error.to_string(), str::to_owned);
-        Err((cause_of(error), format!("it refuses {method}: {reason}")))
+        Err((cause_of(error), format!("it refused {method}: {reason}")))
     }
 
     /// Sends a request, and waits for the message that answers it.
@@ -143,7 +143,7 @@ impl Client {
             };
 
             // A gateway may refuse in plain text.
-            let no_json = |_| (cause_of(&text.as_str().into()), format!("its answer is no JSON: {text}"));
+            let no_json = |_| (cause_of(&text.as_str().into()), format!("its response is not JSON: {text}"));
             let answer: Value = serde_json::from_str(&text).map_err(no_json)?;
 
             // A server that could not read the request answers without its id.
@@ -165,7 +165,7 @@ pub(super) fn query(keys: &[Vec<u8>], block: &Value) -> Value {
 
 /// Reads the result of [`QUERY`].
 pub(super) fn values(url: &str, keys: &[Vec<u8>], answer: &Value) -> Result<Values, ApiError> {
-    let invalid = || unreachable(url, "its values cannot be read");
+    let invalid = || unreachable(url, "it returned invalid storage values");
     // Keys that the answer leaves out have no value.
     let mut values: Values = keys.iter().map(|key| (key.clone(), None)).collect();
 

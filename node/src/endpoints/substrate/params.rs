@@ -189,7 +189,7 @@ impl<'a> Binder<'a> {
             // Two keys can be spellings of the same parameter.
             let (parameter, earlier) = self.values[index];
             if !earlier.is_null() {
-                return Err(self.error(&format!("`{parameter}` is given twice")));
+                return Err(self.error(&format!("`{parameter}` was passed twice")));
             }
             self.values[index] = (parameter, value);
         }
@@ -203,7 +203,7 @@ impl<'a> Binder<'a> {
             return Err(self.error(reason));
         }
 
-        note("a parameter that the method does not have is ignored");
+        note("ignoring an unexpected parameter");
         Ok(())
     }
 
@@ -376,7 +376,7 @@ mod tests {
             (json!(["0x01", 5, null, null, "1".repeat(64)]), "too many parameters"),
             (json!({ "at": "0x01" }), "there is no parameter"),
             (json!({ "startkey": "0x02" }), "state_getKeysPagedAt(prefix, count, start_key, hash)"),
-            (json!({ "startKey": "0x02", "start_key": "0x03" }), "given twice"),
+            (json!({ "startKey": "0x02", "start_key": "0x03" }), "passed twice"),
             (json!("0x01"), "a list or an object"),
         ] {
             let error = read(params).expect_err(reason);

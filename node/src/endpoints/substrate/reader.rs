@@ -66,7 +66,7 @@ impl<'a> Reader<'a> {
         let mut reader = Reader { url, client: None, block, pace, began, answers: 0, progress, report };
 
         reader.block = reader.call("chain_getFinalizedHead", json!([])).await?;
-        if is_hash(&reader.block) { Ok(reader) } else { Err(unreachable(url, "it names no finalized block")) }
+        if is_hash(&reader.block) { Ok(reader) } else { Err(unreachable(url, "it did not report a finalized block")) }
     }
 
     /// The hash of the block.
@@ -106,7 +106,7 @@ impl<'a> Reader<'a> {
         }
 
         if !is_hash(&block) {
-            return Err(unreachable(self.url, format!("its hash of block {height} cannot be read")));
+            return Err(unreachable(self.url, format!("it returned an invalid hash for block {height}")));
         }
 
         self.block = block;
@@ -117,13 +117,13 @@ impl<'a> Reader<'a> {
     pub async fn spec_version(&mut self) -> Result<u32, ApiError> {
         let answer = self.call("state_getRuntimeVersion", json!([self.block])).await?;
         let version = answer["specVersion"].as_u64().and_then(|version| u32::try_from(version).ok());
-        version.ok_or_else(|| unreachable(self.url, "its runtime version cannot be read"))
+        version.ok_or_else(|| unreachable(self.url, "it returned an invalid runtime version"))
     }
 
     /// The encoded metadata of the block's runtime.
     pub async fn metadata(&mut self) -> Result<Vec<u8>, ApiError> {
         let answer = self.call("state_getMetadata", json!([self.block])).await?;
-        client::bytes(&answer).ok_or_else(|| unreachable(self.url, "its metadata cannot be read"))
+        client::bytes(&answer).ok_or_else(|| unreachable(self.url, "it returned invalid metadata"))
     }
 
     /// Reads the values of the first keys, as many as the node gives at once, and removes those keys from `keys`.
@@ -209,17 +209,17 @@ impl<'a> Reader<'a> {
             Cause::Limited(_) => error(
                 ErrorName::RateLimited,
                 "keeps refusing requests from this address",
-                "Stop other programs that use this node and try again later, or name a node without a rate limit.",
+                "Stop other programs that use this node and try again later, or use a node without a rate limit.",
             ),
             Cause::Discarded => error(
                 ErrorName::StateDiscarded,
                 "dropped the state of the block before all of it was read",
-                "Try again, or name an archive node, which keeps every state.",
+                "Try again, or use an archive node, which keeps every state.",
             ),
             Cause::Forbidden => with_remedy(
-                "Check the token in the address, ask the node's operator for access, or name another node.",
+                "Check the token in the address, ask the node's operator for access, or use another node.",
             ),
-            Cause::Lost if !self.block.is_null() => with_remedy("Try again later, or name another node."),
+            Cause::Lost if !self.block.is_null() => with_remedy("Try again later, or use another node."),
             Cause::TooLong | Cause::Lost | Cause::Other => unreachable(self.url, reason),
         }
     }

@@ -33,6 +33,6 @@ static ITEMS: LazyLock<[Item; REMOVED.len()]> = LazyLock::new(|| {
 /// Warns once for each item.
 pub(super) fn note_read(key: &[u8]) {
     if let Some(Item { name, warning, .. }) = ITEMS.iter().find(|item| key.starts_with(&item.prefix)) {
-        warning.call_once(|| tracing::warn!("a client reads {name}, which mainnet has removed"));
+        warning.call_once(|| tracing::warn!("a client read {name}, which mainnet has removed"));
     }
 }

@@ -178,7 +178,7 @@ fn upgrade(session: Session, request: Request) -> Response {
 
         tokio::select! {
             ended = served => if let Err(reason) = ended {
-                tracing::debug!("a connection of the Substrate endpoint ends: {reason}");
+                tracing::debug!("closing a connection to the Substrate endpoint: {reason}");
             },
             () = session.connection.replaced() => {}
             () = session.endpoint.context.stopped() => {}

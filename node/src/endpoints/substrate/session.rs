@@ -87,7 +87,7 @@ impl Session {
                     // The library answers pings.
                     Some(_) => {}
                 },
-                changed = progress.changed() => changed.map_err(|_| "the node stops".to_owned())?,
+                changed = progress.changed() => changed.map_err(|_| "the node is shutting down".to_owned())?,
                 // `changed` marks the new branch as seen. Undo that, so that the check below finds it.
                 Ok(()) = branch.changed() => branch.mark_changed(),
                 Some(()) = OptionFuture::from(subscriptions.alarm().map(sleep_until)) => {}
@@ -198,6 +198,6 @@ async fn send(socket: &mut Socket, parts: Vec<Bytes>) -> Result<(), EndReason> {
         socket.flush().await
     };
 
-    let sent = timeout(UNREAD_TIME, send).await.map_err(|_| "the client does not read its answers")?;
+    let sent = timeout(UNREAD_TIME, send).await.map_err(|_| "the client is not reading its responses")?;
     sent.map_err(|error| error.to_string())
 }

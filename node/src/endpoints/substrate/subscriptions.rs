@@ -203,7 +203,7 @@ impl Subscriptions {
     /// The id of a further subscription, if there is room for one.
     fn new_id(&self) -> Answer<String> {
         if self.all.len() >= MAX_SUBSCRIPTIONS {
-            let reason = format!("a connection has at most {MAX_SUBSCRIPTIONS} subscriptions");
+            let reason = format!("a connection can have at most {MAX_SUBSCRIPTIONS} subscriptions");
             return Err(RpcError::new(-32006, "Too many subscriptions on the connection").with_data(reason));
         }
 

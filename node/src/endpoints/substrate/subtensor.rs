@@ -123,7 +123,7 @@ impl Endpoint {
             }
 
             to_json(&result)
-                .ok_or_else(|| RpcError::new(-32603, format!("the result of {api} cannot be decoded")))
+                .ok_or_else(|| RpcError::new(-32603, format!("failed to decode the result of {api}")))
         });
         answer.await?
     }
@@ -132,12 +132,12 @@ impl Endpoint {
 /// Encodes a parameter in SCALE. The parameter's name determines its type.
 fn encode_argument(params: &Params<'_>, index: usize) -> Answer<Vec<u8>> {
     Ok(match params.values.get(index).map_or("", |(parameter, _)| parameter.name) {
-        "netuid" | "uid" => params.required(index, "a number of 16 bits", as_number::<u16>)?.encode(),
-        "mecid" => params.required(index, "a number of 8 bits", as_number::<u8>)?.encode(),
-        "tao" | "alpha" => params.required(index, "a number of 64 bits", as_number::<u64>)?.encode(),
+        "netuid" | "uid" => params.required(index, "a 16-bit number", as_number::<u16>)?.encode(),
+        "mecid" => params.required(index, "an 8-bit number", as_number::<u8>)?.encode(),
+        "tao" | "alpha" => params.required(index, "a 64-bit number", as_number::<u64>)?.encode(),
         "coldkey" | "hotkey" => params.account(index)?.encode(),
         "metagraph_index" => params
-            .required(index, "a list of numbers of 16 bits", |list| as_list(list, as_number::<u16>))?
+            .required(index, "a list of 16-bit numbers", |list| as_list(list, as_number::<u16>))?
             .encode(),
         "encoded_xt" => {
             // The runtime API takes the extrinsic, followed by its length.

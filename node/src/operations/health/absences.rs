@@ -100,8 +100,8 @@ impl HealthSnapshot {
             None => "an earlier checkpoint or state file".to_owned(),
         };
         Some(format!(
-            "if the absent authorities do not come back, keep this chain with taonet save FILE{flag}, and go back to \
-             before they had their seats with {back}"
+            "if the absent authorities do not come back, save this chain with taonet save FILE{flag}, then revert to \
+             before they became authorities with {back}"
         ))
     }
 
@@ -109,7 +109,7 @@ impl HealthSnapshot {
     pub(super) fn absences(&self, node: &Facts) -> Vec<Problem> {
         let mut problems = self.process_problems();
         for (_, name) in &self.recorded.vacant {
-            let sentence = format!("{name} has a seat as authority, but no node");
+            let sentence = format!("{name} has an authority seat but no node");
             problems.push(Problem::lasting(
                 ErrorName::VacantSeat,
                 sentence,
@@ -134,10 +134,10 @@ impl HealthSnapshot {
             .with_restart(self.is_member(account))
         };
         for account in self.silent.iter().filter(|account| self.is_trusted(account)) {
-            problems.push(silent(account, "does not answer".into()));
+            problems.push(silent(account, "is not responding".into()));
         }
         for node in self.trusted().filter(|node| node.stuck_ms > node.patience_ms) {
-            problems.push(silent(&node.account, format!("has hung for {}", duration(node.stuck_ms))));
+            problems.push(silent(&node.account, format!("has been stuck for {}", duration(node.stuck_ms))));
         }
         problems
     }
@@ -157,15 +157,15 @@ impl HealthSnapshot {
             }
             Process::NeedsSync if is_only_node => self.only_copy_is_lost(member),
             Process::NeedsSync if self.recorded.on_other_history.contains(account) => {
-                let what = "has stopped, because its peers have another history; both are kept";
+                let what = "has stopped because its peers have a different history; both are kept";
                 problem(ErrorName::NodeDown, what, self.sync_again(account)).with_restart(true)
             }
             Process::NeedsSync if has_other_copy => {
-                problem(ErrorName::NodeDown, "cannot go on with its database", self.sync_again(account))
+                problem(ErrorName::NodeDown, "cannot continue with its database", self.sync_again(account))
                     .with_restart(true)
             }
             Process::Ended | Process::NeedsSync => {
-                problem(ErrorName::NodeDown, "does not run", self.restart(account)).with_restart(true)
+                problem(ErrorName::NodeDown, "is not running", self.restart(account)).with_restart(true)
             }
         })
     }
@@ -208,15 +208,15 @@ impl HealthSnapshot {
         if !absent.is_empty() {
             let (who, verb) = if absent.len() == 1 { ("authority", "is") } else { ("authorities", "are") };
             let sentence =
-                format!("the {who} {} {verb} connected to no node that answers", self.names_of(&absent));
-            let remedy = format!("start each node that does not run. For one that runs, {CHECK_ADDRESSES}");
+                format!("the {who} {} {verb} not connected to any reachable node", self.names_of(&absent));
+            let remedy = format!("start each node that is not running. If a node is running, {CHECK_ADDRESSES}");
             problems.push(Problem::passing(ErrorName::AuthorityAbsent, sentence, remedy));
         }
 
         if !cut.is_empty() {
             let names = self.names_of(&cut);
             let name = self.name(&node.account);
-            let sentence = format!("links are cut or muted, which parts {names} from {name}");
+            let sentence = format!("links are cut or muted, which separates {names} from {name}");
             problems.push(Problem::injected(ErrorName::LinksCut, sentence, self.heal()));
         }
 
@@ -233,12 +233,12 @@ impl HealthSnapshot {
             let remedy = self.fix_for_other_genesis(account, node);
             return Problem::passing(
                 ErrorName::OtherGenesis,
-                format!("{name} has another genesis than {other}"),
+                format!("{name} has a different genesis than {other}"),
                 remedy,
             );
         }
 
-        let sentence = format!("{name} is cut off from {other}, so blocks and transactions do not pass");
+        let sentence = format!("{name} is cut off from {other}, so blocks and transactions cannot get through");
         let remedy = format!("{}; if that does not help, {CHECK_ADDRESSES}", self.restart(account));
         Problem::passing(ErrorName::CutOff, sentence, remedy).with_restart(self.is_member(account))
     }
@@ -253,16 +253,16 @@ impl HealthSnapshot {
         let restart = |wrong: &str, right: &str, is_empty: bool| {
             let mut advice = format!("start {wrong} from the same network file or genesis as {right}");
             if is_empty {
-                advice += &format!(". {wrong} has no blocks, so move its folder db aside");
+                advice += &format!(". {wrong} has no blocks, so move its db folder aside");
             }
             advice
         };
         let advice = if has_quorum {
-            format!("A quorum has that of {own}, so {}", restart(&name, &own, is_other_empty))
+            format!("A quorum uses the genesis of {own}, so {}", restart(&name, &own, is_other_empty))
         } else if node.has_blocks() {
-            "Then correct the one that is wrong, and keep both databases".to_owned()
+            "Then fix the one that is wrong, and keep both databases".to_owned()
         } else {
-            format!("If that of {own} is wrong, {}", restart(&own, "that node", true))
+            format!("If the genesis of {own} is wrong, {}", restart(&own, "that node", true))
         };
 
         format!("compare their genesis files, which taonet query genesis prints. {advice}")

@@ -22,7 +22,7 @@ impl HealthSnapshot {
 
         if notes.len() > MAX_NOTES {
             let more = notes.split_off(MAX_NOTES).len();
-            notes.push(format!("the log names {more} more of these failures"));
+            notes.push(format!("the log lists {more} more of these failures"));
         }
         notes
     }

@@ -24,11 +24,11 @@ impl KeyCheck {
     pub(crate) fn describe(self, name: &str) -> String {
         match self {
             KeyCheck::Outdated => format!(
-                "{name} does not vote yet: its folder seems to be a backup or a copy, so it waits until its key has \
-                 been silent for ten blocks, or a block is ten seconds overdue"
+                "{name} is not voting yet: its folder looks like a backup or a copy, so it is waiting until no other \
+                 node has used its key for ten blocks, or a block is ten seconds overdue"
             ),
             KeyCheck::SeemsInUse => format!(
-                "{name} does not vote, because another node seems to be voting with its key; if so, stop one of the two"
+                "{name} is not voting because another node seems to be voting with its key; if so, stop one of the two"
             ),
         }
     }

@@ -194,22 +194,22 @@ impl HealthSnapshot {
         let (name, sentence, mut remedy) = match longest {
             Some(longest) => (
                 ErrorName::QuorumLost,
-                format!("too many authorities have lost their databases, so no block comes: {copies}"),
+                format!("too many authorities have lost their databases, so the chain has stalled: {copies}"),
                 format!("resume the chain after block {}: {}", longest.height, self.recover(!is_complete)),
             ),
             None => (
                 ErrorName::ChainIsGone,
                 format!(
-                    "the authorities have lost their databases, and no node that answers has a block: {copies}"
+                    "the authorities have lost their databases, and no reachable node has a block: {copies}"
                 ),
-                format!("put a copy of a database back, or else begin a new chain: {}", self.recover(true)),
+                format!("restore a database from a backup, or start a new chain: {}", self.recover(true)),
             ),
         };
 
         if let (None, Some(name)) = (longest, &self.recorded.last_checkpoint) {
             let flag = &self.recorded.flag;
             remedy =
-                format!("go back to the checkpoint {name} with taonet dev revert {name}{flag}, or {remedy}");
+                format!("revert to checkpoint {name} with taonet dev revert {name}{flag}, or {remedy}");
         }
 
         if let Some((peer, _)) = self.longer_claim() {
@@ -220,8 +220,8 @@ impl HealthSnapshot {
         } else if !is_complete {
             // Without backticks, no script takes the last resort for a command that it should run.
             remedy = format!(
-                "bring back the nodes that do not answer, because they may have more blocks: start each node that \
-                 does not run. For one that runs, {CHECK_ADDRESSES}; only if that fails, {}",
+                "bring back the nodes that are not responding, because they may have more blocks: start each node \
+                 that is not running. If a node is running, {CHECK_ADDRESSES}; only if that fails, {}",
                 remedy.replace('`', "")
             );
         }

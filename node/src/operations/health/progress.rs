@@ -62,7 +62,7 @@ impl HealthSnapshot {
         let wait = self.command(&format!("wait block {} --timeout {seconds}", node.height.saturating_add(1)));
         let wait = if self.is_local() { format!(": {wait}") } else { String::new() };
         let remedy = format!(
-            "if that computer's clock is wrong, set it right. If not, blocks come again in {time}{wait}"
+            "if that computer's clock is wrong, fix it. Otherwise, block production resumes in {time}{wait}"
         );
         Some(Problem::lasting(ErrorName::BlockAhead, sentence, remedy))
     }
@@ -74,7 +74,7 @@ impl HealthSnapshot {
         }
         let name = self.name(&node.account);
         let mut sentence =
-            format!("the authority {name} only observes, because it does not know what it has signed");
+            format!("the authority {name} is only observing, because it does not know what it has signed");
 
         // Its questions are not forwarded, so it needs a direct link to every other authority.
         let has_closed_link =
@@ -90,11 +90,11 @@ impl HealthSnapshot {
         }
 
         let mut remedy = format!(
-            "it votes again when every other authority has answered it, and with a secret key up to ten blocks later, \
-             unless that key runs twice; if it does not, {first_step}"
+            "it resumes voting once every other authority has responded (up to ten blocks later with a secret key), \
+             unless another node is using its key; if it does not, {first_step}"
         );
         if self.waits_for_recovery() {
-            remedy += &format!("; if no block comes after that, {}", self.recover(false));
+            remedy += &format!("; if no block is produced after that, {}", self.recover(false));
         }
         Some(Problem::passing(ErrorName::Observing, sentence, remedy).with_restart(needs_restart))
     }
@@ -113,7 +113,7 @@ impl HealthSnapshot {
         if overdue > node.patience_ms {
             let time = duration(overdue);
             let sentence = format!(
-                "{name} has stayed at block {height} for {time}, and others have block {best_height}"
+                "{name} has been stuck at block {height} for {time}, while others are at block {best_height}"
             );
             let problem = if self.is_cut(node, best) {
                 Problem::injected(ErrorName::LinksCut, sentence, self.heal())
@@ -192,8 +192,7 @@ impl HealthSnapshot {
         let voters = if node.prevotes.is_empty() { "nobody".into() } else { self.names_of(&node.prevotes) };
 
         let sentence = format!(
-            "block {next} does not come, and the cause is unknown: {name} is in round {round}, \
-             with prevotes of {voters}"
+            "block {next} is overdue, and the cause is unknown: {name} is in round {round}, with prevotes from {voters}"
         );
 
         let [logs, restart] = ["logs", "net restart all"].map(|words| self.command(words));
@@ -226,7 +225,7 @@ impl HealthSnapshot {
         let id = waiting.id;
         let time = duration(waiting.ms);
         let sentence =
-            format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
+            format!("the transaction {id} has been pending on {name} for {time} and has not reached all authorities");
         let remedy =
             format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
         Some(

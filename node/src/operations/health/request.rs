@@ -48,7 +48,7 @@ impl AskFacts for Client {
         let mut snapshot = HealthSnapshot::default();
         snapshot.add_version(&status);
         let facts = Facts::of_status(status, &control);
-        let facts = facts.ok_or_else(|| other_version("the node's status cannot be read"))?;
+        let facts = facts.ok_or_else(|| other_version("failed to read the node's status"))?;
         Ok(HealthSnapshot { nodes: vec![facts], ..snapshot })
     }
 }

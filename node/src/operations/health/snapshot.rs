@@ -32,7 +32,7 @@ const NAME_SIGNS: &str = "-_.";
 const ACCOUNT_LENGTH: usize = 8;
 
 pub(super) const CHECK_ADDRESSES: &str =
-    "check the addresses of its peers, and that no firewall closes their ports";
+    "check the addresses of its peers, and that no firewall blocks their ports";
 
 /// The input of a verdict.
 #[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -404,8 +404,8 @@ impl HealthSnapshot {
     pub(super) fn sync_again(&self, account: &AccountId) -> String {
         let name = self.name(account);
         match self.member(account) {
-            Some(member) => format!("let {name} fetch the chain again; {}", self.start_empty(member, None)),
-            None => format!("stop {name} on its computer, move its folder db aside, and start it again"),
+            Some(member) => format!("resync {name}; {}", self.start_empty(member, None)),
+            None => format!("stop {name} on its computer, move its db folder aside, and start it again"),
         }
     }
 
@@ -413,7 +413,7 @@ impl HealthSnapshot {
     pub(super) fn only_copy_is_lost(&self, member: &Member) -> Problem {
         let sentence = format!("{} has lost its blocks, and no other node has the chain", member.name);
         let remedy = format!(
-            "put a copy of its database back if you have one, or else begin a new chain; {}",
+            "restore its database if you have a backup, or start a new chain; {}",
             self.start_empty(member, Some(NEVER_SIGNED))
         );
 
@@ -425,7 +425,7 @@ impl HealthSnapshot {
         if self.is_local() {
             self.command("net heal")
         } else {
-            "run taonet net heal on the computer of the network".into()
+            "run taonet net heal on the computer that runs the network".into()
         }
     }
 

@@ -205,9 +205,9 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
         }),
         ("the peer n4 is on a fork, at block 100", |snapshot| snapshot.nodes[4].hash = Hash([9; 32])),
         (
-            "the peer n4 is on another history, at block 500, and this network is at block 100. That happens when an \
-             older copy of a network is restored. It may have the only copy of those blocks. To let it follow this \
-             network instead, stop n4 on its computer, move its folder db aside, and start it again",
+            "the peer n4 has a different history, at block 500, and this network is at block 100. That happens when an \
+             older copy of a network is restored. It may have the only copy of those blocks. To make it follow this \
+             network instead, stop n4 on its computer, move its db folder aside, and start it again",
             |snapshot| {
                 (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 99_000);
             },
@@ -218,7 +218,7 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
         ("the peer n4 has block 3 of 100", |snapshot| {
             (snapshot.nodes[4].height, snapshot.nodes[4].behind_ms) = (3, 99_000);
         }),
-        ("the peer n4 does not answer", |snapshot| {
+        ("the peer n4 is not responding", |snapshot| {
             snapshot.nodes.pop();
             (snapshot.silent, snapshot.names) = (vec![id(4)], vec![(id(4), "n4".into())]);
         }),

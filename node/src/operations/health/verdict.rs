@@ -48,7 +48,7 @@ impl HealthSnapshot {
 
         verdict.notes.extend(self.jail_notes());
         for account in self.silent.iter().filter(|account| !self.is_trusted(account)) {
-            verdict.notes.push(format!("the peer {} does not answer", self.name(account)));
+            verdict.notes.push(format!("the peer {} is not responding", self.name(account)));
         }
         for guest in self.nodes.iter().filter(|node| !self.is_trusted(&node.account)) {
             verdict.notes.extend(self.note_about_guest(guest, best));
@@ -104,7 +104,7 @@ impl HealthSnapshot {
                 .iter()
                 .any(|account| self.nodes.first().is_some_and(|own| own.connected.contains(account))) =>
             {
-                format!("{} could not be asked", self.names_of(&voters))
+                format!("{} could not be queried", self.names_of(&voters))
             }
             1 => "1 more authority is not a direct peer".to_owned(),
             count => format!("{count} more authorities are not direct peers"),
@@ -135,9 +135,9 @@ impl HealthSnapshot {
         } else if height > top && guest.still_ms > NOTE_AFTER_MS {
             // The network does not fetch blocks from a guest, so the guest would wait until it is overtaken.
             Some(format!(
-                "the peer {name} is on another history, at block {height}, and this network is at block {top}. That \
+                "the peer {name} has a different history, at block {height}, and this network is at block {top}. That \
                  happens when an older copy of a network is restored. It may have the only copy of those blocks. To \
-                 let it follow this network instead, {}",
+                 make it follow this network instead, {}",
                 self.sync_again(&guest.account)
             ))
         } else if height == top && guest.hash != best.hash {
@@ -146,8 +146,8 @@ impl HealthSnapshot {
             Some(format!("the peer {name} has block {height} of {top}"))
         } else if let Some(last) = self.hearsay.0.set_aside.get(&guest.account) {
             Some(format!(
-                "the peer {name} had another history up to block {last}, and follows this network now. It keeps those \
-                 blocks in its folder, as db.outdated. That happens when an older copy of a network is restored"
+                "the peer {name} had a different history up to block {last}, and now follows this network. It keeps \
+                 those blocks in its folder, as db.outdated. That happens when an older copy of a network is restored"
             ))
         } else {
             self.block_ahead(guest).map(|problem| problem.sentence)
@@ -231,7 +231,7 @@ impl HealthSnapshot {
 
             // With a `last-signed` from the later branch, every start would count as the loss of a database.
             let remedy =
-                format!("stop {names}, move the folder db and the file last-signed aside, and start again");
+                format!("stop {names}, move the db folder and the last-signed file aside, and start again");
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
 
@@ -249,7 +249,7 @@ impl HealthSnapshot {
         let names = self.names_of(kept);
         let remedy = format!(
             "no quorum is known to have the chain of {names}, so first agree with the other operators which chain to \
-             keep; for that chain, {}; only if you choose another, do that with {names} instead",
+             keep; to keep that chain, {}; only if you choose another, do that with {names} instead",
             problem.remedy
         );
         Problem { remedy, ..problem }
@@ -285,7 +285,7 @@ impl HealthSnapshot {
         for node in self.trusted().filter(|node| self.stays_ahead(node)) {
             let name = self.name(&node.account);
             let height = node.height;
-            let sentence = format!("{name} has block {height}, and the authorities go on without it");
+            let sentence = format!("{name} has block {height}, and the authorities are continuing without it");
             problems.push(self.fixed_by_sync(ErrorName::Fork, Kind::Passing, sentence, &[node.account]));
         }
         problems
@@ -326,9 +326,9 @@ impl HealthSnapshot {
         let remedy = if self.is_local() {
             self.command(&format!("dev blocks {usual}"))
         } else {
-            format!("run taonet dev blocks {usual} on the computer of the network")
+            format!("run taonet dev blocks {usual} on the computer that runs the network")
         };
-        let sentence = format!("blocks are not made the same way on all nodes: {}", each.join(", "));
+        let sentence = format!("the nodes use different block production modes: {}", each.join(", "));
         Some(Problem::passing(ErrorName::ModesDiffer, sentence, remedy))
     }
 }

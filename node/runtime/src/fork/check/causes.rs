@@ -77,7 +77,7 @@ pub(super) fn all(
 
     let mut last = rule_left_out(source, record);
     if !causes.is_empty() && !unexplained.is_empty() {
-        last = format!("Nothing above can explain all differences in: {}. {last}", unexplained.join(", "));
+        last = format!("The causes above do not explain all differences in: {}. {last}", unexplained.join(", "));
     }
     causes.into_iter().map(|cause| cause.sentence).chain([last]).collect()
 }
@@ -102,8 +102,8 @@ fn can_change(cause: &Note, kind: &Compared, netuid: u16, emission_differs: bool
 fn erased_weights(uids: &[u16]) -> Option<String> {
     (!uids.is_empty()).then(|| {
         format!(
-            "That block has revealed weights of or for {}, and a registration in the same block has erased them. \
-             The fork has the older ones. Check another epoch.",
+            "That block revealed weights set by or for {}, but a registration in the same block erased them. The fork \
+             uses the older weights. Check another epoch.",
             listed("UID", uids)
         )
     })
@@ -123,8 +123,8 @@ fn own_rounding(replay: &Replay, rewards: &Compared) -> Option<String> {
     let has_split =
         added_params::runtime(after).owner_split && emission::split(after, *netuid) != Split::DEFAULT;
     (is_small && has_split).then(|| {
-        "The subnet does not have the default split. How mainnet then rounds the emission of neurons is \
-         not known, and these differences are small enough for a rounding."
+        "The subnet does not have the default split. It is not known how mainnet rounds neuron emissions in that \
+         case, and these differences are small enough to be rounding errors."
             .to_owned()
     })
 }
@@ -149,8 +149,8 @@ fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
 fn rule_left_out(source: &Source, record: &ForkRecord) -> String {
     if source.is_taonet() {
         return format!(
-            "The source may have a rule that the fork leaves out. A fork has revision {}, and copies no parameter \
-             that only taonet has, such as share_rule. Compare `taonet status` and `taonet hparams list` of the \
+            "The source may have a rule that the fork omits. A fork has revision {}, and does not copy \
+             taonet-specific parameters, such as share_rule. Compare `taonet status` and `taonet hparams list` on the \
              source.",
             Revision::LATEST
         );
@@ -162,5 +162,5 @@ fn rule_left_out(source: &Source, record: &ForkRecord) -> String {
         (named, 0) => format!(" It has storage that taonet does not model: {named}."),
         (named, more) => format!(" It has storage that taonet does not model: {named} and {more} more."),
     };
-    format!("The source may have a rule that taonet leaves out, or has wrong.{storage}")
+    format!("The source may have a rule that taonet omits or implements incorrectly.{storage}")
 }

@@ -142,10 +142,10 @@ fn kept_uids(source: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<
     let theirs = source.get::<u16>("SubnetworkN", netuid);
 
     if last_epoch_block(replay) != Some(*block) {
-        return Err("the fork has run no epoch in that block, although the source has");
+        return Err("the source ran an epoch in that block, but the fork did not");
     }
     if usize::from(theirs) < own {
-        return Err("a transaction in that block has removed neurons");
+        return Err("a transaction in that block removed neurons");
     }
 
     let is_new = |uid: &u16| {
@@ -156,7 +156,7 @@ fn kept_uids(source: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<
         let new = listed("UID", &new);
         check
             .not_compared
-            .push(format!("The results of {new}: a registration in that block has reset them."));
+            .push(format!("The results of {new}: a registration in that block reset them."));
     }
 
     Ok(kept)
@@ -182,7 +182,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
     let reset = reset_bonds(source, replay);
     if !reset.is_empty() {
         let to = listed("UID", &reset);
-        check.not_compared.push(format!("The bonds to {to}: a transaction in that block has reset them."));
+        check.not_compared.push(format!("The bonds to {to}: a transaction in that block reset them."));
     }
 
     // The names follow the order of `OF_EPOCH`.
@@ -292,7 +292,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
         let volume = optional::<u128>(source, "SubnetVolume", netuid);
         let reserve = optional(source, RESERVE.item, netuid);
         if optional(source, "NetworksAdded", netuid) == Some(false) {
-            skip("emission", "a transaction in that block has dissolved it", netuid);
+            skip("emission", "a transaction in that block dissolved it", netuid);
             continue;
         }
 
@@ -303,7 +303,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
         if is_stale {
             skip(
                 "emission",
-                "the fork emits nothing there, and the source shows the amounts of the block before",
+                "the fork emits nothing there, and the source shows the previous block's amounts",
                 netuid,
             );
         } else {
@@ -322,7 +322,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
             before.zip(volume).is_some_and(|(before, now)| now.saturating_sub(before) > bought.into());
 
         match reserve {
-            Some(_) if has_trade => skip(RESERVE.what, "a trade in that block has moved the pool", netuid),
+            Some(_) if has_trade => skip(RESERVE.what, "a trade in that block moved the pool", netuid),
             Some(amount) => reserves.add(netuid, of, amount, (RESERVE.in_fork)(&own)),
             None => skip(RESERVE.what, UNREADABLE, netuid),
         }
@@ -337,4 +337,4 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
     check.compared.push(reserves);
 }
 
-const UNREADABLE: &str = "the source does not store this in a form that taonet knows";
+const UNREADABLE: &str = "the source does not store this in a format that taonet supports";

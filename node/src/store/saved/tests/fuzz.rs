@@ -7,7 +7,7 @@ use miniz_oxide::{deflate::compress_to_vec, inflate::decompress_to_vec};
 
 /// Every refusal must give one of these reasons.
 const REASONS: [&str; 4] =
-    ["cut off or damaged", "not a state file", "newer version", "expands to more than"];
+    ["truncated or damaged", "not a state file", "newer version", "expands to more than"];
 
 /// The entries of a small database, with parts of both forms.
 fn good_entries() -> Vec<u8> {
