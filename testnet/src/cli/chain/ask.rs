@@ -110,7 +110,7 @@ impl Buyer {
         // A payment channel opens with a deposit, which needs a block. Tell the user why there may be a wait.
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
             output.warn(
-                "blocks are made manually: to confirm a deposit, run `taonet dev mine 1` in another window",
+                "blocks are produced manually: to confirm a deposit, run `taonet dev mine 1` in another terminal",
             );
         } else if !status.dev {
             output.note("the first payment to each miner must wait until its deposit is in a block");
@@ -199,7 +199,7 @@ impl Ask {
                 first_name == "text" && self.input.as_ref().is_some_and(|input| !input.contains(GAP));
             if has_no_gap && has_only_word_counters(&client, *first_netuid, names).await? {
                 let remedy =
-                    format!("Write {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
+                    format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
                 return Err(
                     ApiError::invalid("these miners only fill gaps, so nothing was bought", &remedy).into()
                 );
@@ -211,14 +211,14 @@ impl Ask {
                 stall_reports::waiting_for(output, "the payments and the miners' answers", buying).await?;
 
             if has_no_gap && report.beliefs == [Belief::default()] {
-                output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
+                output.note(format!("the built-in miners only fill gaps: use {GAP} for the missing word"));
             }
 
             if self.wait {
                 output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
                     output.warn(
-                        "blocks are made on request: run `taonet dev blocks interval` in another window",
+                        "blocks are produced on request: run `taonet dev blocks interval` in another terminal",
                     );
                 }
             }
@@ -252,8 +252,8 @@ impl Ask {
                 Some(input) if count == 1 => (vec![Question { input, options: Vec::new() }], Vec::new()),
                 Some(_) => {
                     return Err(ApiError::invalid(
-                        "this subnet chooses the places itself, and takes no input",
-                        "Leave out the input.",
+                        "this subnet chooses its own locations and takes no input",
+                        "Omit the input.",
                     ));
                 }
                 None => {

@@ -148,8 +148,8 @@ async fn warn_of_missing_nodes(
         return false;
     } else {
         format!(
-            "this node and its peers see no node for {}. Make sure that one runs: the chain stops once absent \
-             authorities have a third of the power.",
+            "this node and its peers are not connected to a node for {}. Make sure one is running: the chain stops \
+             once absent authorities hold a third of the voting power.",
             names_of_missing(&|id| newcomers.contains(id))
         )
     };
@@ -198,7 +198,8 @@ async fn warn_of_guests(
     }
 
     let remedy =
-        "To avoid that, leave more than two thirds to the network's own nodes, as with --authority //Bob=10.";
+        "To avoid that, keep more than two thirds of the power on the network's own nodes, for example with \
+         --authority //Bob=10.";
     session.output.warn(for_stderr("warning: ", &format!("after this, {sentence}. {remedy}")).trim_end());
 
     if let Some(mut record) = lookup::record(session.names.global())
@@ -222,17 +223,18 @@ fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, name
 
     if after.is_chosen && sets_mode {
         Some(format!(
-            "the authorities will be {seats}. Blocks need the nodes of more than two thirds of this power"
+            "the authorities will be {seats}. More than two thirds of this power must be online to produce blocks"
         ))
     } else if !after.is_chosen && (before.is_chosen || leaves_but_keeps_seat || sets_mode) {
         Some(format!(
-            "too few candidates qualify for an election, so these seats stay, and their nodes must keep running: \
-             {seats}. To give the seats to the appointed authorities: taonet authorities set-mode authority"
+            "too few candidates qualify for an election, so these authorities keep their seats, and their nodes must \
+             keep running: {seats}. To give the seats to the appointed authorities: taonet authorities set-mode \
+             authority"
         ))
     } else if after.mode == ConsensusMode::Stake && matches!(call, Call::SetAuthorities { .. }) {
         Some(
             "elections ignore this list. It applies after `taonet authorities set-mode authority`. An elected \
-             authority that stays away loses its seat through the parameter max_missed_slots"
+             authority that stays offline loses its seat according to max_missed_slots"
                 .to_owned(),
         )
     } else {

@@ -75,7 +75,7 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
     let connection = connection(names, &accounts[0]).await;
     value["connection"] = json!(connection);
 
-    let about = |traffic: &Traffic| format!("\nThe program of {}: {traffic}", traffic.name);
+    let about = |traffic: &Traffic| format!("\nTraffic from {}'s program: {traffic}", traffic.name);
     session.output.result(&value, || {
         [vec![text(&calls, &accounts, since, names)], waiting].concat().join("\n")
             + &connection.as_ref().map(about).unwrap_or_default()
@@ -102,15 +102,15 @@ async fn why_waiting(session: &Session, calls: &Calls) -> Result<Vec<String>, Ap
 
         let reason = if transactions.len() as u64 > ready {
             format!(
-                "one with the nonce {missing}, which this node lacks. After a revert, restart a client that counts \
-                 nonces itself"
+                "the one with nonce {missing}, which this node does not have. After a revert, restart any client \
+                 that tracks nonces itself"
             )
         } else if client.control().await.is_ok_and(|control| control.production() == Production::Manual) {
             "the next block: taonet dev mine 1".to_owned()
         } else {
             "the next block".to_owned()
         };
-        sentences.push(format!("A transaction of {} waits for {reason}.", session.names.show(&account)));
+        sentences.push(format!("A transaction from {} is waiting for {reason}.", session.names.show(&account)));
     }
     Ok(sentences)
 }
@@ -164,7 +164,7 @@ pub(super) async fn first_refusal(
     let since = match counted {
         _ if !first.is_about_weights() => String::new(),
         Some(block) => format!(" Its weights last counted in block {block}."),
-        None => " No weights that it sent since then have counted.".into(),
+        None => " None of the weights it has sent since then have counted.".into(),
     };
 
     let among = if calls.is_cut { " among its newest calls" } else { "" };
@@ -198,9 +198,9 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
         .text("ARGUMENTS", |row| short_arguments(&row.call, &row.arguments, names));
 
     let mut text = if calls.calls.is_empty() {
-        format!("No calls of {whose}.\n")
+        format!("No calls from {whose}.\n")
     } else {
-        format!("Calls of {whose}, up to block {}\n{table}\n", calls.height)
+        format!("Calls from {whose}, up to block {}\n{table}\n", calls.height)
     };
 
     text += &explain_errors(&calls.calls);
@@ -208,13 +208,13 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
     // Say which older calls are missing from the list.
     text += &match calls.calls.first() {
         Some(first) if calls.is_cut => {
-            format!("Older calls are left out: use --last, or --until {}.", first.block)
+            format!("Older calls are not shown: use --last, or --until {}.", first.block)
         }
         _ if since > 1 && calls.first_block <= since => {
-            format!("Blocks before {since} are left out: use an earlier --since.")
+            format!("Blocks before {since} are not shown: use an earlier --since.")
         }
         _ if calls.first_block <= 1 => String::new(),
-        _ => format!("The record begins at block {}.", calls.first_block),
+        _ => format!("The history starts at block {}.", calls.first_block),
     };
 
     let gaps = calls.gaps();

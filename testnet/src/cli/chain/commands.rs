@@ -269,7 +269,7 @@ impl ChainCommand {
             if let Some(id) = submitted.get() {
                 let reply = SubmitTransactionReply { id: id.to_string() };
                 let text =
-                    "stopped waiting: the transaction is submitted and will be executed with the next block";
+                    "stopped waiting: the transaction was submitted and will be executed in the next block";
                 output.result(&reply, || format!("{text}\n  taonet query tx {id}"));
             }
             ExitCode::from(EXIT_INTERRUPTED)

@@ -146,7 +146,7 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
         Call::LockStake { .. } => "a lock cannot be cancelled: the stake is released only as the lock decays",
         Call::TrimSubnet { .. } => "the remaining neurons were renumbered, so their UIDs may have changed",
         Call::TrimNullUids { .. } => {
-            "the last neurons took the free UIDs, and all waiting commits were cancelled"
+            "the last neurons took the free UIDs, and all pending commits were cancelled"
         }
         Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
             ParamId::tempo => "the countdown to the next epoch has restarted",
@@ -195,7 +195,7 @@ fn transfers(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &Ex
         let to = names.show(to);
         let owner = names.show(&owner);
         remarks.push(format!(
-            "{to} is a hotkey. The TAO is in its own balance: it is not staked, and not with its coldkey {owner}"
+            "{to} is a hotkey. The TAO is in its own balance: it is not staked, and did not go to its coldkey {owner}"
         ));
     }
 
@@ -241,7 +241,7 @@ fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &
         // The remaining call is `JoinAuthorities`, which matters only if authorities are elected by stake.
         _ if query::authorities(state).next_mode == ConsensusMode::Stake => Vec::new(),
         _ => vec![format!(
-            "governance appoints the authorities of this network, so a candidate is not elected. To change that: {}",
+            "governance appoints the authorities of this network, so candidates are not elected. To change that: {}",
             names.signed_command("authorities set-mode stake", &governance(state).account)
         )],
     }
@@ -261,7 +261,7 @@ fn publications(state: &dyn StateRead, ExecutedCall { actor, call, .. }: &Execut
                 && !is_owner
             {
                 remarks
-                    .push(format!("UID {uid} is the signer's own, and Yuma consensus ignores such a weight"));
+                    .push(format!("UID {uid} belongs to the signer, and Yuma consensus ignores self-weights"));
             }
         }
         Call::ServeAxonTls { netuid, certificate, .. } => {

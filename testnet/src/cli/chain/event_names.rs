@@ -24,7 +24,7 @@ pub(crate) fn warning(name: &str) -> Option<String> {
     } else if let Some(right) = nearest(name, known.iter().map(String::as_str)) {
         format!("did you mean `{right}`?")
     } else {
-        "leave out the name to see all events".to_owned()
+        "omit the name to see all events".to_owned()
     };
     Some(format!("no event is called `{}`; {hint}", printable(name)))
 }

@@ -122,7 +122,7 @@ enum Topic {
     /// The effects of a transaction (including calls to contracts), or why it failed
     Transaction {
         /// The id of the transaction, or its Ethereum hash
-        #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]
+        #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash must be 64 hex digits"))]
         hash: Hash,
     },
     /// An error: its meaning, and what to do
@@ -273,7 +273,7 @@ impl<'c> Executed<'c> {
 
         let epoch = explained.map_err(|error| match error {
             HarnessError::NoMechanism(..) => {
-                CliError::new(error, "Leave out --mechanism to use mechanism 0.")
+                CliError::new(error, "Omit --mechanism to use mechanism 0.")
             }
             _ => disagreement(error),
         })?;
@@ -518,7 +518,7 @@ impl Node {
         let (refusal, about_refusal) = match refusal {
             Ok(refusal) => refusal.unzip(),
             Err(error) => {
-                self.output.warn(format!("its refused calls are unknown: {error}"));
+                self.output.warn(format!("failed to read its refused calls: {error}"));
                 (None, None)
             }
         };
@@ -572,7 +572,7 @@ impl Node {
                 Ok(scores) => all.extend(scores.miners.into_iter().map(|score| (name.clone(), score))),
                 Err(error) => self
                     .output
-                    .note(format!("{name} does not show its scores; see `taonet status` ({error})")),
+                    .note(format!("failed to get the scores of {name}; see `taonet status` ({error})")),
             }
         }
 

@@ -47,7 +47,7 @@ pub(super) async fn explain(
     let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
     if is_claim_without_subnets && error.name == CallError::InvalidSubnetNumber.name() {
         return Ok(Some(ApiError {
-            sentence: "on this network you must say which subnets to claim dividends from; nothing was sent"
+            sentence: "on this network you must specify which subnets to claim dividends from; nothing was sent"
                 .into(),
             remedy: format!(
                 "Choose up to five with -u, as in `-u 1,2`. `{}` lists the dividends.",
@@ -65,7 +65,7 @@ pub(super) async fn explain(
 
     let name = session.names.show(&actor);
     Ok(Some(ApiError {
-        sentence: format!("no hotkey was named, and {name} is not a hotkey; nothing was sent"),
+        sentence: format!("no hotkey was specified, and {name} is not a hotkey; nothing was sent"),
         remedy: format!(
             "Choose the hotkey with {flag}. `{}` lists its hotkeys and stakes.",
             line.other(&format!("wallet balance {account}"))

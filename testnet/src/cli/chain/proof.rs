@@ -56,7 +56,7 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
     let key = match (wanted.what.as_str(), &wanted.account) {
         (BALANCE, Some(account)) => accounts::balance_key(&session.names.account(account)?),
         (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {
-            let hint = "Write the key in hexadecimal, or use `balance ACCOUNT`.";
+            let hint = "Pass the key in hexadecimal, or use `balance ACCOUNT`.";
             ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)
         })?,
     };

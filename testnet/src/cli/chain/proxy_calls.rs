@@ -40,7 +40,7 @@ pub(crate) async fn with_type(
     let best = fitting.min_by_key(|grant| grant.delay).map(|grant| grant.proxy_type);
 
     let refused =
-        || ApiError::invalid("a proxy cannot make a development call", "Make it without --proxy-for.");
+        || ApiError::invalid("a proxy cannot make a development call", "Run it without --proxy-for.");
     Ok((best, Inner::nested(call).ok_or_else(refused)?))
 }
 

@@ -259,7 +259,7 @@ fn key_file_address(output: Output, matches: &ArgMatches, names: &Names) -> Resu
 
     let address = names.account(&file)?.to_string();
     output.result(&json!({ "coldkey": address }), || format!("coldkey  {address}"));
-    output.warn("note: no network was asked, so the key's settings are not shown");
+    output.warn("note: no network was queried, so the key's settings are not shown");
     Ok(true)
 }
 
@@ -323,7 +323,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
 #[derive(Args)]
 struct TransactionId {
     /// The id of the transaction: 64 hex digits
-    #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("an id has 64 hex digits"))]
+    #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("an id must be 64 hex digits"))]
     id: Hash,
 }
 

@@ -132,7 +132,7 @@ impl Session {
 
         let needs_peers = status.authorities.iter().any(|authority| authority.account != status.node_id);
         if status.height == 0 && status.peers == 0 && needs_peers {
-            self.output.warn("warning: this node has no peers and is at block 0; `taonet status` says why");
+            self.output.warn("warning: this node has no peers and is at block 0; `taonet status` shows why");
         }
     }
 
@@ -143,7 +143,7 @@ impl Session {
             // `u64::MAX` means that the caller waits for no particular block.
             let missing = if height == u64::MAX { 1 } else { height - now.height };
             self.output.warn(format!(
-                "blocks are made on request: run `taonet dev mine {missing}` in another window"
+                "blocks are produced on request: run `taonet dev mine {missing}` in another terminal"
             ));
         }
     }

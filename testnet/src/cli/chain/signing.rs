@@ -415,7 +415,7 @@ impl Session {
         // `ChainCommand::run` reads this to tell the user the transaction's ID after Ctrl-C or an error.
         let _ = self.submitted.set(submitted.id);
         let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
-        let what = "a block with the transaction; `taonet status` shows whether blocks are being made";
+        let what = "a block with the transaction; `taonet status` shows whether blocks are being produced";
         let executed = stall_reports::waiting_for(self.output, what, receipt);
 
         let Some(sent) = sent else { return executed.await };
@@ -425,7 +425,7 @@ impl Session {
         if no_block_comes && self.makes_blocks {
             dev::make_block(self.client.address()).await?;
         } else if no_block_comes {
-            self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
+            self.output.warn("blocks are produced manually: run `taonet dev mine 1` in another terminal");
         }
 
         stall_reports::unless_lost(&self.client, sent, executed).await

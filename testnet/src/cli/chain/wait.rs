@@ -154,7 +154,7 @@ impl Wait {
                 if let Some(neuron) = awaited
                     && is_lost(neuron, &Facts { may_crash: false, ..Facts::of(neuron) }, left)
                 {
-                    let sentence = format!("it is of no use to wait for {}", self.goal.text());
+                    let sentence = format!("gave up waiting for {}", self.goal.text());
                     return Err(of_program(neuron, sentence).error.into());
                 }
 
@@ -199,7 +199,7 @@ impl Wait {
     async fn timeout_error(&self, client: &Client, record: Option<&NetworkRecord>) -> CliError {
         let remedy = match client.control().await.map(|control| control.production()) {
             Ok(Production::Manual | Production::Instant) => {
-                "Blocks are made only on request: taonet dev warp --epochs 1 --with-neurons. \
+                "Blocks are produced only on request: taonet dev warp --epochs 1 --with-neurons. \
                  To wait longer, use --timeout."
             }
             _ => "See `taonet status` and `taonet logs`, or wait longer with --timeout.",
@@ -226,7 +226,7 @@ impl Wait {
 async fn default_netuid(client: &Client, hotkey: Option<AccountId>, names: &Names) -> Result<u16, ApiError> {
     let text = env::var("TAONET_NETUID").ok().filter(|text| !text.is_empty());
     let own = text.map(|text| names.subnet(&text)).transpose().map_err(|why| {
-        ApiError::invalid(format!("invalid TAONET_NETUID: {why}"), "Correct the variable, or pass --netuid.")
+        ApiError::invalid(format!("invalid TAONET_NETUID: {why}"), "Fix the variable, or pass --netuid.")
     })?;
     let own = names.netuid(own);
 

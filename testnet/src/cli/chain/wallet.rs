@@ -18,7 +18,7 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
         local("wallet list", |output, (), _| {
             let (keys, unreadable) = keys::list()?;
             for error in unreadable {
-                output.warn(format!("warning: a key is left out: {error}; {}", error.remedy));
+                output.warn(format!("warning: skipping a key: {error}; {}", error.remedy));
             }
 
             let kind = |key: &NamedKey| if key.file.is_some() { "yours" } else { "development" };
@@ -63,8 +63,8 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
         ));
     }
     if names::is_secret(name) {
-        let remedy = "Choose a name, and give the secret with --seed.";
-        return Err(ApiError::invalid("the name of the key is 64 hex digits, like a secret seed", remedy));
+        let remedy = "Choose a name, and pass the secret with --seed.";
+        return Err(ApiError::invalid("the key name is 64 hex digits, which looks like a secret seed", remedy));
     }
 
     // The name may already stand for another account. If so, the user is told at the end.
@@ -107,7 +107,7 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
     if let Some(earlier) = earlier
         && earlier != key.account()
     {
-        remark(&format!("`{name}` now means this key; until now it meant the account {earlier}"));
+        remark(&format!("`{name}` now refers to this key; it previously referred to the account {earlier}"));
     }
     Ok(NamedKey::new(name, key.account(), Some(&file)))
 }

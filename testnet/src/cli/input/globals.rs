@@ -112,9 +112,9 @@ fn select_by_address(
 
         let command = action.map_or(name.to_owned(), |action| format!("{name} {action}"));
         let message = format!(
-            "`taonet {command}` works only on networks of `taonet up`, and none has the node {address}"
+            "`taonet {command}` works only on networks started by `taonet up`, and none has a node at {address}"
         );
-        let remedy = "Name one from `taonet ls` with --network. `taonet status` and `taonet query status` work with \
+        let remedy = "Select one from `taonet ls` with --network. `taonet status` and `taonet query status` work with \
                       any node.";
         return Err(CliError::usage(message, remedy));
     };
@@ -122,7 +122,7 @@ fn select_by_address(
     let named =
         global.network.as_ref().filter(|network| is_typed(matches, "network") && !network.contains(':'));
     if named.is_some_and(|named| !record.id.starts_with(named.as_str())) {
-        return Err(CliError::usage("--network and --rpc name two networks", "Leave out one of them."));
+        return Err(CliError::usage("--network and --rpc refer to different networks", "Pass only one of them."));
     }
 
     global.network = Some(record.id);

@@ -37,7 +37,7 @@ pub(crate) fn of_neuron() -> Option<String> {
 pub(crate) fn entropy() -> Result<[u8; 32], ApiError> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|error| {
-        let sentence = format!("cannot get random numbers from the system: {error}");
+        let sentence = format!("failed to get random numbers from the system: {error}");
         ApiError::named(
             Code::Internal,
             ErrorName::NoEntropy,

@@ -42,7 +42,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The hint that is shown if no network is running.
 const START: &str =
-    "See `taonet ls`, start a network with `taonet up -d`, or name a node with --rpc http://host:port.";
+    "See `taonet ls`, start a network with `taonet up -d`, or specify a node with --rpc http://host:port.";
 
 /// Finds the network whose id is `name` or begins with `name`. If several match and only one of them runs, returns the
 /// running one. Without a name, [`last_started`] decides among several.
@@ -77,7 +77,7 @@ fn find_by(
         let sentence = format!("{what} in {}", home.path().display());
         let remedy = match name.and_then(|name| Trashed::find(&home.folder(), name)) {
             Some(trashed) => {
-                format!("{START} To get the deleted one back from the trash: {}", trashed.restore_command())
+                format!("{START} To restore the deleted one from the trash: {}", trashed.restore_command())
             }
             None => START.to_owned(),
         };
@@ -85,7 +85,7 @@ fn find_by(
     }
 
     let sentence = format!("several networks match: {}", matching.join(", "));
-    let remedy = "Name one with --network NAME. `taonet down NAME` removes one that you do not need.";
+    let remedy = "Select one with --network NAME. `taonet down NAME` removes one that you do not need.";
     Err(ApiError::named(Code::InvalidArgument, ErrorName::WhichNetwork, sentence, remedy))
 }
 
@@ -287,8 +287,8 @@ pub(crate) fn read_text(file: &Path, limit: u64) -> Result<String, CliError> {
 }
 
 pub(crate) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
-    let message = format!("cannot read {}: {error}", path.display());
-    CliError::usage(message, "Name a readable text file.")
+    let message = format!("failed to read {}: {error}", path.display());
+    CliError::usage(message, "Specify a readable text file.")
 }
 
 /// Reads a network file, and returns its options and its text.
@@ -307,7 +307,7 @@ pub(crate) fn from_environment(quiet: bool) -> Option<Options> {
     let warn = |error: CliError| {
         WARNED.call_once(|| {
             Screen::new(quiet).line(format!(
-                "warning: cannot read names from {}: {}",
+                "warning: failed to read names from {}: {}",
                 hosts::SETUP,
                 error.error
             ));

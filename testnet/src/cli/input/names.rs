@@ -274,7 +274,7 @@ impl Names {
             SigningKey::Sr25519(_) => {
                 let sentence =
                     "this sr25519 key of the official SDK can be used only to sign transactions on a node";
-                let remedy = "Use another key; `taonet wallet create` makes one.";
+                let remedy = "Use another key; `taonet wallet create` creates one.";
                 Err(ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, sentence, remedy))
             }
         }
@@ -318,7 +318,7 @@ impl Names {
             return Err(ApiError::named(
                 Code::NotFound,
                 ErrorName::UnknownKey,
-                "a key or an account is empty",
+                "a key or account argument is empty",
                 hint,
             ));
         }
@@ -349,7 +349,7 @@ impl Names {
 
         if uri != Some(built_in) && self.0.global.get().is_some_and(address_book::is_from_shared_network) {
             remark(&format!(
-                "`{name}` means the shared network's account; for the built-in key, write {built_in}"
+                "`{name}` means the shared network's account; for the built-in key, use {built_in}"
             ));
         }
     }
@@ -359,7 +359,7 @@ impl Names {
         let tip = match self.known().nearest(text) {
             Some(right) => format!("Did you mean `{right}`? "),
             None if keys::is_name(text) && shown.contains(text) => {
-                format!("For a test key, whose secret is public, write `//{text}`. ")
+                format!("For a test key, whose secret is public, use `//{text}`. ")
             }
             None => String::new(),
         };
@@ -404,7 +404,7 @@ impl Names {
             Err(_) => self.account_of_key(text).or_else(|error| {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
-                    self.distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
+                    self.distrust(&format!("`{text}` is a name defined in a network file"), "Use the address.");
                 }
                 Ok(account)
             }),
@@ -442,7 +442,7 @@ impl Names {
     fn no_uid(&self, name: &str, netuid: u16) -> ApiError {
         let sentence = format!("{name} has no UID on subnet {netuid}");
         let cause = if address_book::is_only_of_tour(self.global(), name) {
-            format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
+            format!("{name} is a miner from `taonet up --subnets tour` and is not running on this network")
         } else {
             format!(
                 "Register it, or check whether it was deregistered: `taonet explain deregistration {name}`"

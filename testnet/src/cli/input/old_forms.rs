@@ -60,10 +60,10 @@ pub(crate) fn add_to(line: Command) -> Command {
 /// Names the successors of the old flags that were given.
 pub(crate) fn note_flags(matches: &ArgMatches) {
     match matches.subcommand() {
-        Some(("up", up)) if up.get_flag("quic") => note("nodes now always use TCP; leave out --quic"),
+        Some(("up", up)) if up.get_flag("quic") => note("nodes now always use TCP; omit --quic"),
         Some(("init", init)) if init.get_flag("offline") => {
             note(
-                "--offline copies taonet into the crate; today's flags, --path and --git, refer to it instead",
+                "--offline copies taonet into the crate; use --path or --git to depend on it instead",
             );
         }
         _ => {}

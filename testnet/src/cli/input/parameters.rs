@@ -23,7 +23,7 @@ pub(crate) fn find(name: &str, netuid: Option<u16>, names: &Names) -> Result<&'s
         (Scope::Network, Some(_)) => {
             let retry = line.without(NETUID).map(|line| format!(" {}", line.retry())).unwrap_or_default();
             Err(ApiError::invalid(
-                format!("`{name}` belongs to the whole network"),
+                format!("`{name}` is a network-wide parameter"),
                 &format!("Omit the subnet.{retry}"),
             ))
         }
@@ -33,7 +33,7 @@ pub(crate) fn find(name: &str, netuid: Option<u16>, names: &Names) -> Result<&'s
                 "Choose one with -u, such as subnet {netuid}. {}",
                 line.with(NETUID, &netuid).retry()
             );
-            Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), &hint))
+            Err(ApiError::invalid(format!("`{name}` is a per-subnet parameter"), &hint))
         }
         _ => Ok(param),
     }

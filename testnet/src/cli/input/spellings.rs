@@ -47,7 +47,7 @@ use taonet_subnets::{
 const NEVER_UNSET: &str = "TAONET_API_KEY";
 
 /// An empty item is not dropped, because `$A,$B` has one if a variable is not set.
-const EMPTY_ITEM: &str = "the list has an empty item; remove the comma, or put a list with spaces in quotes";
+const EMPTY_ITEM: &str = "the list has an empty item; remove the comma, or quote the list if it contains spaces";
 
 /// Rewrites a value in the form that a plain parser reads.
 type Respell = fn(&str) -> Result<String, Error>;
@@ -221,10 +221,10 @@ pub(crate) fn parameter(param: &Param, text: &str, yes: bool) -> Result<i128, Ap
 
     if !yes
         && let Some(other) = param.other_reading(text, value)
-        && output::ask(&format!("Set {param} to {}, and not to {other}?", param.display(value)))
+        && output::ask(&format!("Set {param} to {} rather than {other}?", param.display(value)))
             == Some(false)
     {
-        let hint = format!("Write `{other}` if you meant that, or add --yes to use the chain's integer.");
+        let hint = format!("Pass `{other}` if you meant that, or add --yes to use the raw on-chain integer.");
         return Err(ApiError::named(
             Code::PolicyViolation,
             ErrorName::NotConfirmed,

@@ -134,9 +134,9 @@ impl Dev {
     fn work(&self) -> Option<&'static str> {
         match self {
             Dev::Mine { .. } | Dev::Warp(_) => Some("mining"),
-            Dev::Checkpoint { .. } => Some("making a checkpoint"),
+            Dev::Checkpoint { .. } => Some("creating a checkpoint"),
             Dev::Revert { .. } => Some("reverting"),
-            Dev::Blocks { mode } => mode.map(|_| "changing how blocks are made"),
+            Dev::Blocks { mode } => mode.map(|_| "changing how blocks are produced"),
             Dev::Checkpoints => None,
         }
     }
@@ -215,7 +215,7 @@ impl Dev {
                     .number("PENDING TRANSACTIONS", |checkpoint| checkpoint.transactions);
 
                 let text = if all.is_empty() {
-                    "no checkpoints; make one with: taonet dev checkpoint NAME".to_owned()
+                    "no checkpoints; create one with: taonet dev checkpoint NAME".to_owned()
                 } else {
                     table.to_string()
                 };
@@ -290,7 +290,7 @@ async fn or_signal<T>(
     tokio::select! {
         done = work => done,
         signal = signals.next() => {
-            let message = format!("{signal}: stopped before the end; the blocks mined so far are kept");
+            let message = format!("{signal}: stopped early; the blocks mined so far are kept");
             let error = CliError::new(message, "See the current height: taonet status");
             Err(CliError { exit_code: EXIT_INTERRUPTED, ..error })
         }
@@ -302,7 +302,7 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
     let is_there = |node: &NodeRecord| node.is_running() && node.api_access().0 == address;
     let found = Home::find().records().into_iter().find(|record| record.nodes.iter().any(is_there));
     let mut record = found.ok_or_else(|| {
-        let sentence = "the transaction waits for a block that must be made manually on another computer";
+        let sentence = "the transaction is waiting for a block that must be mined manually on another computer";
         ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
     })?;
 

@@ -86,7 +86,7 @@ impl Down {
             } else if stopped == 0 {
                 format!("{id}: removed with all its blocks")
             } else {
-                format!("{id}: {stopped} {processes} stopped, and the network removed")
+                format!("{id}: {stopped} {processes} stopped, and the network was removed")
             }
         });
         if let Some(trashed) = trashed {
@@ -138,7 +138,7 @@ fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) 
 
     if must_be_named && !is_named && !record.is_running() {
         let sentence = format!("{id} is already stopped, and nothing was deleted");
-        let remedy = format!("To delete it, name it: `taonet down {id}`. {}", record.how_to_resume());
+        let remedy = format!("To delete it, pass its name: `taonet down {id}`. {}", record.how_to_resume());
         return Err(ApiError::named(Code::InvalidArgument, ErrorName::WhichNetwork, sentence, &remedy).into());
     }
 
@@ -159,13 +159,14 @@ fn is_old(record: &NetworkRecord) -> bool {
 fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     // This comes first, because a `taonet up` in the foreground removes an unmarked network when it ends.
     if !record.folder().kept().is_set() {
-        record.folder().kept().set().map_err(|error| output::system("the network cannot be kept", &error))?;
+        record.folder().kept().set().map_err(|error| output::system("failed to mark the network as \
+            persistent", &error))?;
     }
 
     let _turn = stop(record)?;
     // The nodes may have run without waiting for the disk (`--no-sync`, or a temporary network).
     syncs::set(&record.dir, Syncs::On)
-        .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
+        .map_err(|error| output::system("failed to sync the network to disk", &error))?;
 
     for home in user_home::all(record) {
         user_home::warn_of_files(&home);
@@ -206,5 +207,5 @@ fn stop(record: &mut NetworkRecord) -> Result<Option<Arc<Turn>>, CliError> {
 
     let pids: Vec<String> = left.iter().map(|process| process.pid.to_string()).collect();
     let message = format!("these processes of {} did not exit: {}", record.id, pids.join(" "));
-    Err(CliError::new(message, "Check whether a stuck disk or a debugger blocks them, and try again."))
+    Err(CliError::new(message, "Check whether a stuck disk or a debugger is blocking them, and try again."))
 }

@@ -99,7 +99,7 @@ impl DrillCommand {
             |check: &Check| !self.skip.contains(check) && (self.only.is_empty() || self.only.contains(check));
         let checks: Vec<Check> = Check::value_variants().iter().copied().filter(is_chosen).collect();
         if checks.is_empty() {
-            return Err(CliError::usage("--skip leaves no check", "Skip fewer checks."));
+            return Err(CliError::usage("--skip excludes every check", "Skip fewer checks."));
         }
 
         let subject = self.subject()?;
@@ -157,9 +157,9 @@ impl DrillCommand {
             .filter(|neuron| neuron.is_validator() && neuron.program.is_some() && !neuron.is_idle())
             .collect();
         let names = Vec::from_iter(candidates.iter().map(|candidate| candidate.name.as_str())).join(" ");
-        let hint = format!("Name one of: {names}");
+        let hint = format!("Specify one of: {names}");
         let validator = match (&self.validator, &candidates[..]) {
-            (_, []) => Err(wrong("no validator has a program".into(), "Give yours a `command`.")),
+            (_, []) => Err(wrong("no validator has a program".into(), "Set `command` for your validator.")),
             (None, [only]) => Ok(only),
             (None, _) => Err(wrong("several validators have a program".into(), &hint)),
             (Some(name), _) => candidates
@@ -213,7 +213,7 @@ impl DrillCommand {
         }
 
         work.join().map_err(|_| {
-            CliError::new("the drill stopped with an internal error", "Report the lines above.")
+            CliError::new("the drill stopped with an internal error", "This is a bug: report it with the output above.")
         })?;
 
         if let Some(signal) = &monitor.signal {

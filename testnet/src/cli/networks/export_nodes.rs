@@ -82,14 +82,14 @@ pub(super) fn host(text: &str) -> Result<String, &'static str> {
     if is_plain && !text.is_empty() {
         Ok(text.to_owned())
     } else {
-        Err("use a name or an IPv4 address, without a port")
+        Err("use a hostname or an IPv4 address, without a port")
     }
 }
 
 /// Like [`host`], with one spelling for each host, because the nodes of one host need different ports.
 fn peer_host(text: &str) -> Result<String, &'static str> {
     if text.trim_matches(['[', ']']).parse::<Ipv6Addr>().is_ok() {
-        return Err("exported nodes listen only on IPv4; use an IPv4 address, or a name that has one");
+        return Err("exported nodes listen only on IPv4; use an IPv4 address, or a hostname that resolves to one");
     }
 
     let host = host(text)?.to_ascii_lowercase();
@@ -101,7 +101,7 @@ fn peer_host(text: &str) -> Result<String, &'static str> {
 }
 
 fn bootnode(text: &str) -> Result<Address, String> {
-    const HINT: &str = "use a node's host and its port for peers, such as 10.0.0.1:30333";
+    const HINT: &str = "use a node's host and P2P port, such as 10.0.0.1:30333";
 
     let address = if text.starts_with('/') || text.parse::<SocketAddr>().is_ok() {
         text.parse::<Address>().map_err(|error| error.to_string())?
@@ -151,22 +151,24 @@ impl ExportNodes {
         const HINT: &str =
             "Get genesis.toml from somebody who runs a node; `taonet query genesis` prints it.";
         if self.bootnode.len() > MAX_NODES {
-            return Err(CliError::usage(format!("the limit is {MAX_NODES} bootnodes"), "One is enough."));
+            return Err(CliError::usage(format!("at most {MAX_NODES} bootnodes are \
+                allowed"), "Pass fewer bootnodes; one is \
+                enough."));
         }
         if !file.exists() {
-            return Err(CliError::usage(format!("there is no file {}", file.display()), HINT));
+            return Err(CliError::usage(format!("no such file: {}", file.display()), HINT));
         }
 
         // An edited genesis would be that of another network, so the usual hint to correct the file does not apply.
         let genesis = load_genesis(file).map_err(|error| {
             let mut error = CliError { error: error.into(), exit_code: EXIT_USAGE };
-            error.error.remedy = format!("{HINT} If this is that file, update taonet.");
+            error.error.remedy = format!("{HINT} If you already did, update taonet.");
             error
         })?;
 
         newcomer::write(&self.folder, &genesis, &self.bootnode).map_err(|error| match error.kind() {
             io::ErrorKind::InvalidInput => CliError::usage(format!("{}: {error}", file.display()), HINT),
-            _ => system(format!("cannot write the node into {}", self.folder.display()), &error).into(),
+            _ => system(format!("failed to write the node to {}", self.folder.display()), &error).into(),
         })
     }
 
@@ -179,7 +181,7 @@ impl ExportNodes {
 
         let setup = self.apply_flags(source.setup()?);
         if setup.network.preset == Preset::Localnet {
-            return Err(invalid("the preset localnet needs its public keys; choose another one".to_owned()));
+            return Err(invalid("the localnet preset relies on publicly known keys; choose another preset".to_owned()));
         }
         let hosts = self.hosts(usize::from(setup.network.authorities))?;
 
@@ -188,18 +190,18 @@ impl ExportNodes {
 
         export::write(&self.folder, &setup, &neurons, &hosts).map_err(|error| match error.kind() {
             io::ErrorKind::InvalidInput => invalid(error.to_string()),
-            _ => system(format!("cannot write the whole network into {}", self.folder.display()), &error)
+            _ => system(format!("failed to write the whole network to {}", self.folder.display()), &error)
                 .into(),
         })
     }
 
     fn check_folder(&self) -> Result<(), CliError> {
-        const HINT: &str = "Name a new or empty folder.";
+        const HINT: &str = "Specify a new or empty folder.";
         let name = files::utf8_path(&self.folder).map_err(|error| CliError::usage(error, HINT))?;
 
         match fs::read_dir(&self.folder).map(|mut entries| entries.next()) {
             Ok(None) => Ok(()),
-            Ok(Some(_)) => Err(CliError::usage(format!("{name} is not empty, and may hold keys"), HINT)),
+            Ok(Some(_)) => Err(CliError::usage(format!("{name} is not empty and may contain keys"), HINT)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(CliError::usage(format!("cannot use {name}: {error}"), HINT)),
         }
@@ -232,7 +234,7 @@ impl ExportNodes {
         let local = self.hosts.iter().find(|host| loopback(host).is_some());
         let remote = self.hosts.iter().find(|host| loopback(host).is_none());
         if let Some((local, remote)) = local.zip(remote) {
-            let hint = "Name this computer by the address at which the others reach it.";
+            let hint = "Use an address at which the other hosts can reach this computer.";
             return Err(CliError::usage(format!("{remote} cannot reach a node at {local}"), hint));
         }
         Ok(self.hosts.clone())
@@ -246,7 +248,7 @@ fn instructions(folder: &Path, exported: &Exported) -> String {
     let mut lines = vec![format!("Wrote a network with new secret keys to {}\n", word(folder))];
 
     if is_local {
-        lines.push("Start each node in a terminal of its own:".to_owned());
+        lines.push("Start each node in its own terminal:".to_owned());
     } else {
         lines.push(
             "Give each host genesis.toml, and move its node's folder beside it. Never start".to_owned(),

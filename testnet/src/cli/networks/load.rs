@@ -64,7 +64,7 @@ fn rate(text: &str) -> Result<f64, &'static str> {
 fn length(text: &str) -> Result<std::time::Duration, String> {
     let length = spellings::seconds(text).map_err(|error| error.to_string())?;
     let limit = limits::MAX_LOAD_SECONDS;
-    if length.as_secs() <= limit { Ok(length) } else { Err(format!("it is not in 0..={limit} seconds")) }
+    if length.as_secs() <= limit { Ok(length) } else { Err(format!("expected at most {limit} seconds")) }
 }
 
 impl Load {
@@ -92,7 +92,7 @@ impl Load {
         let output = Output::from(global);
         let mut screen = output.screen();
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-        let runtime = runtime.map_err(|error| system("cannot start the runtime", &error))?;
+        let runtime = runtime.map_err(|error| system("failed to start the runtime", &error))?;
         let round = runtime.block_on(async {
             // Send the load, but give up if the first node shows that no blocks can come.
             let (address, access) = target.nodes.first().cloned().unwrap_or_default();
@@ -122,7 +122,7 @@ impl Load {
         if let Some((address, access)) = target.nodes.first()
             && access.lazy(address)?.control().await.is_ok_and(|now| now.production() == Production::Manual)
         {
-            screen.line("blocks are made manually: run `taonet dev blocks interval` in another window");
+            screen.line("blocks are produced manually: run `taonet dev blocks interval` in another terminal");
         }
 
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };

@@ -90,9 +90,9 @@ impl Localnet {
             Some(Listen { host, .. }) if self.insecure || host.is_loopback() => Ok(host),
             Some(Listen { host, .. }) => Err(CliError::usage(
                 format!(
-                    "everybody who reaches {host} can sign as any account, because the network's keys are public"
+                    "anyone who can reach {host} can sign as any account, because the network's keys are public"
                 ),
-                "Share it only in a private network, and pass --insecure to accept the risk.",
+                "Share it only on a private network, and pass --insecure to accept the risk.",
             )),
             None if self.insecure => Ok(Ipv4Addr::UNSPECIFIED.into()),
             None => Ok(Ipv4Addr::LOCALHOST.into()),
@@ -147,7 +147,7 @@ impl Localnet {
             let run = async {
                 let Started { network, is_new, ports } = localnet::start(&Home::find(), choices).await?;
                 let ports = Vec::from_iter(ports.iter().map(u16::to_string)).join(", ");
-                output.note(format!("Substrate and Ethereum, by WebSocket and HTTP, on ports {ports}"));
+                output.note(format!("Substrate and Ethereum, over WebSocket and HTTP, on ports {ports}"));
                 follow(&network.nodes[0], is_new, output).await
             };
 

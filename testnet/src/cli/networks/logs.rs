@@ -152,7 +152,7 @@ impl LogPrinter<'_> {
         {
             let counts: Vec<String> =
                 longer.iter().map(|(all, name)| format!("{} of {name}", all - lines)).collect();
-            let note = format!("earlier lines are left out: {}; --lines {most} shows all", counts.join(", "));
+            let note = format!("earlier lines omitted: {}; --lines {most} shows all", counts.join(", "));
             self.output.warn(crate::cli::output::for_stderr("note: ", &note).trim_end());
         }
         Ok(())
@@ -226,5 +226,5 @@ impl LogPrinter<'_> {
 }
 
 fn unreadable(name: &str, error: &io::Error) -> CliError {
-    system(format!("cannot read the log of {name}"), error).into()
+    system(format!("failed to read the log of {name}"), error).into()
 }

@@ -98,13 +98,13 @@ impl Start {
         let access = Access { insecure: self.insecure, ..global.access.clone() };
         let failed = |error: io::Error| match error.kind() {
             io::ErrorKind::InvalidInput => CliError::usage(error, "See `taonet start --help`."),
-            _ => system(format!("cannot start {name} in {}", home.path().display()), &error).into(),
+            _ => system(format!("failed to start {name} in {}", home.path().display()), &error).into(),
         };
         let origins = self.rpc_cors.as_ref().map(|_| ALL_ORIGINS);
 
         // Run a guest node in somebody else's network.
         if let Some(address) = &self.join {
-            check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or leave it out."))?;
+            check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or omit it."))?;
             let dir = guest_node::prepare(&home, (name, address), &access, &mut screen).await?;
             let mut command = Command::new(env::current_exe().map_err(failed)?);
             return Err(failed(command.arg("node").arg("--dir").arg(dir).args(origins).exec()));
@@ -113,10 +113,10 @@ impl Start {
         // Otherwise, run one node or neuron of a network file.
         if !self.insecure {
             let message =
-                "everybody who reaches these nodes controls the network, because its keys are public";
+                "anyone who can reach these nodes controls the network, because its keys are public";
             return Err(CliError::usage(
                 message,
-                "Run the nodes only in a private network, and pass --insecure to accept the risk.",
+                "Run the nodes only on a private network, and pass --insecure to accept the risk.",
             ));
         }
 
@@ -125,7 +125,7 @@ impl Start {
         let file = file.canonicalize().unwrap_or(file);
         let member = (name, self.port.unwrap_or(0));
         if origins.is_some() && options.neuron_names().iter().any(|neuron| neuron == name) {
-            return Err(CliError::usage("--rpc-cors applies only to nodes", "Leave it out."));
+            return Err(CliError::usage("--rpc-cors applies only to nodes", "Omit --rpc-cors."));
         }
 
         let command = hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
@@ -193,7 +193,7 @@ impl Kubernetes {
                 let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
                 CliError::usage(
                     format!("the Job could not run: {why}"),
-                    "After `--`, write `sim storm` or `lab consensus-map`.",
+                    "After `--`, pass a command such as `sim storm` or `lab consensus-map`.",
                 )
             })?;
             manifests.job(&words, shards.unwrap_or(1))

@@ -147,8 +147,8 @@ impl Add {
         new.replaces = self.replace;
 
         let mut screen = output.screen();
-        screen.status(&format!(" registering {}, and waiting until it works", new.name));
-        let what = format!("{} to register and to work", new.name);
+        screen.status(&format!(" registering {} and waiting until it is ready", new.name));
+        let what = format!("{} to register and become ready", new.name);
         let added = screen.waiting_for(&what, record.add_neuron(&new)).await;
         screen.end_status();
         let added = added?;
@@ -192,7 +192,7 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
 
     let mut lines = vec![format!("added: {name}, {role} with UID {uid} on subnet {netuid}")];
     if !added.registered {
-        lines.push("it had this UID already".to_owned());
+        lines.push("it already had this UID".to_owned());
     }
     if let Some(old) = &added.replaced {
         lines.push(if record.member_names().any(|name| name == old) {
@@ -271,7 +271,7 @@ fn warn_of_closed_address(record: &NetworkRecord, old: Option<SocketAddrV4>, out
     {
         let old = listen::for_others(old);
         let new = listen::for_others(*new);
-        output.warn(format!("warning: the shared address {old} is closed now. Tell the others:"));
+        output.warn(format!("warning: the shared address {old} is now closed. Share the new one:"));
         output.warn(format!("  RPC   http://{new}\n  Join  taonet start --join {new}"));
     }
 }

@@ -329,7 +329,7 @@ async fn heal_nodes(record: &mut NetworkRecord, all: bool, output: Output) -> Re
     let problem = health.problem();
     let has_no_quorum = problem.as_ref().is_some_and(|problem| problem.is(ErrorName::NoQuorum));
     if nodes.is_empty() || (has_no_quorum && nodes.len() < record.nodes.len()) {
-        return Ok(format!("healed; too few nodes are running to make blocks{absent_note}"));
+        return Ok(format!("healed; too few nodes are running to produce blocks{absent_note}"));
     }
     if let Some(problem) = problem {
         return Err(ApiError { sentence: format!("the links are healed, but {problem}"), ..problem }.into());
@@ -371,7 +371,7 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
     if record.neurons.iter().any(|neuron| neuron.name == args.from) {
         if args.to != "all" || args.one_way || args.seed.is_some() {
             let hint = format!(
-                "Leave out the second name, --one-way and --seed: taonet net link {} --cut",
+                "Omit the second name, --one-way and --seed: taonet net link {} --cut",
                 args.from
             );
             return Err(CliError::new("a neuron's faults apply to all nodes and both directions", &hint));
@@ -385,7 +385,7 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
     select(record, std::slice::from_ref(&args.from), Scope::NodesAndNeurons, Scope::Nodes)?;
     if args.of_neuron != NeuronArgs::default() {
         let message = "--stall, --limit, --keep-states, --fail-next and --upgrade apply only to neurons";
-        return Err(CliError::new(message, "Name a miner or a validator from `taonet status`."));
+        return Err(CliError::new(message, "Specify a miner or a validator from `taonet status`."));
     }
     if change == Change::default() && args.seed.is_none() {
         let hint = "Use one or more of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
@@ -397,8 +397,8 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
     let from = select_nodes(record, &[args.from])?;
     let to = select_nodes(record, &[args.to])?;
     if from.iter().all(|node| to == [*node]) {
-        let hint = "Name two nodes: taonet net link n0 n1 --cut";
-        return Err(CliError::new("a node has no link with itself", hint));
+        let hint = "Specify two nodes: taonet net link n0 n1 --cut";
+        return Err(CliError::new("a node has no link to itself", hint));
     }
 
     let mut faults = read(record)?;

@@ -127,7 +127,7 @@ pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
 
         Ok(url)
     };
-    start().map_err(|error| system("cannot start the page's web server", &error))
+    start().map_err(|error| system("failed to start the page's web server", &error))
 }
 
 fn new_token() -> Result<String, ApiError> {
@@ -137,7 +137,7 @@ fn new_token() -> Result<String, ApiError> {
 /// Prints the address of a new server, and runs it until Ctrl-C.
 async fn serve_until_signal(live: Live, output: Output) -> CommandResult {
     let mut signals = Signals::listen()?;
-    let failed = |error| system("cannot serve the page", &error);
+    let failed = |error| system("failed to serve the page", &error);
     let listener = tokio::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(failed)?;
 
     let token = new_token()?;
@@ -162,7 +162,7 @@ async fn serve_in_background(live: Live, record: &NetworkRecord) -> CommandResul
         listener.set_nonblocking(true)?;
         Ok((tokio::net::TcpListener::from_std(listener)?, token.to_owned()))
     };
-    let (listener, token) = open().map_err(|error| system("cannot serve the page", &error))?;
+    let (listener, token) = open().map_err(|error| system("failed to serve the page", &error))?;
 
     serve(live, &listener, &token).await
 }

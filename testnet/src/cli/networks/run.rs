@@ -51,7 +51,7 @@ impl Run {
             Some(network) => network,
             None if global.rpc.is_empty() => lookup::find(global.network.as_deref())?,
             None => {
-                let hint = "Name a network from `taonet ls` with --network. For a network on another computer, give \
+                let hint = "Select a network from `taonet ls` with --network. For a network on another computer, give \
                             the program its SDK address, such as ws://HOST:9944, and run: \
                             PYTHONPATH=$(taonet shim) COMMAND";
                 return Err(CliError::usage("--rpc does not match any network on this computer", hint));
@@ -80,7 +80,7 @@ impl Run {
             let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| {
 if std::net::UdpSocket::bind((OTHER_LOOPBACK, 0)).is_err() {
 Output::from(global).warn(format!(
-                        "warning: miners will publish {OTHER_LOOPBACK}, which this computer does not answer. On \
+                        "warning: miners will publish {OTHER_LOOPBACK}, which is unreachable on this computer. On \
                          macOS, run `sudo ifconfig lo0 alias {OTHER_LOOPBACK}`, or set {EXTERNAL_IP} to your address"
                     ));
 }
@@ -107,11 +107,11 @@ OTHER_LOOPBACK.into() });
             set_home(&mut command, &network, neuron)?;
         }
         crate::network::process::open_files::restore()
-            .map_err(|error| system("cannot set the limit of open files", &error))?;
+            .map_err(|error| system("failed to set the open file limit", &error))?;
 
         // `exec` returns only if it fails.
         let error = command.exec();
-        let hint = "Name a program on the search path, as in `taonet run -- python3 validator.py`.";
+        let hint = "Specify a program on your PATH, as in `taonet run -- python3 validator.py`.";
         Err(CliError::usage(format!("cannot run {}: {error}", program.display()), hint))
     }
 }
@@ -130,14 +130,14 @@ fn set_home(
 
     if let Some(neuron) = neuron {
         let home = user_home::prepare(network, neuron);
-        command.env("HOME", home.map_err(|error| system("the neuron's home cannot be written", &error))?);
+        command.env("HOME", home.map_err(|error| system("failed to write to the neuron's home folder", &error))?);
     }
     Ok(())
 }
 
 /// The environment that connects a program to the network. With `neuron`, it also names that neuron's wallet.
 fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
-    let shim = shim::environment(network).map_err(|error| system("the shim cannot be written", &error))?;
+    let shim = shim::environment(network).map_err(|error| system("failed to write the shim", &error))?;
     let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
 
     // Without an endpoint, the SDK would connect to mainnet.
@@ -156,7 +156,7 @@ fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<S
             let mut with_wallet = network.neurons.iter().filter(|neuron| neuron.program.is_some());
             let neuron = with_wallet.find(|neuron| neuron.name == name).ok_or_else(|| {
                 let message = format!("{} has no neuron `{name}` with a wallet", network.id);
-                CliError::usage(message, "Give that neuron `command = false` in the network file.")
+                CliError::usage(message, "Set `command = false` for that neuron in the network file.")
             })?;
             sdk::environment(network, neuron)
         }

@@ -29,7 +29,7 @@ impl Save {
         // alone.
         if let Some(sentence) = &written.dependence {
             let remedy =
-                "For a file that works alone, take their seats away with `taonet authorities set` first.";
+                "To make the file self-contained, remove those authorities with `taonet authorities set` first.";
             Output::from(global)
                 .warn(for_stderr("warning: ", &format!("in this file, {sentence}. {remedy}")).trim_end());
         }

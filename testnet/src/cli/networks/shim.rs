@@ -11,7 +11,7 @@ use std::process::ExitCode;
 /// Writes the shim beside the networks, and prints its folder.
 pub(crate) fn run(output: Output) -> CommandResult {
     let folder = shim::write(&Home::find().folder().shim())
-        .map_err(|error| system("the shim cannot be written", &error))?;
+        .map_err(|error| system("failed to write the shim", &error))?;
     let folder = folder.to_string_lossy();
     output.verbatim(&json!({ "folder": folder }), || folder.to_string());
     Ok(ExitCode::SUCCESS)

@@ -58,7 +58,7 @@ pub(crate) async fn naming_silent_node<T>(
             }
         }
 
-        output.warn(format!("waiting for an answer from the node at {}", client.address()));
+        output.warn(format!("waiting for a response from the node at {}", client.address()));
         pending().await
     };
 
@@ -83,7 +83,7 @@ pub(crate) async fn needing_blocks<T>(
 
     if keys::of_neuron().is_none() {
         Output::from(global)
-            .warn("still waiting for a block; `taonet status` says whether the network is healthy");
+            .warn("still waiting for a block; `taonet status` shows whether the network is healthy");
     }
     work.await
 }
@@ -129,7 +129,7 @@ pub(crate) async fn naming_paused_nodes<T>(
         }
         for NodeRecord { name, .. } in running.extract_if(.., |node| is_paused(node)) {
             output.warn(format!(
-                "{name} has been paused, so this command waits for `taonet net resume {name}`"
+                "{name} has been paused, so this command is waiting for `taonet net resume {name}`"
             ));
         }
     }
@@ -159,7 +159,7 @@ pub(crate) async fn unless_lost<T>(
         now if now.nonce <= before.nonce && !replaces => Some(ApiError::named(
             Code::Expired,
             ErrorName::Dropped,
-            "the node has dropped the transaction",
+            "the node dropped the transaction",
             "Send it again.",
         )),
         _ => None,
@@ -195,11 +195,11 @@ fn is_disconnected(error: &ApiError) -> bool {
 /// Adds to an error what has become of the transaction that was being sent.
 pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&Hash>) -> ApiError {
     if is_disconnected(&error) {
-        let what = if client.status().await.is_ok() { &error.sentence } else { "the node ended" };
+        let what = if client.status().await.is_ok() { &error.sentence } else { "the node exited" };
         error.sentence = format!("{what}; the transaction may have been executed");
         let check = id.map_or("check the state".to_owned(), |id| format!("run `taonet query tx {id}`"));
         error.remedy =
-            format!("`taonet status` says why a node has exited. Before you send it again, {check}.");
+            format!("`taonet status` shows why a node exited. Before you resend the transaction, {check}.");
     } else if let Some(id) = id
         && error.known_name().is_some_and(ErrorName::leaves_transaction_pending)
     {

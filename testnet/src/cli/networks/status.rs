@@ -100,7 +100,7 @@ pub(crate) struct Accounts {
 /// The heading for the list of a network's accounts.
 fn accounts_heading(record: &NetworkRecord) -> String {
     let (scheme, note) = if record.preset == Preset::Localnet.name() {
-        ("sr25519", "btcli and the SDK use the same keys. In taonet commands, write sdk://Alice.")
+        ("sr25519", "btcli and the SDK use the same keys. In taonet commands, use sdk://Alice.")
     } else {
         ("ed25519", "btcli and the SDK use sr25519 keys, so their addresses differ.")
     };
@@ -265,8 +265,8 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
 fn about_revision(own: Revision) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
-        "revision {newest} corrects some rules: start a new network, and if it comes from a file, \
-         write `revision = {newest}` there\n"
+        "revision {newest} fixes some rules: start a new network, and if it comes from a file, \
+         set `revision = {newest}` there\n"
     );
     (format!("   revision {own}"), if own == newest { String::new() } else { legend(advice) })
 }

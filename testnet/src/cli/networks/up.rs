@@ -197,7 +197,7 @@ impl Up {
         self.check_preset()?;
         if self.dtao && self.subnets().len() < 2 {
             let message = "--dtao needs two or more subnets, because a single subnet always gets all new TAO";
-            return Err(CliError::usage(message, "Leave out --subnets, or name two: --subnets text,see"));
+            return Err(CliError::usage(message, "Omit --subnets, or specify two: --subnets text,see"));
         }
         self.check_consent()?;
 
@@ -219,9 +219,9 @@ impl Up {
                     format!("{signal}: stopped; resume it with: {} up --name {}", program(), id.display())
                 }
                 None if self.fork.as_ref().is_some_and(|source| source.contains("://")) => {
-                    format!("{signal}: all processes stopped; what was downloaded is kept")
+                    format!("{signal}: all processes stopped; the downloaded data was kept")
                 }
-                None => format!("{signal}: all processes stopped, and the network removed"),
+                None => format!("{signal}: all processes stopped, and the network was removed"),
             });
 
             // Once the network is up, a signal is the normal way to stop it, unless it cuts `--until-epoch` short.
@@ -317,7 +317,7 @@ impl Up {
                 None => TimeControl::of(&network.record).await?.switch_to(production).await?,
             };
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
-            screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
+            screen.done("blocks", format!("paused at {height}; mine the next one with: {next}"));
         }
 
         let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };
@@ -451,10 +451,10 @@ impl Up {
         options.check().map_err(|what| {
             let hint = match options.neuron_names().join(" ") {
                 _ if self.fork.is_some() => {
-                    "Name a UID of the forked subnet: 12='python3 miner.py'.".to_owned()
+                    "Specify a UID of the forked subnet: 12='python3 miner.py'.".to_owned()
                 }
-                names if names.is_empty() => "Leave out --run: this network has no neurons.".to_owned(),
-                names => format!("Name one of: {names}"),
+                names if names.is_empty() => "Omit --run: this network has no neurons.".to_owned(),
+                names => format!("Specify one of: {names}"),
             };
             CliError::new(what, &hint)
         })?;

@@ -81,7 +81,7 @@ pub(crate) async fn until_all_end(network: &mut Running, page: &str, screen: &mu
     let hint = format!(
         "The folder {dir} is kept: {program} up --name {id} resumes it, and {program} down {id} removes it."
     );
-    CliError::new(format!("{}: all nodes have ended", names.join(" ")), &hint)
+    CliError::new(format!("{}: all nodes have exited", names.join(" ")), &hint)
 }
 
 /// What has been shown so far.
@@ -125,7 +125,7 @@ impl Watch<'_> {
             let runs = node.is_running();
             if !runs && self.ended.insert(index) {
                 let restart = format!("{} net restart {}", program(), node.name);
-                self.screen.line(format!(" ✘ {} has ended; start it again with: {restart}", node.name));
+                self.screen.line(format!(" ✘ {} exited; restart it with: {restart}", node.name));
             } else if runs && self.ended.remove(&index) {
                 self.screen.line(format!(" ✔ {} is back", node.name));
             }

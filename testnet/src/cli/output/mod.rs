@@ -185,7 +185,7 @@ pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Re
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     // With the box, the runtime is compiled for each type of result, and not for each command.
     let work: Pin<Box<dyn Future<Output = _>>> = Box::pin(work);
-    runtime.map_err(|error| system("cannot start the runtime", &error))?.block_on(work)
+    runtime.map_err(|error| system("failed to start the runtime", &error))?.block_on(work)
 }
 
 /// Completes when the reader of stdout closes the pipe, as `head` does in `taonet logs | head`. Never completes if
@@ -233,7 +233,7 @@ pub(crate) fn remark(text: &str) {
 fn print_json(value: &impl Serialize, text: fn(&Value) -> String) {
     match serde_json::to_value(value) {
         Ok(json) => drop(print(&printable_json(&text(&unfold(json))))),
-        Err(error) => stdout::fail(error, "Leave out --json."),
+        Err(error) => stdout::fail(error, "Omit --json."),
     }
 }
 
@@ -295,7 +295,7 @@ impl Signals {
             let terminate = signal(SignalKind::terminate())?;
             Ok(Signals { interrupt, terminate, hangup: terminal::listen_for_hangup()? })
         };
-        listen().map_err(|error: io::Error| system("cannot watch for signals", &error).into())
+        listen().map_err(|error: io::Error| system("failed to watch for signals", &error).into())
     }
 
     /// Waits for a signal and returns its name.
@@ -303,7 +303,7 @@ impl Signals {
         tokio::select! {
             _ = self.interrupt.recv() => "Ctrl-C",
             _ = self.terminate.recv() => "terminated",
-            () = received(&mut self.hangup) => "the terminal is closed",
+            () = received(&mut self.hangup) => "the terminal was closed",
         }
     }
 }

@@ -39,8 +39,8 @@ fn is_written(result: io::Result<()>) -> bool {
 /// Reports that a result could not be written, and makes [`finish`] return a failure.
 pub(super) fn fail(cause: impl Display, remedy: &str) {
     HAS_FAILED.store(true, Relaxed);
-    let remedy = format!("{remedy} What the command has changed stays changed.");
-    let _ = write!(io::stderr(), "{}", CliError::new(format!("cannot write the result: {cause}"), &remedy));
+    let remedy = format!("{remedy} The command's changes were not rolled back.");
+    let _ = write!(io::stderr(), "{}", CliError::new(format!("failed to write the result: {cause}"), &remedy));
 }
 
 /// Whether a result was lost.

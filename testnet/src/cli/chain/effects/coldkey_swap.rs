@@ -118,7 +118,7 @@ impl Swap {
                 let commands =
                     Vec::from_iter(commands.iter().map(|words| names.signed_command(words, &self.new)));
                 let text = format!(
-                    "as things are, the swap to {new} will fail, while the announcement stops all other calls of \
+                    "as things stand, the swap to {new} will fail, and the announcement blocks all other calls from \
                      {old}. {} The swap works only if {new} signs this after the announcement: {}",
                     error.sentence(),
                     commands.join("; ")
@@ -128,8 +128,8 @@ impl Swap {
             }
             SwapForecast::NeedsFee(error) => Err(ApiError {
                 sentence: format!(
-                    "{new} cannot take over from {old}, so nothing was announced. {} So it must agree, but it has \
-                     no TAO for the fee of that call.",
+                    "{new} cannot take over from {old}, so nothing was announced. {} It must agree to the swap \
+                     first, but it has no TAO for the fee of that call.",
                     error.sentence()
                 ),
                 remedy: format!("Announce an unused coldkey, or first transfer a little TAO to {new}."),
@@ -145,7 +145,7 @@ impl Swap {
                      fail with: {}",
                     error.sentence()
                 ),
-                remedy: "Announce an unused coldkey. `taonet wallet create NAME` makes one.".to_owned(),
+                remedy: "Announce an unused coldkey. `taonet wallet create NAME` creates one.".to_owned(),
                 ..error.into()
             }),
         }

@@ -36,7 +36,7 @@ pub(super) fn holdings(state: &dyn StateRead, coldkey: &AccountId) -> Option<Str
     let grants = proxies::grants(state, coldkey).len();
 
     listed([
-        (!staked.is_empty(), format!("stake on the subnets {staked}")),
+        (!staked.is_empty(), format!("stake on subnets {staked}")),
         (!reserved.is_zero(), format!("{} τ in deposits", amount(reserved.units()))),
         (grants > 0, format!("proxies ({grants})")),
     ])
@@ -61,14 +61,14 @@ pub(super) fn before(
         }));
         if !lost.is_empty() {
             remarks.push(format!(
-                "the committed weights on the subnets {lost} name the old hotkey, and can never be revealed"
+                "the committed weights on subnets {lost} refer to the old hotkey and can never be revealed"
             ));
         }
 
         let leaves_root =
             is_swapped(subnets::ROOT) && !matches!(call, Call::SwapHotkeyV2 { keep_stake: true, .. });
         if leaves_root && authorities::candidates(state).iter().any(|(candidate, _)| candidate == hotkey) {
-            remarks.push("the candidacy for authority ends, and does not pass to the new hotkey".to_owned());
+            remarks.push("the authority candidacy ends and does not carry over to the new hotkey".to_owned());
         }
 
         return remarks;
@@ -85,7 +85,7 @@ pub(super) fn before(
         && !options.is_empty()
     {
         let command = names.signed_command(&format!("guard set{options}"), new_coldkey);
-        remarks.push(format!("the guard did not pass to the new coldkey. To set it again: {command}"));
+        remarks.push(format!("the guard did not carry over to the new coldkey. To set it again: {command}"));
     }
 
     remarks
@@ -118,11 +118,11 @@ fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     let balance = accounts::balance(state, hotkey);
 
     listed([
-        (!uids.is_empty(), format!("its UIDs on the subnets {uids}")),
-        (!staked.is_empty(), format!("the stake with it on the subnets {staked}")),
-        (!locked.is_empty(), format!("the locks for it on the subnets {locked}")),
-        (!owned.is_empty(), format!("the role of the owner's hotkey on the subnets {owned}")),
-        (!dividends.is_empty(), format!("any unclaimed root dividends from the subnets {dividends}")),
+        (!uids.is_empty(), format!("its UIDs on subnets {uids}")),
+        (!staked.is_empty(), format!("the stake delegated to it on subnets {staked}")),
+        (!locked.is_empty(), format!("the locks for it on subnets {locked}")),
+        (!owned.is_empty(), format!("its role as owner hotkey on subnets {owned}")),
+        (!dividends.is_empty(), format!("any unclaimed root dividends from subnets {dividends}")),
         (!balance.is_zero(), format!("its own balance of {} τ", amount(balance.units()))),
     ])
 }
@@ -135,9 +135,9 @@ fn links_left(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     let pending = subnets_where(state, |netuid| children::pending(state, netuid, hotkey).is_some());
 
     let links = listed([
-        (!lent.is_empty(), format!("to its children on the subnets {lent}")),
-        (!borrowed.is_empty(), format!("to its parents on the subnets {borrowed}")),
-        (!pending.is_empty(), format!("to its pending children on the subnets {pending}")),
+        (!lent.is_empty(), format!("to its children on subnets {lent}")),
+        (!borrowed.is_empty(), format!("to its parents on subnets {borrowed}")),
+        (!pending.is_empty(), format!("to its pending children on subnets {pending}")),
     ])?;
 
     Some(format!(
@@ -172,7 +172,7 @@ pub(super) fn after(
                 let new = names.account_where(|account| swaps::coldkey_hash(account) == *new_coldkey_hash);
                 let new = new.map_or("NEW_COLDKEY".to_owned(), |account| names.argument(&account));
                 format!(
-                    "{} can now make no other calls. From block {} on, finish with: {}",
+                    "{} is now blocked from making other calls. From block {} on, finish with: {}",
                     names.show(actor),
                     grouped(announced.executable_at),
                     names.signed_command(&format!("wallet swap-coldkey execute {new}"), actor)

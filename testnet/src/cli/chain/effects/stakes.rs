@@ -105,7 +105,8 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
 
     let is_less = |part: u64, whole: u64| part.saturating_add(ROUNDING) < whole;
     let partly =
-        |part, whole, unit| format!("only {} of {} {unit} fitted the limit", rounded(part), rounded(whole));
+        |part, whole, unit| format!("only {} of {} {unit} could be traded within the \
+            limit", rounded(part), rounded(whole));
 
     match &done.call {
         AddStakeLimit { amount, .. } if is_less(tao_spent, amount.units()) => {
@@ -120,7 +121,7 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
             if is_less(sum(done, EventKind::CollateralLocked, "locked"), alpha.units()) =>
         {
             Some(
-                "less alpha was locked than asked for, because the pool's price is above the moving price"
+                "less alpha was locked than requested, because the pool's price is above the moving price"
                     .into(),
             )
         }
@@ -131,10 +132,10 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
                 (EventKind::BasketClaimed, "tao"),
             ];
             let is_empty = claimed.iter().all(|(event, field)| sum(done, *event, field) == 0);
-            is_empty.then(|| "nothing was paid: there are no dividends, or too few for a claim".into())
+            is_empty.then(|| "nothing was paid: there are no dividends, or too few to claim".into())
         }
         _ if flow.is_some_and(|flow| flow.changes_subnet()) && tao_received > 0 && alpha_bought == 0 => {
-            Some("the sale brought less than the minimum stake, so its TAO went to the free balance".into())
+            Some("the sale yielded less than the minimum stake, so its TAO went to the free balance".into())
         }
         _ => None,
     }
@@ -154,7 +155,7 @@ pub(super) fn before(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> 
     let is_short = stake > 0 && stake.saturating_add(ROUNDING) < asked && asked != u64::MAX;
     Vec::from_iter(
         is_short.then(|| {
-            format!("the stake was only {}, so the call took no more", figures::stake(netuid, stake))
+            format!("the stake was only {}, so the call was limited to that amount", figures::stake(netuid, stake))
         }),
     )
 }
@@ -204,12 +205,12 @@ pub(super) fn after(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> {
     let left = left.map(|netuid| (netuid, stakes::stake(state, netuid, hotkey, actor).units()));
 
     let limit = match max_unstaked(state) {
-        Some(most) if flow.kind == Kind::SellAll => format!(". Also, one call tries only {most} stakes"),
+        Some(most) if flow.kind == Kind::SellAll => format!(". Also, one call handles at most {most} stakes"),
         _ => String::new(),
     };
     let remark = |(netuid, stake): (u16, u64)| {
         format!(
-            "{} stay on subnet {netuid}: they are locked, too few to sell, or cannot be traded now{limit}",
+            "{} remain on subnet {netuid}: they are locked, too few to sell, or cannot be traded now{limit}",
             figures::stake(netuid, stake)
         )
     };

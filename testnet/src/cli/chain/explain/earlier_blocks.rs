@@ -77,8 +77,8 @@ impl Node {
         let old = self.name(&earlier);
         let block = grouped(block);
         let sentence = format!(
-            "{new} took over the UID of {old} by a swap in block {block}. The last epoch came before that, and \
-             still names {old}."
+            "{new} took over the UID of {old} in a swap in block {block}. The last epoch came before that and still \
+             lists {old}."
         );
         Ok(Some((uid, Some(sentence))))
     }

@@ -89,7 +89,7 @@ impl Node {
 
         self.output.result(&all, || {
             if all.is_empty() {
-                format!("nobody stakes with {}", names.of(&hotkey))
+                format!("nobody has staked with {}", names.of(&hotkey))
             } else {
                 screens::stakers(&all, &self.names) + &screen::with_causes("", &missing.sentences)
             }

@@ -222,7 +222,7 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
         let hint =
             format!("{similar}`taonet explain --help` lists the topics, and `taonet status` the neurons.");
         return Err(CliError::usage(
-            format!("`{term}` is not a topic, word or name that taonet knows"),
+            format!("`{term}` is not a known topic, term or name"),
             &hint,
         ));
     }

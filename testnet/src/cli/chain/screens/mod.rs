@@ -205,7 +205,7 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
 
     let mut text = format!("{}\n{table}", lines.0);
     if answer.accounts.iter().any(|account| account.jail.is_some()) {
-        text += &legend("\nJail ends only on request: taonet authorities unjail -k ACCOUNT\n");
+        text += &legend("\nTo release a jailed authority: taonet authorities unjail -k ACCOUNT\n");
     }
     text
 }

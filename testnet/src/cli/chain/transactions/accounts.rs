@@ -140,7 +140,7 @@ fn field(payload: Vec<u8>, reveal_at: Option<u64>) -> Result<Field, ApiError> {
 
     let sealed = drand::seal(&[0; 32], &payload.encode());
     let encrypted =
-        sealed.ok_or_else(|| ApiError::invalid("cannot encrypt the commitment", "Change its data."))?;
+        sealed.ok_or_else(|| ApiError::invalid("failed to encrypt the commitment", "Try again with different data."))?;
     Ok(Field::Timelocked { encrypted, round })
 }
 
@@ -155,7 +155,7 @@ fn bytes(text: &str) -> Result<Bytes, String> {
 }
 
 fn hash(text: &str) -> Result<Hash, &'static str> {
-    Hash::from_hex(text.trim_start_matches("0x")).ok_or("a hash has 64 hex digits")
+    Hash::from_hex(text.trim_start_matches("0x")).ok_or("a hash must be 64 hex digits")
 }
 
 #[derive(Args)]

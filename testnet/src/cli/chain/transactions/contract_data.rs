@@ -10,7 +10,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("associate-evm-key", |Associate { subnet, address, block_number, signature }, _, _| {
             let signature = hex::decode(signature.trim_start_matches("0x")).map_err(|_| {
-                ApiError::invalid("the signature is not hexadecimal", "Give its 65 bytes as 130 hex digits.")
+                ApiError::invalid("the signature is not hexadecimal", "Pass its 65 bytes as 130 hex digits.")
             })?;
             Ok(Call::AssociateEvmKey { netuid: subnet.netuid(), evm_key: address, block_number, signature })
         })

@@ -216,7 +216,7 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Pla
 
     let call = Inner::new(plan.call).ok_or_else(|| {
         let sentence = "a development call or a proposal cannot be made as another account";
-        ApiError::invalid(sentence, "Make it directly, and sign it with --key.")
+        ApiError::invalid(sentence, "Send it directly and sign it with --key.")
     })?;
     Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
 }
@@ -252,7 +252,7 @@ pub(super) fn inner_line(
     match ["key", "proxy_for", "tip", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
         Some(option) => {
             let sentence = format!("`--{}` belongs to the outer command", option.replace('_', "-"));
-            Err(ApiError::invalid(sentence, "Write it before the `--`."))
+            Err(ApiError::invalid(sentence, "Put it before the `--`."))
         }
         None => Ok(line),
     }

@@ -142,7 +142,7 @@ async fn remove(session: &Session, which: Remove, signer: AccountId) -> Plan {
             Ok(Call::RemoveProxy { delegate, proxy_type, delay }.into())
         }
         _ => Err(ApiError::invalid(
-            format!("{} is a proxy of the signer {} times", which.delegate, found.len()),
+            format!("{} matches {} of the signer's proxy entries", which.delegate, found.len()),
             "Choose one with --type and --delay; `taonet proxy list` shows them.",
         )),
     }
@@ -245,13 +245,13 @@ async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Plan {
 
     // A pure account's address is derived from the values of its creation, so they can be checked here.
     if (proxies::Pure { spawner, height, ext_index, proxy_type, index }).account() != pure {
-        let remedy = "Name the pure account with --proxy-for, and give the values of its event PureCreated.";
+        let remedy = "Specify the pure account with --proxy-for, and pass the values from its PureCreated event.";
         return Err(ApiError { remedy: remedy.into(), ..CallError::NoPermission.into() });
     }
 
     let held = session.client.account(&pure).await?;
     if !abandon_funds && (held.balance > EXISTENTIAL_DEPOSIT.units() || !held.stakes.is_empty()) {
-        let sentence = "the pure account still holds TAO or stake, and nobody could reach it afterwards";
+        let sentence = "the pure account still holds TAO or stake, which would become inaccessible";
         return Err(ApiError::invalid(sentence, "Transfer the funds first, or add --abandon-funds."));
     }
 

@@ -550,7 +550,7 @@ fn set_children(to: Children, signer: AccountId, names: &Names) -> Result<Call, 
     let proportions = to.proportions.len();
     if children != proportions {
         let sentence = format!("got {children} children but {proportions} proportions");
-        return Err(ApiError::invalid(sentence, "Give one proportion for each child."));
+        return Err(ApiError::invalid(sentence, "Pass one proportion for each child."));
     }
 
     // The chain stores a proportion as a `u64`, where `u64::MAX` means all of the stake weight.

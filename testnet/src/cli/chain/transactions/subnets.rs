@@ -298,14 +298,14 @@ impl RegisterPow {
 /// The hint for a subnet that accepts proofs of work only with these `settings`.
 async fn how_to_allow_work(session: &Session, netuid: u16, settings: &[String]) -> Result<String, ApiError> {
     if netuid == ROOT {
-        return Ok("Root takes no proof of work; see `taonet root register --help`.".to_owned());
+        return Ok("Root does not accept proof of work; see `taonet root register --help`.".to_owned());
     }
 
     let sudo = session.read(|state, _| governance(state).account).await?;
     let set = |setting| session.names.signed_command(&format!("hparams set {setting}"), &sudo);
     let retry = session.names.command_line().retry_after(&Vec::from_iter(settings.iter().map(set)));
     Ok(format!(
-        "Runtime 495 has `subnets register --pow` instead. Only sudo can enable this older proof. {retry}"
+        "Runtime 495 uses `subnets register --pow` instead. Only sudo can enable this legacy proof of work. {retry}"
     ))
 }
 

@@ -358,14 +358,14 @@ fn invalid_arguments_are_errors() {
         ("set-children 1 --children //a,//b --proportions 1", "got 2 children but 1 proportions"),
         ("set-mechanism-split 1 --parts 0,0", "all parts are 0"),
         ("set-root-claim-type swap --netuids 1", "`swap` sells the dividends of all subnets"),
-        ("set-param tempo 20", "`tempo` belongs to a subnet"),
+        ("set-param tempo 20", "`tempo` is a per-subnet parameter"),
         (
             "set-param tempo often -u 1",
             "invalid value `often` for `tempo`: expected a whole number of blocks",
         ),
         ("set-param no-such 1 -u 1", "unknown parameter `no_such`"),
         ("dev-set-param 70000 tempo 20", "invalid subnet `70000`"),
-        ("dev-set-param network tempo 20", "`tempo` belongs to a subnet"),
+        ("dev-set-param network tempo 20", "`tempo` is a per-subnet parameter"),
     ] {
         assert_eq!(call(words).expect_err(words).sentence, error);
     }

@@ -189,7 +189,7 @@ impl Weights {
         let weights = self.weights.len();
         if uids != weights {
             let sentence = format!("got {uids} UIDs but {weights} weights");
-            return Err(ApiError::invalid(sentence, "Give one weight for each UID."));
+            return Err(ApiError::invalid(sentence, "Pass one weight for each UID."));
         }
 
         // Starting from the smallest positive number avoids a division by zero if all scores are 0.
@@ -225,7 +225,7 @@ impl Secret {
         let mechanism = weights.mechanism.unwrap_or_default();
         let storage_index = storage_index(mechanism, netuid).ok_or_else(|| {
             let hint = &format!("List the mechanisms with `taonet subnets mechanisms show -u {netuid}`.");
-            ApiError::invalid(format!("subnet {netuid} cannot have a mechanism {mechanism}"), hint)
+            ApiError::invalid(format!("subnet {netuid} cannot have mechanism {mechanism}"), hint)
         })?;
 
         let uids = weights.uids()?;
@@ -416,7 +416,7 @@ async fn valid(
             None => valid.push((secret.clone(), file.clone())),
             Some(error) if number == all.len() && valid.is_empty() => return Err(error),
             Some(error) => {
-                session.output.warn(format!("warning: commit {number} of {} is skipped: {error}", all.len()));
+                session.output.warn(format!("warning: skipping commit {number} of {}: {error}", all.len()));
             }
         }
     }
@@ -522,7 +522,7 @@ async fn commit_timelocked(session: &Session, mut args: Timelocked, signer: Acco
 
     let genesis = Hash::from_hex(&client.status().await?.genesis).ok_or_else(|| {
         let hint = "Check that the node has the same version as this program.";
-        ApiError::invalid("cannot read the node's genesis hash", hint)
+        ApiError::invalid("failed to read the node's genesis hash", hint)
     })?;
     let round = session.read(move |state, height| roles::reveal_round(state, height, netuid)).await?;
     let round = round.ok_or(CallError::CommitRevealDisabled)?;

@@ -66,8 +66,8 @@ impl Names {
             "" if self.0.only_reads.load(Ordering::Relaxed) => ("secret seed", of_seed),
             "" => {
                 let sentence =
-                    "64 hex digits have two meanings here: the public key of an account, or its secret seed";
-                let remedy = "Write `public:0x…` or `seed:0x…`, or use the account's address.";
+                    "64 hex digits are ambiguous here: they could be the public key of an account, or its secret seed";
+                let remedy = "Pass `public:0x…` or `seed:0x…`, or use the account's address.";
                 return Some(Err(ApiError::named(
                     Code::InvalidArgument,
                     ErrorName::AmbiguousAccount,
@@ -80,7 +80,7 @@ impl Names {
 
         let name = self.with_address(&account.to_string());
         remark(&format!(
-            "the 64 hex digits are read as the {what} of {name}; `public:0x…` or `seed:0x…` says which"
+            "the 64 hex digits are read as the {what} of {name}; use `public:0x…` or `seed:0x…` to be explicit"
         ));
         Some(Ok(account))
     }

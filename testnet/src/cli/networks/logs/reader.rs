@@ -145,7 +145,7 @@ impl Reader {
         }
         if self.waited == PATIENCE {
             let begun = text(&self.line[..self.line.len().min(COMPARED_BYTES)]);
-            emit(Item::Note(format!("a line is shown when it ends; one begins with: {begun}")));
+            emit(Item::Note(format!("waiting for the end of a line that begins with: {begun}")));
         }
 
         Ok(())
@@ -213,7 +213,7 @@ impl Reader {
                 let lost = first - self.position;
                 self.skip_gap(
                     first,
-                    format!("{lost} bytes are deleted here, because a log keeps only its newest lines"),
+                    format!("{lost} bytes were dropped here, because a log keeps only its newest lines"),
                     notes,
                 );
             }
@@ -232,14 +232,14 @@ impl Reader {
         let reread = bytes_at(&self.file, offset - compared, compared)?;
         if self.file.metadata()?.len() < offset || !self.last_bytes.ends_with(&reread) {
             let note =
-                "the log was emptied, so lines may be missing here; a program does that with `> /dev/stderr`";
+                "the log was truncated, so lines may be missing here; this happens when a program uses `> /dev/stderr`";
             self.skip_gap(self.start, note.to_owned(), notes);
             return bytes_at(&self.file, 0, CHUNK_BYTES);
         }
 
         let bytes = bytes_at(&self.file, offset, CHUNK_BYTES)?;
         if offset == 0 && self.start > 0 && !bytes.is_empty() {
-            let note = "the log was moved to log.old here; what was written in that instant may be missing";
+            let note = "the log was moved to log.old here; lines written at that moment may be missing";
             notes.push(Item::Note(note.to_owned()));
         }
         Ok(bytes)
@@ -321,7 +321,7 @@ mod tests {
         log.write(b"\x84 \xff\n");
         log.write(format!("{long}\nwaiting").as_bytes());
         assert_eq!(read(&mut reader), ["split τ \\xff", &long]);
-        assert_eq!(Vec::from_iter((0..3 * PATIENCE).flat_map(|_| read(&mut reader))), ["[a line is shown]"]);
+        assert_eq!(Vec::from_iter((0..3 * PATIENCE).flat_map(|_| read(&mut reader))), ["[waiting for the end]"]);
         assert_eq!(reader.unfinished_line(), Some(Item::Line("waiting".into())));
     }
 
@@ -339,7 +339,7 @@ mod tests {
         log.rotate();
         log.write(b"the fourth\n");
         log.rotate();
-        assert_eq!(read(&mut reader), ["[5 bytes are deleted]", "the fourth"]);
+        assert_eq!(read(&mut reader), ["[5 bytes were dropped]", "the fourth"]);
     }
 
     #[test]
@@ -356,7 +356,7 @@ mod tests {
             read(&mut reader).join(" ")
         };
         assert_eq!([last(0), last(1), last(3)], ["", "", "e [the log was moved] f"]);
-        assert_eq!(last(usize::MAX), "[9 bytes are deleted] a b c d e [the log was moved] f");
+        assert_eq!(last(usize::MAX), "[9 bytes were dropped] a b c d e [the log was moved] f");
     }
 
     #[test]
@@ -367,7 +367,7 @@ mod tests {
         assert_eq!(read(&mut reader), ["first"]);
         for line in ["longer than the first", "short"] {
             fs::write(log.path(), format!("{line}\n")).expect("written");
-            assert_eq!(read(&mut reader), ["[the log was emptied,]", line]);
+            assert_eq!(read(&mut reader), ["[the log was truncated,]", line]);
         }
         log.write(b"last\n");
         assert!(!reader.is_removed());

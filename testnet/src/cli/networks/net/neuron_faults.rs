@@ -77,7 +77,7 @@ pub(super) async fn change(
     {
         ports::open(record, &[neuron]).await?;
         if neuron.is_running() {
-            output.note(format!("restarting the built-in {name}, to give it an address of its own"));
+            output.note(format!("restarting the built-in {name} to give it its own endpoint"));
             let (client, nonce) = neurons::restart(record, index).await?;
             readiness::serving_again(&client, &record.neurons[index], nonce, record.slot_ms).await?;
         }
@@ -88,7 +88,7 @@ pub(super) async fn change(
         neuron_links::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
     if row.connections == 0 && !row.is_partial && record.neurons[index].program.is_some() {
         output.warn(format!(
-            "{name} has not connected to its own address yet; `taonet net show` counts the hits"
+            "{name} has not connected to its own endpoint yet; `taonet net show` shows when the fault takes effect"
         ));
     }
 
@@ -154,7 +154,7 @@ pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
         }
     }
     if rows.iter().any(|row| row.is_partial) {
-        text += "counts are missing, because a node has restarted or does not answer\n";
+        text += "counts are missing, because a node has restarted or is not responding\n";
     }
 
     text

@@ -127,7 +127,7 @@ impl Action {
         starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
         for (index, (client, nonce)) in starting {
             let neuron = &record.neurons[index];
-            screen.status(&format!(" waiting until {} works", neuron.name));
+            screen.status(&format!(" waiting until {} is ready", neuron.name));
             let works = async {
                 readiness::again(&client, record, &[(index, nonce)], Vec::new())
                     .await
@@ -177,5 +177,5 @@ impl Action {
 pub(super) fn left_as_they_are(record: &NetworkRecord, members: &[Member]) -> String {
     let with_state = |member: &Member| format!("{} ({})", member.name(record), member.state(record).name());
     let left = Vec::from_iter(members.iter().map(with_state));
-    if left.is_empty() { String::new() } else { format!("\nleft as they are: {}", left.join(" ")) }
+    if left.is_empty() { String::new() } else { format!("\nleft unchanged: {}", left.join(" ")) }
 }

@@ -85,15 +85,15 @@ fn confirm(survey: &Survey) -> Result<(), ApiError> {
     let Some(copy) = survey.furthest() else { return Ok(()) };
     let copies = survey.snapshot.describe_copies();
     let step = if copy.has_blocks() {
-        format!("give up any block after {}", copy.height)
+        format!("discard any blocks after {}", copy.height)
     } else {
-        "begin a new chain".to_owned()
+        "start a new chain".to_owned()
     };
 
     if ask(&format!("{copies}\nDo you want to {step}?")) == Some(true) {
         return Ok(());
     }
     let sentence = format!("the chain was not resumed, because that would {step}: {copies}");
-    let remedy = "Bring back the nodes or the databases that may have more blocks, or add --yes.";
+    let remedy = "Restore any nodes or databases that may have more blocks, or add --yes.";
     Err(ApiError::named(Code::PolicyViolation, ErrorName::NotConfirmed, sentence, remedy))
 }

@@ -56,7 +56,7 @@ fn all_selects_the_nodes_that_the_command_would_change() {
     assert_eq!(choose(Action::Pause), (nodes(&[1]), nodes(&[0, 2])));
     assert_eq!(choose(Action::Resume), (nodes(&[]), nodes(&[0, 1, 2])));
     assert_eq!(choose(Action::Restart), (nodes(&[0, 1, 2]), nodes(&[])));
-    assert_eq!(left_as_they_are(&record, &nodes(&[0, 1])), "\nleft as they are: n0 (stopped) n1 (running)");
+    assert_eq!(left_as_they_are(&record, &nodes(&[0, 1])), "\nleft unchanged: n0 (stopped) n1 (running)");
 }
 
 #[test]

@@ -202,7 +202,7 @@ impl Network {
 impl Live {
     /// Opens the network that the options select. `globals::of_command` has named it if it is on this computer.
     pub(super) fn open(global: &Global) -> Result<Live, ApiError> {
-        let binary = std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
+        let binary = std::env::current_exe().map_err(|error| system("failed to find this program", &error))?;
         if globals::is_remote(global) {
             let genesis = lookup::endpoint(global)?.connect_blocking()?.ask(Client::genesis)?;
             // A node of a later version may have a genesis that this one cannot read.
@@ -287,8 +287,8 @@ impl Live {
     /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
     pub(super) fn blocks(&self, netuid: u16, from: u64, to: u64) -> Result<Blocks, ApiError> {
         if to.checked_sub(from).is_none_or(|more| more >= MAX_BLOCKS) {
-            let remedy = format!("Ask for 1 to {MAX_BLOCKS} blocks.");
-            return Err(ApiError::invalid(format!("cannot read the blocks {from} to {to}"), &remedy));
+            let remedy = format!("Request 1 to {MAX_BLOCKS} blocks.");
+            return Err(ApiError::invalid(format!("cannot read blocks {from} to {to}"), &remedy));
         }
 
         let client = self.client()?;
@@ -332,7 +332,7 @@ impl Live {
         let explained = epoch(&trace, &before, netuid, 0, &self.names());
         before.finish()?;
 
-        let remedy = "Ask for the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
+        let remedy = "Request the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
         let failed = |error| match error {
             HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, remedy),
             _ => disagreement(error).error,

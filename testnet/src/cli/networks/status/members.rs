@@ -83,7 +83,7 @@ impl Members {
         let mut notes: Vec<(&str, String)> = Vec::new();
         for node in &record.nodes {
             if self.is_authority(node) == Some(false) {
-                notes.push((&node.name, "following the chain, without a seat as authority".into()));
+                notes.push((&node.name, "following the chain, but not an authority".into()));
             }
         }
         for node in &record.nodes {

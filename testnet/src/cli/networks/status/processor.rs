@@ -103,11 +103,11 @@ impl Processor {
         match self {
             Processor::Enough => String::new(),
             Processor::Limit { busy, nodes } => format!(
-                "the processor is the limit: blocks are late, and {busy} of {nodes} nodes are busy or waiting for it\n\
+                "the CPU is the bottleneck: blocks are late, and {busy} of {nodes} nodes are busy or waiting for it\n\
                  (close other programs, or start with fewer --nodes or slower --blocks)\n"
             ),
             Processor::Unknown => {
-                "blocks are late; whether the processor is the limit is unknown here\n".to_owned()
+                "blocks are late; cannot tell whether the CPU is the bottleneck\n".to_owned()
             }
         }
     }

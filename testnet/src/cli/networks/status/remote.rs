@@ -31,7 +31,7 @@ pub(super) fn show(global: &Global) -> CommandResult {
             global.rpc.iter().find_map(|address| suggested_limit(global, address).ok()).flatten()
     {
         verdict.notes.push(format!(
-            "an absent authority is elected again and again, because max_missed_slots is 0. Governance can unseat it \
+            "an absent authority keeps being re-elected because max_missed_slots is 0. Governance can unseat it \
              with `taonet hparams set max_missed_slots {limit}`"
         ));
     }
@@ -107,7 +107,7 @@ async fn check_health(global: &Global) -> Result<(Verdict, HealthSnapshot), CliE
 
     let mut verdict = snapshot.verdict();
     for (address, error) in errors {
-        let sentence = format!("{address} cannot be asked: {}", error.sentence);
+        let sentence = format!("failed to query {address}: {}", error.sentence);
         let remedy = "start or restart that node on its computer".into();
         verdict.problems.push(Problem::lasting(ErrorName::NodeSilent, sentence, remedy));
     }

@@ -120,7 +120,7 @@ pub(super) fn text(verdict: &Verdict) -> String {
     }
 
     if verdict.is_healthy() {
-        text += "healthy: the nodes agree and can make the next block\n";
+        text += "healthy: the nodes agree and can produce the next block\n";
     }
     text
 }

@@ -68,7 +68,7 @@ impl Up {
 
         let network = if self.has("network") { global.network.clone() } else { None };
         if self.name.is_some() && network.is_some() && self.name != network {
-            return Err(CliError::usage("--name and --network name two networks", "Leave out one of them."));
+            return Err(CliError::usage("--name and --network refer to different networks", "Pass only one of them."));
         }
         self.name = self.name.or(network);
         self.apply_preset();
@@ -77,7 +77,7 @@ impl Up {
         let mut programs = BTreeMap::new();
         for (name, command) in self.run {
             if programs.insert(name.clone(), command).is_some() {
-                Output::from(global).warn(format!("--run names {name} twice; the last program runs"));
+                Output::from(global).warn(format!("--run specifies {name} twice; using the last program"));
             }
         }
         self.run = programs.into_iter().collect();
@@ -161,7 +161,7 @@ impl Up {
             && !self.bare
         {
             applied_setup::store(record, source, self.workdir.as_deref(), &self.run)
-                .map_err(|error| system("the network's folder cannot be written", &error))?;
+                .map_err(|error| system("failed to write to the network's folder", &error))?;
         }
         Ok(())
     }
@@ -178,7 +178,7 @@ impl Up {
             .folder()
             .kept()
             .set()
-            .map_err(|error| system("the network's folder cannot be written", &error))?)
+            .map_err(|error| system("failed to write to the network's folder", &error))?)
     }
 
     /// Refuses options that contradict the existing network. An option that says what is true already is accepted, so
@@ -188,7 +188,7 @@ impl Up {
         let is_running = record.is_running();
         let refuse = |why: String| {
             let hint =
-                format!("Leave the option out, choose another name, or start afresh: taonet down {id}");
+                format!("Omit the option, choose another name, or start over: taonet down {id}");
             Err(CliError::usage(format!("{id} exists already, {why}"), &hint))
         };
 
@@ -230,7 +230,7 @@ impl Up {
             && wanted.contains_key("setup")
             && !self.describes(hash)?
         {
-            return refuse("and the file of --setup now describes a different genesis".to_owned());
+            return refuse("and the --setup file now describes a different genesis".to_owned());
         }
 
         if self.until_epoch.is_some() {
@@ -358,7 +358,7 @@ impl Up {
     ) -> CommandResult {
         let slot_ms = file.genesis.timing().slot_ms;
         if self.blocks == Some(Pace::Sdk) || self.slot_ms().is_some_and(|wanted| wanted != slot_ms) {
-            let message = "the block time and the tempo belong to the saved chain";
+            let message = "the block time and the tempo are fixed by the saved chain";
             return Err(CliError::usage(message, &format!("Use --blocks manual, instant or {slot_ms}ms.")));
         }
 
@@ -367,7 +367,7 @@ impl Up {
             Some(_) if !file.genesis.is_dev() => {
                 return Err(CliError::usage(
                     "the saved chain is not a development network",
-                    "Leave out --blocks.",
+                    "Omit --blocks.",
                 ));
             }
             Some(Production::Manual) => file.saved.control.production = Stored::Manual { horizon: 0 },
@@ -378,7 +378,7 @@ impl Up {
         if self.bare && (self.setup.is_some() || !self.run.is_empty()) {
             return Err(CliError::usage(
                 "--bare starts no programs",
-                "Leave out --bare, or --setup and --run.",
+                "Omit --bare, or --setup and --run.",
             ));
         }
 

@@ -86,14 +86,14 @@ impl Up {
 pub(super) fn other_networks(started: &NetworkRecord, screen: &mut Screen) -> Result<(), CliError> {
     let all = Home::find().records();
     let is_chosen = last_started::remember(started, &all)
-        .map_err(|error| system("the network's folder cannot be written", &error))?;
+        .map_err(|error| system("failed to write to the network's folder", &error))?;
 
     let others = all.iter().filter(|other| other.id != started.id && other.is_running());
     let others = Vec::from_iter(others.map(|other| other.id.as_str()));
     let Some(first) = others.first() else { return Ok(()) };
 
     let choice = if is_chosen {
-        "In this folder, commands use the new network, unless --network names another.".to_owned()
+        "In this folder, commands use the new network, unless --network selects another.".to_owned()
     } else {
         format!("To use the new network, add --network {} to your commands.", started.id)
     };

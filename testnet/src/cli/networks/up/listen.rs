@@ -38,9 +38,9 @@ impl Up {
         }
 
         Err(CliError::usage(
-            "everybody who reaches this address can sign as any account, sudo and the authorities too, because the \
-             network's keys are public",
-            "Share it only in a private network, and pass --insecure to accept the risk.",
+            "anyone who can reach this address can sign as any account, including sudo and the authorities, because \
+             the network's keys are public",
+            "Share it only on a private network, and pass --insecure to accept the risk.",
         ))
     }
 
@@ -90,8 +90,8 @@ impl Up {
 fn check_free(first: SocketAddrV4, numbers: Vec<u16>, sdk_port: u16) -> Result<(), CliError> {
     // Each node takes two ports, so half of the offset from the first port is a node's number.
     if sdk_port.checked_sub(first.port()).is_some_and(|offset| numbers.contains(&(offset / 2))) {
-        let message = format!("--listen names the nodes' ports, and {sdk_port} among them is the SDK's port");
-        let remedy = format!("Leave out the port: --listen {}. That shares the SDK's port too.", first.ip());
+        let message = format!("the node ports set by --listen include {sdk_port}, which is the SDK's port");
+        let remedy = format!("Omit the port: --listen {}. That shares the SDK's port too.", first.ip());
         return Err(CliError::usage(message, &remedy));
     }
     Ok(sharing::check_free(first, numbers)?)
@@ -121,7 +121,7 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
     let host = host_for_others(*first.ip());
     let port = first.port();
     let genesis = record.genesis.get(..8).unwrap_or_default();
-    screen.line(format!(" Shared   on the ports {lowest} to {} of {host}; genesis {genesis}", highest + 1));
+    screen.line(format!(" Shared   on ports {lowest} to {} of {host}; genesis {genesis}", highest + 1));
     screen.line(format!("          RPC   http://{host}:{port}"));
     if let Some((_, port)) = substrate(record).and_then(|url| url.rsplit_once(':')) {
         screen.line(format!("          SDK   ws://{host}:{port}"));

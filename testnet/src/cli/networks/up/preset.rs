@@ -64,8 +64,8 @@ impl Up {
     /// Refuses options that the preset would ignore.
     pub(super) fn check_preset(&self) -> Result<(), CliError> {
         if self.preset == PresetName::Mainnet && self.blocks.is_some() {
-            let message = "the mainnet preset always makes a block every 12 s";
-            return Err(CliError::usage(message, "Leave out --blocks or --preset."));
+            let message = "the mainnet preset always produces a block every 12 s";
+            return Err(CliError::usage(message, "Omit --blocks or --preset."));
         }
 
         let conflicts: &[&str] = match self.preset {
@@ -80,6 +80,6 @@ impl Up {
 
         let message =
             format!("--preset {} cannot be used with --{}", self.preset.name(), option.replace('_', "-"));
-        Err(CliError::usage(message, "Leave out one of them."))
+        Err(CliError::usage(message, "Pass only one of them."))
     }
 }

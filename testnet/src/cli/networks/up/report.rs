@@ -28,8 +28,8 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
         let height = report.nodes.first().map_or(0, |node| node.height);
         match spawn_blocking(move || why_unpaid(&record, height)).await {
             Ok(Ok(found)) => reasons = found,
-            Ok(Err(error)) => output.note(format!("the last epoch cannot be explained: {}", error.error)),
-            Err(error) => output.note(format!("the last epoch cannot be explained: {error}")),
+            Ok(Err(error)) => output.note(format!("failed to explain the last epoch: {}", error.error)),
+            Err(error) => output.note(format!("failed to explain the last epoch: {error}")),
         }
     }
 
@@ -40,7 +40,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
     let mut stderr = io::stderr();
     for problem in &report.problems {
         let hint = format!(
-            "for all steps, start with -d instead of --until-epoch, and run: {} explain epoch",
+            "to see every step, start with -d instead of --until-epoch, and run: {} explain epoch",
             program()
         );
         let _ = write!(stderr, "{}", CliError::new(problem, &hint));
