@@ -39,7 +39,7 @@ errors! {
     InvalidTransaction {
         TooLarge "the transaction is longer than {MAX_TRANSACTION_BYTES} bytes";
         WrongNetwork "the transaction is signed for another network";
-        NotYetValid(from: u64) "the transaction is valid from height {from} on";
+        NotYetValid(from: u64) "the transaction is not valid until height {from}";
         Expired(until: u64) "the transaction was valid until height {until}";
         BadSignature "the signature was not made with the signer's key";
         UnknownBlock "the transaction is signed for a block that is not in this chain";
@@ -66,7 +66,7 @@ impl InvalidTransaction {
             }
             Self::Expired(_) => ("Expired", Code::Expired, "Sign it again with a later expiry height."),
             Self::BadSignature => {
-                let remedy = "Sign with the key of the account named as signer.";
+                let remedy = "Sign with the signer account's key.";
                 ("BadSignature", Code::InvalidArgument, remedy)
             }
             Self::UnknownBlock => {

@@ -153,7 +153,7 @@ fn check_exists(state: &Overlay<'_>, netuid: u16) -> Result<(), String> {
 fn check_fits(param: ParamId, old: Option<i128>, is_set: bool, value: i128) -> Result<(), String> {
     if old.is_none() {
         return Err(format!(
-            "no parameter {} in this scope; give a netuid only for a subnet's parameters",
+            "no parameter {} in this scope; pass a netuid only for a subnet's parameters",
             param.0
         ));
     }

@@ -135,7 +135,7 @@ impl Serialize for Hash {
 impl<'de> Deserialize<'de> for Hash {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Hash, D::Error> {
         let text = <String as Deserialize>::deserialize(deserializer)?;
-        Hash::from_hex(&text).ok_or_else(|| de::Error::custom("not a hash: write 64 hex digits"))
+        Hash::from_hex(&text).ok_or_else(|| de::Error::custom("not a hash: expected 64 hex digits"))
     }
 }
 
@@ -166,7 +166,7 @@ impl Serialize for Signature {
 impl<'de> Deserialize<'de> for Signature {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Signature, D::Error> {
         let bytes = hex::FromHex::from_hex(<String as Deserialize>::deserialize(deserializer)?);
-        bytes.map(Signature).map_err(|_| de::Error::custom("invalid signature: write 128 hex digits"))
+        bytes.map(Signature).map_err(|_| de::Error::custom("invalid signature: expected 128 hex digits"))
     }
 }
 

@@ -28,6 +28,6 @@ pub fn to_borsh(value: &impl BorshSerialize) -> Vec<u8> {
 pub fn expect_serialized<T>(result: Result<T, impl Display>) -> T {
     match result {
         Ok(serialized) => serialized,
-        Err(error) => panic!("a value cannot be serialized: {error}"),
+        Err(error) => panic!("failed to serialize a value: {error}"),
     }
 }

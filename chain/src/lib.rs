@@ -119,10 +119,10 @@ error::errors! {
         // Addresses and secret URIs.
         NotBase58 "the address is not valid base58; an address looks like 5FA9nQDV…";
         NotAnAccount "not an address with SS58 prefix 42";
-        Checksum "the address has a wrong checksum; check it for typing errors";
+        Checksum "the address has a wrong checksum; check it for typos";
         Phrase "the part before // must be a seed of 64 hex digits, or empty for a development key";
-        SoftJunction "taonet derives keys only with hard junctions: write // instead of /";
-        EmptyJunction "a junction is empty; write a name or a number after each //";
+        SoftJunction "taonet derives keys only with hard junctions: use // instead of /";
+        EmptyJunction "a junction is empty; add a name or a number after each //";
 
         // Extrinsics, and the bytes that an Ethereum wallet sent.
         ExtrinsicFormat
@@ -131,21 +131,21 @@ error::errors! {
         PaddedCall "the call contains redundant bytes, such as duplicate members of a set; remove them";
         UnusableSigner "nobody can sign for this account";
         Era(max: u64) "the extrinsic's era is malformed, or its birth block is not among the last {max}";
-        UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
+        UndecodableCall "the extrinsic's call cannot be decoded; reconnect to fetch the current metadata";
         Unavailable(call: &'static str)
             "{call} cannot be called on this network: it is not modelled, although subtensor has this call";
         StorageKey(start: String)
-            "System.set_storage cannot write the item with the key 0x{start}. Here it writes parameters, SubnetOwner, \
-             SubnetMovingPrice, NetworkLastLockCost and Drand; change other state with its call, or with \
-             `taonet dev`. Only taonet refuses this; subtensor would accept any key";
+            "System.set_storage cannot write the item with the key 0x{start}. It can only write parameters, \
+             SubnetOwner, SubnetMovingPrice, NetworkLastLockCost and Drand; change other state with its call, or \
+             with `taonet dev`. Only taonet refuses this; subtensor would accept any key";
         StorageValue(item: &'static str)
-            "System.set_storage cannot write this {item}: the key or the value has another type, or the value is \
-             out of range. The book's page Parameters has the ranges; subtensor would accept any value";
+            "System.set_storage cannot write this {item}: the key or the value has the wrong type, or the value is \
+             out of range. The book's Parameters page lists the ranges; subtensor would accept any value";
         NestedBatch "a batch contains a development call, or batches are nested too deeply";
         UnequalLists "the lists of revealed weights have different lengths";
         NotText "a text field is not valid UTF-8. Only taonet refuses this; subtensor would accept any bytes";
-        PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here";
-        EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
+        PublicBeacon "weights encrypted to the public randomness beacon cannot be decrypted on this network";
+        EthereumType "only transaction types 0, 1 and 2 are supported; blobs and delegations are not";
         Rlp "the transaction is not in canonical RLP, or has no chain id (EIP-155)";
         EthereumSignature "the signature of the transaction is invalid";
 
@@ -161,7 +161,7 @@ error::errors! {
         BlockTooLarge "the block exceeds its size limit, its cost limit or its evidence limit";
         Evidence(index: usize) "evidence item {index} of the block is invalid, too old or already punished";
         Transaction(index: usize, error: InvalidTransaction) "transaction {index} of the block: {error}";
-        BlockResult "executing the block does not give the result in its header";
+        BlockResult "executing the block does not produce the result in its header";
 
         // Certificates. Keep this group in sync with `is_of_certificate`.
         RepeatedSigner "the certificate counts an authority twice";
@@ -176,7 +176,7 @@ error::errors! {
         OtherAuthorities "the header's authority set differs from the set that is expected at its height";
         OtherBlock "the certificate is for a different block";
         NextAuthorities "the new authority set does not match the `next_authorities` hash in the header";
-        Proof "the proof does not lead from the value to the state root";
+        Proof "the proof of the value does not match the state root";
 
         // Violated state invariants.
         AboveCap { issued: Tao } "{issued} TAO exist, which is above the cap";
@@ -207,11 +207,11 @@ error::errors! {
         Basket { hotkey: AccountId, owed: u64, shares: u64 }
             "the basket of {hotkey} has {shares} shares, but its holders are owed {owed}";
         Authority { authority: AccountId }
-            "the authority set and the open terms of office disagree about {authority}, or it is a jailed authority";
+            "the authority set and the active authority terms disagree about {authority}, or it is a jailed authority";
         Proposal { number: u32 } "proposal {number} does not match the list of proposals or the stored votes";
         Handover "the state of the governance handover is inconsistent";
         Leftover { table: &'static str, netuid: u16 }
-            "table {table} has entries of subnet {netuid}, which does not exist";
+            "table {table} has entries for subnet {netuid}, which does not exist";
     }
 }
 

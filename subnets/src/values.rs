@@ -45,8 +45,8 @@ impl<'t> Number<'t> {
             return Err(if has_one_comma { two_meanings(written, ',') } else { Error::expected(form) });
         }
         if rest.trim_start().starts_with(|c: char| c.is_ascii_digit()) {
-            let hint = "write one number without spaces, as `1_000`, and a list with commas, as `1,2`";
-            return Err(Error::Parse(format!("a space between digits has two meanings; {hint}")));
+            let hint = "use `1_000` for one number, or `1,2` for a list";
+            return Err(Error::Parse(format!("a space between digits is ambiguous; {hint}")));
         }
 
         // Join the digits before and after the point. Trailing zeros go into the exponent, so that a whole number
@@ -158,11 +158,11 @@ fn two_meanings(written: &str, separator: char) -> Error {
     let small = small.trim_end_matches('.');
 
     Error::Parse(if is_grouped(written, separator) {
-        format!("`{written}` has two meanings; write `{whole}{fraction}` or `{small}`")
+        format!("`{written}` is ambiguous; use `{whole}{fraction}` or `{small}`")
     } else if whole == "0" {
-        format!("`{written}` has a comma; write `{small}`")
+        format!("`{written}` has a comma; use `{small}`")
     } else {
-        format!("`{written}` has a comma; write `{small}` for a fraction, or `{whole}{fraction}`")
+        format!("`{written}` has a comma; use `{small}` for a fraction, or `{whole}{fraction}`")
     })
 }
 
@@ -183,7 +183,7 @@ pub fn count<N: TryFrom<i128>>(text: &str) -> Result<N, Error> {
     const FORM: &str = "a whole number, such as 1000";
     let (number, "") = Number::split(text, FORM)? else { return Err(Error::expected(FORM)) };
     let unfit =
-        |_| if number.is_negative { Error::expected("a number that is not negative") } else { too_large() };
+        |_| if number.is_negative { Error::expected("a non-negative number") } else { too_large() };
     N::try_from(number.integer()?).map_err(unfit)
 }
 
@@ -214,7 +214,7 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
     let (power, after) = scaled.map_or((0, rest), |(power, after)| (power, after.trim_start()));
 
     if number.is_negative {
-        return Err(Error::expected("an amount that is not negative"));
+        return Err(Error::expected("a non-negative amount"));
     }
     if !before.is_empty() && !after.is_empty() {
         return Err(Error::expected(FORM));
@@ -232,7 +232,7 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
 
     if named != currency {
         let (wanted, other) = if currency == Currency::Tao { ("TAO", "alpha") } else { ("alpha", "TAO") };
-        return Err(Error::Parse(format!("this amount is in {wanted}, not in {other}; give it in {wanted}")));
+        return Err(Error::Parse(format!("this amount must be in {wanted}, not in {other}")));
     }
 
     // With a symbol, the number is in taonet's own form, whose commas separate thousands. Base units have no fraction.
@@ -290,7 +290,7 @@ pub fn ratio(text: &str, whole: u64) -> Result<u64, Error> {
     Err(match number.times(1) {
         Some(..=100) if !text.contains('%') => {
             let fraction = show_decimal(number.times(1_000_000).unwrap_or_default(), 8);
-            Error::expected(&format!("a number from 0 to 1; write `{}%` or `{fraction}`", text.trim()))
+            Error::expected(&format!("a number from 0 to 1; use `{}%` or `{fraction}`", text.trim()))
         }
         _ => Error::expected("a number from 0 to 1, such as 0.18, or from 0% to 100%"),
     })
@@ -342,7 +342,7 @@ pub fn millis(text: &str, bare: Option<u64>) -> Result<u64, Error> {
             Some((_, unit)) if !is_signed => *unit,
             None if is_first && after.is_empty() && !is_signed => bare.ok_or_else(|| {
                 let number = text.trim();
-                Error::Parse(format!("`{number}` has no unit; write `{number}ms` or `{number}s`"))
+                Error::Parse(format!("`{number}` has no unit; use `{number}ms` or `{number}s`"))
             })?,
             _ => return Err(Error::expected(FORM)),
         };

@@ -288,7 +288,7 @@ impl GenesisSubnet {
     fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64, symbol: String) -> Result<(), Error> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
-            let sentence = format!("the netuid {} is 0 (root), used twice, or above 4095", self.netuid);
+            let sentence = format!("netuid {} is 0 (root), used twice, or above 4095", self.netuid);
             let hint = "Give each subnet its own number from 1 to 4095.";
             return Err(Error::genesis(format!("{field}.netuid"), sentence, hint));
         }
@@ -422,7 +422,7 @@ fn set_params(
         // The file may use another name for the parameter, such as subtensor's.
         let (own, text) = names::own_setting(name, text);
         if own != name && texts.contains_key(own) {
-            return Err(Error::genesis(field, format!("it is also set as {own}"), "Keep one of the two."));
+            return Err(Error::genesis(field, format!("it is also set as {own}"), "Remove one of them."));
         }
         let param = Param::by_name(own).ok_or_else(|| unknown_param(&field, name))?;
 
@@ -447,7 +447,7 @@ fn set_params(
 /// The error for a name that is not a parameter's.
 fn unknown_param(field: &str, name: &str) -> Error {
     if let Some(sentence) = dumps::refusal(name) {
-        return Error::genesis(field, sentence, "Write false, or leave it out.");
+        return Error::genesis(field, sentence, "Set it to false, or remove it.");
     }
 
     let suggestion = names::similar(name).map(|right| format!("; did you mean `{right}`?"));

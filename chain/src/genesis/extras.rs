@@ -23,13 +23,13 @@ pub struct Extra<T> {
 }
 
 /// The hint for an entry that is an integer.
-const INTEGER: &str = "Write an integer.";
+const INTEGER: &str = "Use an integer.";
 
 /// The revision of the rules.
 pub const REVISION: Extra<Revision> =
-    Extra::new("revision", "Update taonet, or name one of these for a new network.");
+    Extra::new("revision", "Update taonet, or use one of these revisions for a new network.");
 /// Whether the ids of blocks are in Substrate's form.
-pub const SUBSTRATE_HASHES: Extra<bool> = Extra::new(header::SETTING, "Write true or false.");
+pub const SUBSTRATE_HASHES: Extra<bool> = Extra::new(header::SETTING, "Use true or false.");
 /// The table `[fork]`, as the hex of its Borsh encoding.
 pub const FORK: Extra<String> = Extra::new("fork", "Fork the subnet again.");
 /// The hash of the source's block after which a fork was made. [`Genesis::height`](super::Genesis::height) is its

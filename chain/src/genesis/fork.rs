@@ -312,7 +312,7 @@ pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), Error> {
 fn cut_short() -> Error {
     Error::genesis(
         "",
-        "the file of this fork was cut short",
+        "the fork file was cut short",
         "Copy the whole file, or fork the subnet again.",
     )
 }

@@ -191,7 +191,7 @@ mod fixed {
         let ParamText(text) = ParamText::deserialize(from)?;
         let bits = Unit::Fixed32.parse(&text).filter(|bits| *bits >= 0 && text.contains('.'));
         bits.map(I96F32::from_bits)
-            .ok_or_else(|| de::Error::custom("write a decimal number in quotes, such as \"0.25\""))
+            .ok_or_else(|| de::Error::custom("expected a decimal number in quotes, such as \"0.25\""))
     }
 }
 

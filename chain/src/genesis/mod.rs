@@ -391,7 +391,7 @@ fn syntax_error(text: &str, message: String, span: Option<Range<usize>>) -> Erro
     let pasted = offset.and_then(|offset| dumps::unreadable(text, offset));
     let sentence = pasted.unwrap_or(message).trim_end_matches('.').replace('\n', "; ");
 
-    let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
+    let remedy = "Fix this line; for an example, see the genesis.toml that `taonet up` writes.";
     Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
 }
 

@@ -123,14 +123,14 @@ impl Genesis {
 
         // A stored chain needs the same genesis under the next release, in which `latest` means something else.
         if self.params.get(REVISION.key).is_some_and(|text| text.0 != revision) {
-            let sentence = format!("a genesis must name its revision by number; the latest is {revision}");
-            return Err(Error::genesis(REVISION.key, sentence, "Write that number."));
+            let sentence = format!("a genesis must specify its revision by number; the latest is {revision}");
+            return Err(Error::genesis(REVISION.key, sentence, "Set `revision` to that number."));
         }
         if let Some(ParamText(text)) = self.params.get(KEY)
             && *text != runtime.number.to_string()
         {
-            let sentence = format!("`{text}` is not the number of a runtime; {}", Runtime::choices());
-            return Err(Error::genesis(KEY, sentence, "Write one of these numbers."));
+            let sentence = format!("`{text}` is not a runtime number; {}", Runtime::choices());
+            return Err(Error::genesis(KEY, sentence, "Use one of these numbers."));
         }
 
         // Every table of parameters, with its path in the file.
@@ -148,7 +148,7 @@ impl Genesis {
             // newer runtime's parameter with its default value.
             if let Some(name) = dumps::settings(params, runtime).keys().find(|name| !runtime.has_name(name)) {
                 let sentence = format!("runtime {} does not have this parameter", runtime.number);
-                let remedy = "Name a newer runtime at the top of the file, or leave the parameter out.";
+                let remedy = "Set a newer runtime at the top of the file, or remove the parameter.";
                 return Err(Error::genesis(format!("{field}.{name}"), sentence, remedy));
             }
         }
@@ -293,7 +293,7 @@ fn move_key(
             let written =
                 |value: &Spanned<DeValue<'_>>| text.get(value.span()).map(|text| text.trim_matches('"'));
             if inner.get(wanted).is_some_and(|other| written(other) != written(&value)) {
-                return Err((format!("two different {wanted}s are named; remove one"), Some(span)));
+                return Err((format!("two different {wanted}s are specified; remove one"), Some(span)));
             }
             inner.insert(key, value);
         }

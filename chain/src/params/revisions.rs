@@ -152,7 +152,7 @@ impl FromStr for Revision {
             return Ok(Revision::LATEST);
         }
         let known = Revision::all().find(|revision| revision.to_string() == text);
-        known.ok_or_else(|| format!("this version of taonet has the revisions 1 to {}", Revision::LATEST))
+        known.ok_or_else(|| format!("this version of taonet supports revisions 1 to {}", Revision::LATEST))
     }
 }
 
@@ -200,7 +200,7 @@ mod tests {
         assert_eq!(read("revision = 2").expect("valid").with_revision(Revision::FIRST), plain);
         for unknown in [0, Revision::LATEST.0 + 1] {
             let error = read(&format!("revision = {unknown}")).expect_err("it is unknown").to_string();
-            assert!(error.contains("has the revisions 1 to") && error.contains("Update taonet"), "{error}");
+            assert!(error.contains("supports revisions 1 to") && error.contains("Update taonet"), "{error}");
         }
     }
 

@@ -104,7 +104,7 @@ impl Unit {
                 let text = text.trim();
                 let whole = if self == Unit::Rao { "TAO" } else { "alpha" };
                 Err(Error::Parse(format!(
-                    "`{text}` has two meanings; write `{text} {whole}` or `{text} RAO`"
+                    "`{text}` is ambiguous; use `{text} {whole}` or `{text} RAO`"
                 )))
             }
             (Some(currency), _) => values::amount(text, currency).map(i128::from),
@@ -217,12 +217,12 @@ impl Param {
 
         let alternative = self.with_unit(raw)?;
         let hint = if self.accepts(&alternative) {
-            format!("; for more, write `{alternative}`")
+            format!("; if you meant more, use `{alternative}`")
         } else {
             String::new()
         };
 
-        Some(format!("{self} = {raw} is read as the chain's integer, which is {}{hint}", self.display(value)))
+        Some(format!("{self} = {raw} is read as a raw on-chain value, which is {}{hint}", self.display(value)))
     }
 
     /// If `text` was taken as the raw `value` but would also be valid with a unit, returns it with that unit.

@@ -249,7 +249,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     #[allow(clippy::panic)]
     fn corrupt(&self) -> ! {
         panic!(
-            "the state is corrupt: an entry of table {} does not decode; delete the data and sync again",
+            "the state is corrupt: an entry of table {} failed to decode; delete the data and sync again",
             self.prefix
         )
     }

@@ -102,7 +102,7 @@ impl ApiError {
 
     /// The node is at its limit for `what`.
     pub fn busy(what: &str) -> ApiError {
-        let sentence = format!("the node serves no more {what} at the moment");
+        let sentence = format!("the node cannot serve any more {what} right now");
         ApiError::named(
             Kind::LimitExceeded,
             ErrorName::Busy,
@@ -120,7 +120,7 @@ impl ApiError {
     /// The network was reverted to a checkpoint while a transaction was pending.
     #[doc(hidden)]
     pub fn reverted() -> ApiError {
-        let sentence = "the network went back to a checkpoint while the transaction was pending";
+        let sentence = "the network was reverted to a checkpoint while the transaction was pending";
         let remedy = "Check the current state, and send the transaction again if it is still needed.";
         ApiError::named(Kind::Expired, ErrorName::Reverted, sentence, remedy)
     }
@@ -231,12 +231,12 @@ fn without_detail(status: &Status) -> ApiError {
             ApiError::named(
                 Kind::Unknown,
                 ErrorName::Unimplemented,
-                "the server does not know this request",
+                "the server does not support this request",
                 remedy,
             )
         }
         Code::OutOfRange | Code::ResourceExhausted => {
-            let sentence = format!("the request or its answer is too long: {text}");
+            let sentence = format!("the request or response is too long: {text}");
             ApiError::named(
                 Kind::LimitExceeded,
                 ErrorName::TooLarge,
@@ -247,7 +247,7 @@ fn without_detail(status: &Status) -> ApiError {
         // Only a status that this process has made of a failed connection has a source.
         _ if status.source().is_some() => {
             let sentence = format!("the connection to the node was lost ({text})");
-            let remedy = "`taonet status` says whether the node has ended, and why.";
+            let remedy = "Run `taonet status` to see whether the node exited, and why.";
             ApiError::named(Kind::Unknown, ErrorName::Unexpected, sentence, remedy)
         }
         code => {
@@ -291,7 +291,7 @@ pub fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
             }
             (None, Some(source)) => cause = source,
             (None, None) => {
-                let sentence = format!("no node answers at {address}: {cause}");
+                let sentence = format!("no node is responding at {address}: {cause}");
                 let remedy =
                     "Check that the network is up (`taonet ls`) and that the address (--rpc) is right.";
                 return ApiError::named(Kind::Unknown, ErrorName::Unreachable, sentence, remedy);

@@ -257,7 +257,7 @@ fn missing(header: &str) -> ErrorReply {
 }
 
 fn malformed(header: &str, form: &str) -> ErrorReply {
-    unauthorized("malformed_header", format!("the header {header} is not well formed; it must be {form}"))
+    unauthorized("malformed_header", format!("the header {header} is malformed; it must be {form}"))
 }
 
 fn check_age(nonce: u64, now: u64) -> Result<(), ErrorReply> {
@@ -384,7 +384,7 @@ impl ReplayMemory {
 
         let of_sender = self.counts.get(&sender).copied().unwrap_or(0);
         if self.seen.len() >= MAX_REMEMBERED || of_sender >= MAX_PER_SENDER {
-            let message = "too many requests in the last seconds; try again shortly";
+            let message = "too many requests in the last few seconds; try again shortly";
             return Err(ErrorReply::new(StatusCode::SERVICE_UNAVAILABLE, "overloaded", message));
         }
 

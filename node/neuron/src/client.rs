@@ -411,7 +411,7 @@ pub struct RawBlock {
 
 fn decoded<T: borsh::BorshDeserialize>(bytes: &[u8]) -> Result<T, ApiError> {
     T::try_from_slice(bytes)
-        .map_err(|error| other_version(&format!("the node's answer cannot be decoded: {error}")))
+        .map_err(|error| other_version(&format!("failed to decode the node's response: {error}")))
 }
 
 #[doc(hidden)]
@@ -522,7 +522,7 @@ impl Access {
             let header = format!("{}{}", crate::guard::SCHEME, token.trim()).parse();
             let mut header: MetadataValue<Ascii> = header.map_err(|_| {
                 let remedy = "Use printable ASCII characters.";
-                ApiError::invalid("the token has characters that cannot be sent", remedy)
+                ApiError::invalid("the token contains invalid characters", remedy)
             })?;
             header.set_sensitive(true);
             Ok::<_, ApiError>(header)
@@ -537,7 +537,7 @@ impl Access {
         let address = address.trim();
         if ["ws://", "wss://"].iter().any(|scheme| address.starts_with(scheme)) {
             let sentence = format!("{address} is an endpoint for the official SDK, not the API of a node");
-            let remedy = "Leave out --rpc, or use a node's http:// address from `taonet status`.";
+            let remedy = "Omit --rpc, or use a node's http:// address from `taonet status`.";
             return Err(ApiError::invalid(sentence, remedy));
         }
 
@@ -578,7 +578,7 @@ impl Access {
         };
 
         let unreadable = |reason: &dyn Display| {
-            let sentence = format!("no certificates can be read from {}: {reason}", file.display());
+            let sentence = format!("failed to read certificates from {}: {reason}", file.display());
             let remedy = "Pass a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
             ApiError::invalid(sentence, remedy)
         };

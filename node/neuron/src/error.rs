@@ -35,7 +35,7 @@ pub fn report(what: &str, remedy: &str) -> String {
 /// What to try if the disk is full.
 #[doc(hidden)]
 pub const FREE_THE_DISK: &str =
-    "The disk is full: free some space first. `taonet up -d --name NAME` starts nodes that have ended.";
+    "The disk is full: free some space first. `taonet up -d --name NAME` restarts nodes that exited.";
 
 /// The words by which [`Error::NoSpace`] is found in a log.
 #[doc(hidden)]
@@ -53,8 +53,8 @@ pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
 #[doc(hidden)]
 pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
     message.contains("Too many open files").then_some(
-        "The limit of open files is reached: use fewer clients or processes, or raise the hard limit (`ulimit -Hn`) \
-         and start again.",
+        "The open file limit was reached: use fewer clients or processes, or raise the hard limit (`ulimit -Hn`) and \
+         start again.",
     )
 }
 
@@ -96,7 +96,7 @@ pub const FREE_THE_PORT: &str = "stop the process that uses the address, or choo
     `substrate` under [rpc] in node.toml, --listen or --scores); port 0 takes a free port";
 
 /// What to try if a call to the operating system has failed.
-pub const CHECK_THE_LIMITS: &str = "check the permissions and limits of this user, then start again";
+pub const CHECK_THE_LIMITS: &str = "check your permissions and resource limits, then try again";
 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
 pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
@@ -145,9 +145,9 @@ impl Error {
         match error.kind() {
             io::ErrorKind::NotFound => Error::config(file, "there is no such file", if_missing),
             io::ErrorKind::InvalidData => {
-                Error::config(file, error, "name a plain text file in UTF-8 that is not encrypted")
+                Error::config(file, error, "use an unencrypted UTF-8 text file")
             }
-            _ => Error::config(file, error, "make it readable for this user"),
+            _ => Error::config(file, error, "check the file's permissions"),
         }
     }
 

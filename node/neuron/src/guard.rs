@@ -150,7 +150,7 @@ impl Guard {
             return Ok(());
         }
 
-        let allow = "start again with `--rpc-cors all` after `taonet up`, `start`, `localnet` or `node`.";
+        let allow = "restart with `--rpc-cors all` (an option of `taonet up`, `start`, `localnet` and `node`).";
         let error = if self.has_foreign_host(request) && !is_page_of_other_host(request) {
             let remedy = format!(
                 "From a container, use the host's IP address. To accept every host name, which also lets all \
@@ -174,7 +174,7 @@ impl Guard {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_path = format!("{SCHEME}{}", request.uri().path().trim_start_matches('/'));
         if !self.accepts_token(header) && !self.accepts_token(Some(&in_path)) {
-            let remedy = "Write the node's token after the port: ws://127.0.0.1:9944/TOKEN.";
+            let remedy = "Add the node's token after the port: ws://127.0.0.1:9944/TOKEN.";
             return Err(ApiError::named(
                 Code::NotAuthorized,
                 ErrorName::TokenNeeded,
@@ -236,11 +236,11 @@ fn foreign_host<T>(request: &http::Request<T>, remedy: &str) -> ApiError {
 }
 
 fn foreign_page() -> ApiError {
-    let remedy = "Connect from a program, and write 127.0.0.1 or localhost in the address.";
+    let remedy = "Connect from a program, and use 127.0.0.1 or localhost in the address.";
     ApiError::named(
         Code::NotAuthorized,
         ErrorName::ForeignName,
-        "a page of another site cannot use this node",
+        "this node does not accept browser requests from another site",
         remedy,
     )
 }

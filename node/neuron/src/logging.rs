@@ -106,7 +106,7 @@ pub fn init_logging(filter: &str, format: LogFormat) {
     let parse = |text: &str| {
         let parsed = text.parse::<Targets>().map(crate::old_names::with_moved_targets);
         parsed
-            .inspect_err(|error| print_note(&format!("warning: the log filter {text:?} is ignored: {error}")))
+            .inspect_err(|error| print_note(&format!("warning: ignoring the log filter {text:?}: {error}")))
             .ok()
     };
 
@@ -130,7 +130,7 @@ pub fn keep_short() {
         loop {
             thread::sleep(CHECK_INTERVAL);
             if let Err(error) = log_file::rotate(&log, MAX_LOG_BYTES) {
-                return eprintln!("cannot rotate the log {}: {error}", log.display());
+                return eprintln!("failed to rotate the log {}: {error}", log.display());
             }
         }
     });

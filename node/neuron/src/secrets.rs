@@ -66,7 +66,7 @@ pub fn parse_secret(text: &str) -> Result<SigningKey, String> {
     };
 
     let key = Sr25519Keypair::from_uri(&uri).map_err(|error| error.to_string())?;
-    sr25519(&key.secret()).ok_or_else(|| "it gives no valid key".to_owned())
+    sr25519(&key.secret()).ok_or_else(|| "failed to derive a valid key".to_owned())
 }
 
 fn sr25519(secret: &[u8]) -> Option<SigningKey> {
@@ -96,8 +96,8 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
 /// Like the node's `load_key`, but also reads the sr25519 keys of the official SDK, unless they are encrypted.
 pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     if is_encrypted(file) {
-        let remedy = "for its address, name the `coldkeypub.txt` beside it; to sign, use its mnemonic, or a wallet \
-                      that was made with --no-use-password";
+        let remedy = "for its address, pass the `coldkeypub.txt` next to it; to sign, use its mnemonic, or a wallet \
+            created with --no-use-password";
         return Err(Error::config(
             file,
             "this wallet is encrypted, and taonet cannot ask for its password",
@@ -105,7 +105,7 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
         ));
     }
 
-    let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
+    let text = read_secret(file, "create the file with a secret seed of 64 hex digits, and mode 0600")?;
     // The SDK's wallet files are JSON.
     if text.trim_start().starts_with('{') {
         return key_of_wallet(&serde_json::from_str(&text).unwrap_or_default()).ok_or_else(|| {
@@ -183,8 +183,8 @@ pub fn load_key(file: &Path) -> Result<Keypair, Error> {
     match load_signing_key(file)? {
         SigningKey::Ed25519(key) => Ok(*key),
         SigningKey::Sr25519(_) => {
-            let sentence = "this sr25519 key of the official SDK can be used only to sign transactions";
-            Err(Error::config(file, sentence, "use another key; `taonet wallet create` makes one"))
+            let sentence = "this sr25519 key from the official SDK can be used only to sign transactions";
+            Err(Error::config(file, sentence, "use another key, or create one with `taonet wallet create`"))
         }
     }
 }

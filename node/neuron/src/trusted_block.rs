@@ -30,7 +30,7 @@ impl FromStr for TrustedBlock {
             Some(TrustedBlock { height, id })
         });
         parsed
-            .ok_or_else(|| format!("invalid block `{text}`: write HEIGHT:HASH, where HASH has 64 hex digits"))
+            .ok_or_else(|| format!("invalid block `{text}`: expected HEIGHT:HASH, where HASH has 64 hex digits"))
     }
 }
 

@@ -243,7 +243,7 @@ fn unknown(part: &str, known: &str) -> Error {
 }
 
 fn invalid(part: &str, example: &str) -> Error {
-    Error::Parse(format!("invalid policy `{part}`; write it like `{example}`"))
+    Error::Parse(format!("invalid policy `{part}`; expected something like `{example}`"))
 }
 
 /// A part of a policy: `late:1` has the name `late` and the value `1`.
@@ -524,14 +524,14 @@ mod tests {
     fn invalid_texts_are_rejected_with_a_valid_example() {
         let table = [
             ("honset", "unknown policy `honset`; use honest, noisy,"),
-            ("lazy", "write it like `lazy:3`"),
-            ("late:0", "write it like `late:1`"),
-            ("withhold:101", "write it like `withhold:50`"),
-            ("offline:9..3", "write it like `offline:100..200`"),
-            ("cabal:", "write it like `cabal:alice,bob`"),
+            ("lazy", "expected something like `lazy:3`"),
+            ("late:0", "expected something like `late:1`"),
+            ("withhold:101", "expected something like `withhold:50`"),
+            ("offline:9..3", "expected something like `offline:100..200`"),
+            ("cabal:", "expected something like `cabal:alice,bob`"),
             ("honest+copier", "`copier` repeats or contradicts an earlier part"),
             ("late:1+late:2", "`late:2` repeats or contradicts an earlier part"),
-            ("honest:1", "invalid policy `honest:1`; write it like `honest`"),
+            ("honest:1", "invalid policy `honest:1`; expected something like `honest`"),
             ("", "unknown policy ``"),
         ];
         for (text, says) in table {

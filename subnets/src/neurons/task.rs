@@ -160,7 +160,7 @@ impl<T: SerdeTask> Task for T {
 }
 
 /// The beginning of the text that is written in place of a value that serde cannot convert. No JSON begins like this.
-const NOT_SERIALIZABLE: &str = "the task's type cannot be written as JSON";
+const NOT_SERIALIZABLE: &str = "failed to serialize the task's type as JSON";
 
 /// A subnet's own type can fail to serialize, for example if it has a map with tuples as keys. The `write_*` functions
 /// of [`Task`] cannot return an error, so they return the reason in place of the JSON.

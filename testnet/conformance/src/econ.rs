@@ -121,7 +121,7 @@ fn check_file(cases: &mut Cases<'_>, root: &Value) -> Fallible {
         match content {
             Value::Array(list) => check_list(cases, name, list)?,
             Value::String(_) => continue,
-            _ => return Err(format!("{name:?} is neither a list of cases nor a remark").into()),
+            _ => return Err(format!("{name:?} is neither a list of cases nor a comment").into()),
         }
         has_cases = true;
     }
@@ -135,7 +135,7 @@ fn check_list(cases: &mut Cases<'_>, name: &str, list: &[Value]) -> Fallible {
     let first = list.first().unwrap_or(&Value::Null);
     let fits = |field: &Option<&str>| field.is_none_or(|field| first.get(field).is_some());
     let known = LISTS.iter().find(|(key, field, _)| *key == name && fits(field));
-    let (_, _, check) = known.ok_or_else(|| format!("the list {name:?} is not known"))?;
+    let (_, _, check) = known.ok_or_else(|| format!("unknown list {name:?}"))?;
 
     for (position, item) in list.iter().enumerate() {
         let case = format!("{name}[{position}]");

@@ -87,9 +87,9 @@ impl fmt::Display for Report {
 /// Runs all JSON files of `dir` in the order of their names; `check` runs the cases of one file. With `strict`, a case
 /// fails if its check leaves a field unread.
 fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Fallible) -> io::Result<Report> {
-    let failed = |what| io::Error::other(format!("{what}. Give the directory that holds the JSON files."));
+    let failed = |what| io::Error::other(format!("{what}. Pass the directory that contains the JSON files."));
     let unreadable =
-        |error: io::Error| failed(format!("cannot read the directory {}: {error}", dir.display()));
+        |error: io::Error| failed(format!("failed to read the directory {}: {error}", dir.display()));
 
     let mut paths = Vec::new();
     for entry in fs::read_dir(dir).map_err(unreadable)? {
@@ -124,7 +124,7 @@ fn read(path: &Path) -> Fallible<Value> {
     if metadata.len() > MAX_FILE_BYTES {
         let size = metadata.len().div_ceil(1 << 20);
         let limit = MAX_FILE_BYTES >> 20;
-        return Err(format!("one that is too long: it has {size} MiB, and the limit is {limit} MiB").into());
+        return Err(format!("a file that is too large: it is {size} MiB, but the limit is {limit} MiB").into());
     }
 
     Ok(serde_json::from_slice(&fs::read(path)?)?)
@@ -319,7 +319,7 @@ mod tests {
     #[test]
     fn unknown_parts_of_an_epoch_are_failures() {
         for (from, to, reason) in [
-            (r#""kind":"epoch""#, r#""kind":"riddle""#, "not known"),
+            (r#""kind":"epoch""#, r#""kind":"riddle""#, "unknown kind"),
             (r#""schema":1"#, r#""schema":2"#, "schema"),
             (r#""dividends":[45037,"#, r#""riches":[45037,"#, "riches"),
             (r#""bonds_digest""#, r#""digest""#, "digest"),
@@ -344,7 +344,7 @@ mod tests {
         assert!(yuma(folder.path()).is_err_and(|error| error.to_string().starts_with("no JSON file")));
         assert!(
             yuma(&folder.path().join("nowhere"))
-                .is_err_and(|error| error.to_string().starts_with("cannot read"))
+                .is_err_and(|error| error.to_string().starts_with("failed to read"))
         );
     }
 
@@ -370,8 +370,8 @@ mod tests {
             ("[]", "not an object"),
             ("{}", "no list"),
             (r#"{"unit": "rao"}"#, "no list"),
-            (r#"{"riddles": []}"#, "not known"),
-            (r#"{"cases": [{"riddle": 1}]}"#, "not known"),
+            (r#"{"riddles": []}"#, "unknown list"),
+            (r#"{"cases": [{"riddle": 1}]}"#, "unknown list"),
             (r#"{"price": 7}"#, "neither a list"),
             (r#"{"steps": []}"#, "no steps"),
             (r#"{"steps": [{}]}"#, "missing field"),
@@ -465,7 +465,7 @@ mod tests {
         let failure = report.failures.first().expect("there is a failure");
         assert_eq!((failure.case.as_str(), failure.field.as_str()), ("block 1", "ops[0] start_call result"));
         assert_eq!((failure.expected.as_str(), failure.got.as_str()), ("\"Ok\"", "\"SubnetNotExists\""));
-        assert_eq!(report.skipped, ["any_name.json: blocks 2 to 3, as block 1 differs"]);
+        assert_eq!(report.skipped, ["any_name.json: blocks 2 to 3, because block 1 differs"]);
     }
 
     #[test]
@@ -489,15 +489,15 @@ mod tests {
     #[test]
     fn unknown_parts_of_a_run_are_failures_that_name_them() {
         let table = [
-            (json!({ "op": "riddle", "origin": 1, "result": "Ok" }), "the call riddle is not known"),
+            (json!({ "op": "riddle", "origin": 1, "result": "Ok" }), "unknown call riddle"),
             (
                 json!({ "op": "set", "param": "riddle", "value": 1, "netuid": null }),
-                "\"riddle\" is not known",
+                "unknown parameter \"riddle\"",
             ),
             (json!({ "op": "set", "param": "tempo", "value": 1, "netuid": 7 }), "there is no subnet 7"),
             (json!({ "op": "fund", "coldkey": 1, "amount": 1 }), "less than the minimum balance"),
             (json!({ "op": "fund", "coldkey": 1, "amount": "much" }), "amount is \"much\""),
-            (json!({ "op": "observe_state", "state": { "riddles": [] } }), "\"riddles\" is not known"),
+            (json!({ "op": "observe_state", "state": { "riddles": [] } }), "unknown table \"riddles\""),
         ];
         for (op, reason) in table {
             let mut run = small();

@@ -48,9 +48,9 @@ pub fn yuma(dir: &Path) -> io::Result<Report> {
 fn run_with(version: &Version, dir: &Path) -> io::Result<Report> {
     super::run(dir, false, |cases, root| {
         if root["schema"] != 1 {
-            return Err("its schema is not 1, the only one this version understands".into());
+            return Err("unsupported schema; this version supports only schema 1".into());
         }
-        match root["kind"].as_str().ok_or("it does not say its kind")? {
+        match root["kind"].as_str().ok_or("it does not specify its kind")? {
             "epoch" => check_epochs(version, cases, root),
             kind => check_items(version, cases, kind, root),
         }
@@ -88,12 +88,12 @@ const KINDS: &[(&str, &[&str], Rule)] = &[
 
 fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Value) -> Fallible {
     let known = KINDS.iter().find(|(name, ..)| *name == kind);
-    let (_, columns, rule) = known.ok_or_else(|| format!("the kind {kind:?} is not known"))?;
+    let (_, columns, rule) = known.ok_or_else(|| format!("unknown kind {kind:?}"))?;
     let items = root["items"].as_array().ok_or("it has no list of items")?;
 
     if version.is_reference && matches!(rule, Rule::Single(_)) {
         let unit = if items.len() == 1 { "case" } else { "cases" };
-        cases.skip(&format!("{} {unit}, as this rule has one version", items.len()));
+        cases.skip(&format!("{} {unit}, because this rule has one version", items.len()));
         return Ok(());
     }
 
@@ -173,7 +173,7 @@ fn inherited(item: &Fields<'_>) -> Fallible<Results> {
 
             let mut parents = Vec::new();
             for link in links.iter().filter(|link| link.child == key) {
-                let stake = own_stakes.get(link.parent).ok_or("a link names a key that does not exist")?;
+                let stake = own_stakes.get(link.parent).ok_or("a link refers to a key that does not exist")?;
                 parents.push((*stake, link.proportion));
             }
 
@@ -274,12 +274,12 @@ fn schedule(item: &Fields<'_>) -> Fallible<Results> {
 fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Fallible {
     let named: u16 = action.get("netuid")?;
     let subnet = subnets.iter_mut().find(|(netuid, _)| *netuid == named);
-    let (_, counters) = subnet.ok_or("an action names a subnet that does not exist")?;
+    let (_, counters) = subnet.ok_or("an action refers to a subnet that does not exist")?;
 
     match action.get::<String>("action")?.as_str() {
         "trigger" => counters.pending_epoch_at = action.get("value")?,
         "tempo" => counters.set_tempo(action.get("value")?, block),
-        other => return Err(format!("the action {other:?} is not known").into()),
+        other => return Err(format!("unknown action {other:?}").into()),
     }
     Ok(())
 }
@@ -309,7 +309,7 @@ impl Network {
     /// Runs one epoch, keeps its results for the next, and compares them with what the step expects.
     fn step(&mut self, version: &Version, case: &mut Case, step: &Value) -> Fallible {
         if self.is_stale {
-            return Err(Skipped("it follows an epoch that was left out".into()).into());
+            return Err(Skipped("it follows an epoch that was skipped".into()).into());
         }
 
         self.set(&step["set"])?;
@@ -336,7 +336,7 @@ impl Network {
         self.state.insert("validator_permit".into(), bits(&output.validator_permit).write());
         self.state.insert("last_step_block".into(), json!(block));
 
-        let expect = step["expect"].as_object().ok_or("a step does not say what to expect")?;
+        let expect = step["expect"].as_object().ok_or("a step has no expected result")?;
         if !expect.contains_key("bonds_digest") {
             return Err("a step has no digest of the bonds".into());
         }
@@ -361,18 +361,18 @@ impl Network {
         for (field, change) in changes.as_object().ok_or("the changes of a step are not an object")? {
             if field == "params" {
                 for (name, value) in change.as_object().ok_or("changed parameters are not an object")? {
-                    *self.params.get_mut(name).ok_or("a changed parameter is not known")? = value.clone();
+                    *self.params.get_mut(name).ok_or("a step changes an unknown parameter")? = value.clone();
                 }
                 continue;
             }
 
             let current =
-                self.state.get_mut(field).ok_or_else(|| format!("the changed {field} is not known"))?;
+                self.state.get_mut(field).ok_or_else(|| format!("a step changes the unknown field {field}"))?;
             match (current, change) {
                 (Value::Array(elements), Value::Object(by_uid)) => {
                     for (uid, value) in by_uid {
                         let element = elements.get_mut(uid.parse::<usize>()?);
-                        *element.ok_or("a change names a uid that does not exist")? = value.clone();
+                        *element.ok_or("a change refers to a uid that does not exist")? = value.clone();
                     }
                 }
                 (current, value) => *current = value.clone(),
@@ -443,7 +443,7 @@ fn ballots(mechanism: &Fields<'_>) -> Fallible<Vec<Ballot>> {
 
 fn same_length(n: usize, lengths: &[usize]) -> Fallible {
     let same = lengths.iter().all(|&length| length == n);
-    if same { Ok(()) } else { Err("arrays by uid differ in length".into()) }
+    if same { Ok(()) } else { Err("the per-UID arrays differ in length".into()) }
 }
 
 /// Reads a row in the flat format of the vector files: uid, value, uid, value, …
@@ -483,7 +483,7 @@ fn outputs(output: &Output) -> Results {
 
 fn find<'r>(results: &'r Results, field: &str) -> Fallible<&'r Value> {
     let found = results.iter().find(|(name, _)| *name == field);
-    Ok(&found.ok_or_else(|| format!("the expected field {field:?} is not known"))?.1)
+    Ok(&found.ok_or_else(|| format!("the expected field {field:?} is unknown"))?.1)
 }
 
 /// A checksum of the bonds: their count, their sum, and the sum of `(row + 1) * (uid + 1) * bond` modulo 2^64.
@@ -530,7 +530,7 @@ impl Recorder {
     fn compare(&self, version: &Version, case: &mut Case, trace: &Map<String, Value>) -> Fallible {
         for (name, expected) in trace {
             let got =
-                self.results.get(name.as_str()).ok_or_else(|| format!("the trace {name:?} is not known"))?;
+                self.results.get(name.as_str()).ok_or_else(|| format!("unknown trace {name:?}"))?;
             let field = format!("trace.{name}");
             if name == Step::Alphas.name() {
                 case.equal(&field, &pick(expected, got)?, got);
@@ -601,7 +601,7 @@ fn mechanisms(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     results.extend([("parts", combined.parts.write()), ("per_mechanism", stored.collect())]);
 
     // A file may record only some of the results.
-    let expect = item.value("expect").as_object().ok_or("it does not say what to expect")?;
+    let expect = item.value("expect").as_object().ok_or("it has no expected result")?;
     for field in expect.keys() {
         find(&results, field)?;
     }

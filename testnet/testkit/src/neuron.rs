@@ -186,7 +186,8 @@ impl Neuron {
             if began.elapsed() > WORK_TIME {
                 let name = &self.name;
                 return Err(HarnessError::Backend(format!(
-                    "{name} has worked on block {height} for {WORK_TIME:?}; its code must not wait for a later block"
+                    "{name} has been processing block {height} for {WORK_TIME:?}; its code must not wait for a later \
+                     block"
                 )));
             }
             thread::sleep(poll_interval(began));

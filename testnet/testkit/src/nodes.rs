@@ -175,7 +175,7 @@ fn names_of(setup: &NetworkSpec) -> Result<RemoteChain, HarnessError> {
 
 /// Lets the nodes decide this height, and returns one that has the block. Without a partition, all must get it.
 async fn decide(height: u64, nodes: Vec<Client>, is_partitioned: bool) -> Result<Client, ApiError> {
-    let advice = "More than two thirds of the nodes must run, and hear each other.";
+    let advice = "More than two thirds of the nodes must be running and connected to each other.";
     let no_block =
         || ApiError::not_found(format!("block {height} was not decided within {BLOCK_TIME:?}"), advice);
     let first = nodes.first().ok_or_else(no_block)?;

@@ -117,7 +117,7 @@ impl RoundCheck {
             return Some(format!("{name}: {failure}"));
         }
         if validator.cannot_set_weights() {
-            return Some(format!("{name} cannot set its weights; its log says why"));
+            return Some(format!("{name} failed to set its weights; see its log for the reason"));
         }
 
         let history = self.validators.get(name).filter(|_| validator.is_running())?;
@@ -150,8 +150,8 @@ impl RoundCheck {
         let since =
             report.empty_since.filter(|since| epochs.ran > 0 && since + lead(tempo) <= epochs.last_block)?;
         Some(format!(
-            "{name} has given no miner a weight above 0 since block {since}; weights must name the hotkeys of other \
-             registered neurons. To keep the last weights on purpose, return `None`"
+            "{name} has given no miner a weight above 0 since block {since}; weights must be keyed by the hotkeys of \
+             other registered neurons. To keep the last weights on purpose, return `None`"
         ))
     }
 }

@@ -121,7 +121,7 @@ impl SimLedger {
                 }
 
                 let dropped =
-                    || HarnessError::Backend("the call became invalid before a block took it".into());
+                    || HarnessError::Backend("the call became invalid before it was included in a block".into());
                 let result = id.and_then(|id| self.sim.outcome(name, &id)?.ok_or_else(dropped));
                 link.waiting_calls.fetch_sub(1, Ordering::SeqCst);
                 // The neuron may have been killed.
@@ -192,7 +192,7 @@ impl Ledger for SimLedger {
     }
 
     fn apply(&mut self, fault: Fault<'_>) -> Result<(), HarnessError> {
-        let advice = "a Sim has no nodes; for faults of nodes, use `Backend::Nodes`";
+        let advice = "a Sim has no nodes; to inject node faults, use `Backend::Nodes`";
         Err(HarnessError::Backend(match fault {
             Fault::Kill(name) | Fault::Restart(name) => format!("there is no neuron `{name}`, and {advice}"),
             Fault::Partition(_) | Fault::Heal => advice.to_owned(),
@@ -208,7 +208,7 @@ impl SimChain {
 
 /// The error for the requests that only buyers and sellers of answers make.
 fn no_market<T>() -> Result<T, ApiError> {
-    Err(ApiError::invalid("async neurons do not trade answers", "Implement the traits of `taonet_subnets`."))
+    Err(ApiError::invalid("async neurons cannot buy or sell answers", "Implement the traits of `taonet_subnets`."))
 }
 
 impl Chain for SimChain {

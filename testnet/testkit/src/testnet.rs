@@ -107,7 +107,7 @@ impl Testnet {
 
     fn start_miner(&mut self, name: &str, policy: MinerPolicy) -> Result<(), HarnessError> {
         let role = Role::miner(policy, &self.subnet, &self.axons, &self.runtime.handle).map_err(|error| {
-            HarnessError::Backend(format!("cannot open a port for {name}: {error}; check `ulimit -n`"))
+            HarnessError::Backend(format!("failed to open a port for {name}: {error}; check `ulimit -n`"))
         })?;
         self.start_neuron(name, role)
     }

@@ -132,7 +132,7 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
     let remark = |name: &str, text: &str| match name {
         STEEPNESS if is_dump && text == "0.0" => Some(format!(
             "{name} = 0.0 is read as 0, but the tool has probably lost this value: SDK 9 and btcli 9 can print 0.0 \
-             for any steepness. Write the subnet's real value, or remove the entry to get the usual 1000"
+             for any steepness. Set the subnet's real value, or remove the entry to get the usual 1000"
         )),
         _ if is_genesis => None,
         "activity_cutoff" => remark_on_cutoff(params, tempo),
@@ -141,7 +141,7 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
             Some(format!("`{name}` of this dump is ignored: taonet has no such parameter"))
         }
         _ => fixed_value(name, text)
-            .map(|value| format!("{name} = {text} of this dump is ignored: today it is always {value}")),
+            .map(|value| format!("{name} = {text} of this dump is ignored: it is now always {value}")),
     };
 
     params.iter().filter_map(|(name, text)| Some((name.as_str(), remark(name, &text.0)?))).collect()

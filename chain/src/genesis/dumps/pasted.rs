@@ -105,7 +105,7 @@ pub fn unreadable(text: &str, at: usize) -> Option<String> {
     if !takes_a_dump(header) {
         let is_pasted = marked.any(|line| !line.contains(" = ") && !is_toml(line));
         return is_pasted
-            .then(|| "a dump of hyperparameters belongs below the line [subnet.params]".to_owned());
+            .then(|| "a hyperparameter dump must go below the line [subnet.params]".to_owned());
     }
 
     // The other causes apply only to a table that has a dump.
@@ -114,7 +114,7 @@ pub fn unreadable(text: &str, at: usize) -> Option<String> {
     // Second cause: the line is not TOML.
     let Some(name) = key_of(line) else {
         return (!is_toml(line)).then(|| {
-            "this line in or beside a dump cannot be read; write it as `name = value`, or remove it"
+            "failed to parse this line in or next to a dump; use `name = value`, or remove it"
                 .to_owned()
         });
     };
@@ -123,7 +123,7 @@ pub fn unreadable(text: &str, at: usize) -> Option<String> {
     let first = before.iter().position(|other| key_of(other).as_ref() == Some(&name))?;
     let first = line_at(text, start - before[first..].concat().len());
     Some(format!(
-        "`{name}` is also set in line {first}, and a dump's table can have it only once; remove one"
+        "`{name}` is also set on line {first}, and a dump cannot have duplicate keys; remove one"
     ))
 }
 

@@ -40,7 +40,7 @@ use taonet_subnets::{
 
 /// The error for an invalid `field` of the table.
 fn invalid(field: &str, sentence: impl Into<String>) -> Error {
-    Error::genesis(format!("{KEY}.{field}"), sentence, "Correct the table [fork], or fork the subnet again.")
+    Error::genesis(format!("{KEY}.{field}"), sentence, "Fix the [fork] table, or fork the subnet again.")
 }
 
 /// The coldkey that owns a hotkey. If there is none, the error blames `field`.
@@ -71,7 +71,7 @@ impl Genesis {
         // `fork` returns `None` both if there is no table and if the table cannot be decoded.
         match self.fork() {
             Some(record) => record.restore(state),
-            None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "the table cannot be read")),
+            None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "failed to parse the table")),
             None => Ok(()),
         }
     }
@@ -142,7 +142,7 @@ impl ForkRecord {
     fn restore_commitments(&self, state: &mut Overlay<'_>, neurons: &[Neuron]) -> Result<(), Error> {
         for entry in &self.commitments {
             let fields =
-                entry.fields().ok_or_else(|| invalid("commitments", "some fields cannot be read"))?;
+                entry.fields().ok_or_else(|| invalid("commitments", "failed to parse some fields"))?;
             let hotkey = hotkey_of(neurons, "commitments", entry.uid)?;
             let commitment = Commitment { block: entry.block, fields };
             // With an empty `Space`, the commitment uses up nothing of the hotkey's byte limit for the epoch.
@@ -151,7 +151,7 @@ impl ForkRecord {
 
         for ForkRevealed { uid, block, payload } in &self.revealed {
             let payload = hex::decode(payload).ok().filter(|bytes| bytes.len() <= MAX_TIMELOCKED_FIELD_BYTES);
-            let payload = payload.ok_or_else(|| invalid("revealed", "a payload is no hex, or too long"))?;
+            let payload = payload.ok_or_else(|| invalid("revealed", "a payload is not hex, or is too long"))?;
             let hotkey = hotkey_of(neurons, "revealed", *uid)?;
             timelocks::push_revealed(state, (self.netuid, hotkey), payload, (*block, *block));
         }
@@ -255,7 +255,7 @@ impl UnownedAlpha {
     fn take(&mut self, state: &Overlay<'_>, netuid: u16, alpha: Alpha) -> Result<(), Error> {
         let left = self.0.entry(netuid).or_insert_with(|| burned::unowned(state, netuid));
         if netuid == ROOT || !subnets::exists(state, netuid) || alpha > *left {
-            let sentence = format!("they hold more than the other_alpha of subnet {netuid}");
+            let sentence = format!("the baskets hold more than the other_alpha of subnet {netuid}");
             return Err(invalid("baskets", sentence));
         }
         *left = left.saturating_sub(alpha);
@@ -267,7 +267,7 @@ impl ForkCollateral {
     fn restore(&self, state: &mut Overlay<'_>, netuid: u16, hotkey: AccountId) -> Result<(), Error> {
         let coldkey = owner(state, "collateral", &hotkey)?;
         let bits =
-            self.drain_ratio.parse().map_err(|_| invalid("collateral", "a drain_ratio is no integer"))?;
+            self.drain_ratio.parse().map_err(|_| invalid("collateral", "a drain_ratio is not an integer"))?;
 
         let entry = Collateral {
             // A stake is rounded down, so it can be a unit below what is locked.

@@ -116,12 +116,12 @@ pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     let (dumped, mut on_integers): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|(at, _)| in_dumps.contains(at));
     if let Some((at, _)) = dumped.into_iter().min() {
-        let remark = "in a dump, integers are read as the chain's own, as the SDK and btcli print them";
+        let remark = "in a dump, integers are read as raw on-chain values, as the SDK and btcli print them";
         on_integers.push((at, remark.to_owned()));
     }
 
-    let mut lines = with_line_numbers(text, on_parameters, "parameters get such a note");
-    lines.extend(with_line_numbers(text, on_integers, "integers are read likewise"));
+    let mut lines = with_line_numbers(text, on_parameters, "parameters have similar notes");
+    lines.extend(with_line_numbers(text, on_integers, "integers are read the same way"));
     lines
 }
 
@@ -251,7 +251,7 @@ fn base_units_remark(key: &str, units: u64, takes_whole: bool) -> String {
     let whole = values::show_amount(units);
     let zeros = if takes_whole { "" } else { "000000000" };
     format!(
-        "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, write \
+        "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, use \
          \"{units}{zeros}\""
     )
 }

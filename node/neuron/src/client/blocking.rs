@@ -33,11 +33,11 @@ impl BlockingClient {
     /// Connects to a node.
     pub fn connect(address: &str, access: &Access) -> Result<BlockingClient, ApiError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(|error| {
-            let remedy = "Check the limits of this user (`ulimit -a`).";
+            let remedy = "Check your resource limits (`ulimit -a`).";
             ApiError::named(
                 Code::Internal,
                 ErrorName::System,
-                format!("cannot start the runtime: {error}"),
+                format!("failed to start the runtime: {error}"),
                 remedy,
             )
         })?;

@@ -34,7 +34,7 @@ const MAX_PAGES: usize = 10_000;
 
 /// The error for an answer of the node that fails a check of the light client.
 fn unverified(error: Error) -> ApiError {
-    let sentence = format!("the node's answer cannot be verified: {error}");
+    let sentence = format!("failed to verify the node's response: {error}");
     let remedy = "Check that the genesis belongs to this network, then ask another node.";
     ApiError::named(Code::PolicyViolation, ErrorName::NotBelieved, sentence, remedy)
 }
@@ -45,7 +45,7 @@ fn reverted(branch: u32) -> ApiError {
     let sentence = format!(
         "the network was reverted to a checkpoint, and signatures from before the revert are invalid on branch {branch}"
     );
-    let remedy = "Trust a block that was made after the revert: --trust HEIGHT:HASH.";
+    let remedy = "Trust a block produced after the revert: --trust HEIGHT:HASH.";
     ApiError::named(Code::PolicyViolation, ErrorName::TakenBack, sentence, remedy)
 }
 

@@ -75,7 +75,7 @@ impl Parameters {
 
         let value = Param::by_id(id).and_then(|param| T::from_raw(param.unit, param.parse(&sent.value)?));
         value.map(Some).ok_or_else(|| {
-            ApiError::invalid(format!("cannot read the node's value of `{}`", id.name()), HINT)
+            ApiError::invalid(format!("failed to parse the node's value of `{}`", id.name()), HINT)
         })
     }
 

@@ -128,7 +128,7 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
                 Err(error) => {
                     self.blocks = None;
                     self.resume_at = Instant::now() + self.pause;
-                    tracing::warn!("lost the node, next attempt in {:?}: {error}", self.pause);
+                    tracing::warn!("lost connection to the node, retrying in {:?}: {error}", self.pause);
                     self.pause = (self.pause * 2).min(LONGEST_PAUSE);
                 }
             }
@@ -221,7 +221,7 @@ impl GrpcChain {
             follower.next().await;
             match async { hash(&in_time(self.client()?.status()).await?.genesis) }.await {
                 Ok(genesis) => return genesis,
-                Err(error) => tracing::warn!("cannot read the node's status: {error}"),
+                Err(error) => tracing::warn!("failed to read the node's status: {error}"),
             }
         }
     }
@@ -357,7 +357,7 @@ async fn when_shown(head: Result<Head, ApiError>, mut shown: watch::Receiver<u64
 /// Fails a read that takes longer than [`READ_TIME`].
 async fn in_time<T>(read: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
     tokio::time::timeout(READ_TIME, read).await.unwrap_or_else(|_| {
-        let sentence = format!("the node did not answer within {} seconds", READ_TIME.as_secs());
+        let sentence = format!("the node did not respond within {} seconds", READ_TIME.as_secs());
         Err(ApiError { sentence, ..ApiError::busy("reads") })
     })
 }
@@ -435,7 +435,7 @@ fn no_node() -> ApiError {
 }
 
 fn bad_answer(what: &str) -> ApiError {
-    let sentence = format!("the node's answer is invalid: {what}");
+    let sentence = format!("the node's response is invalid: {what}");
     ApiError::invalid(sentence, "Use the same version of taonet as the node.")
 }
 
@@ -486,7 +486,7 @@ pub fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Er
                 SigningKey::Ed25519(key) => *key,
                 SigningKey::Sr25519(_) => {
                     return Err(invalid(
-                        "this is an sr25519 key of the official SDK, which can only sign transactions",
+                        "this is an sr25519 key from the official SDK, which can only sign transactions",
                         remedy,
                     ));
                 }
@@ -511,7 +511,7 @@ pub(super) async fn subnet_name(chain: &GrpcChain, netuid: u16) -> String {
         match chain.names().await.map(|all| all.into_iter().find(|subnet| subnet.0 == netuid)) {
             Ok(Some((_, name))) => return name,
             Ok(None) => tracing::warn!("subnet {netuid} does not exist yet"),
-            Err(error) => tracing::warn!("cannot read subnet {netuid}: {error}"),
+            Err(error) => tracing::warn!("failed to read subnet {netuid}: {error}"),
         }
     }
 }

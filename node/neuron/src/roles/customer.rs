@@ -116,7 +116,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         };
 
         let purchases = timeout(time, buying).await.ok()?;
-        let purchases = purchases.inspect_err(|error| tracing::warn!("cannot buy: {error}")).ok()?;
+        let purchases = purchases.inspect_err(|error| tracing::warn!("failed to buy an answer: {error}")).ok()?;
         purchases.into_iter().find_map(|bought| Some(bought.answer?.as_str().to_owned()))
     }
 
@@ -166,7 +166,7 @@ impl<'c, C: Chain> Customer<'c, C> {
             .map(|best| &best.purchase)
             .and_then(|best| Some(format!("{}: {}", chain::name(&best.hotkey), best.error.as_ref()?)));
         let Some(reason) = reason else {
-            let sentence = format!("no miner runs on `{}`, or none can be asked yet", quoted(&name));
+            let sentence = format!("no miner is running on `{}`, or none is ready yet", quoted(&name));
             let remedy =
                 "Check the miners with `taonet status`. A network that was started with --bare runs none.";
             return Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, remedy));
@@ -174,7 +174,8 @@ impl<'c, C: Chain> Customer<'c, C> {
 
         let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!(
-            "Check that the miners run, the payer's balance, --max-price, and `taonet subnets show {netuid}`."
+            "Check that the miners are running, then check the payer's balance, --max-price, and \
+             `taonet subnets show {netuid}`."
         );
         Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, &remedy))
     }
@@ -221,7 +222,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         if let Some(amount) = view.deposit_for(voucher.total) {
             let deposited = self.chain.deposit(channel, amount).await;
             height = deposited
-                .map_err(|error| format!("{} cannot deposit into the channel: {error}", channel.payer))?;
+                .map_err(|error| format!("{} failed to deposit into the channel: {error}", channel.payer))?;
             purchase.deposit = amount;
         }
 
@@ -321,8 +322,8 @@ impl Market {
             }
             if found.contains(&subnet) {
                 return Err(ApiError::invalid(
-                    format!("`{}` is named twice", quoted(wanted)),
-                    "Name it once.",
+                    format!("`{}` is listed twice", quoted(wanted)),
+                    "Remove the duplicate.",
                 ));
             }
 

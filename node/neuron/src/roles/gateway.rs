@@ -52,13 +52,13 @@ impl Gateway {
         api_key: Option<&str>,
     ) -> Result<Gateway, ApiError> {
         if api_key.is_none() && !address.ip().is_loopback() {
-            let sentence = format!("everybody who reaches {address} could spend your TAO");
+            let sentence = format!("anyone who can reach {address} could spend your TAO");
             return Err(ApiError::invalid(sentence, "Set --api-key, or listen on 127.0.0.1."));
         }
 
         let listening = listen(address).await;
         let (listener, address) =
-            listening.map_err(|error| ApiError::invalid(error, "Choose another --listen."))?;
+            listening.map_err(|error| ApiError::invalid(error, "Pass a different address to --listen."))?;
 
         Ok(Gateway {
             market: Mutex::new(market),
@@ -123,7 +123,7 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
     // `n` is the number of choices in the reply.
     let choices = if request["n"].is_null() { Some(1) } else { request["n"].as_u64() };
     let choices = choices.filter(|n| (1..=MAX_CHOICES).contains(n)).ok_or_else(|| {
-        ApiError::invalid(format!("`n` is no number from 1 to {MAX_CHOICES}"), "Leave `n` out.")
+        ApiError::invalid(format!("`n` must be a number from 1 to {MAX_CHOICES}"), "Omit `n`.")
     })?;
 
     let words = |text: &str| text.split_whitespace().count() as u64;
@@ -138,7 +138,7 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
         ApiError::named(
             Code::InvalidArgument,
             ErrorName::NoGuess,
-            "the miners were paid, but have no guess for this input",
+            "the miners were paid, but returned no prediction for this input",
             &remedy,
         )
     })?;

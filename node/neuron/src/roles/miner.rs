@@ -97,7 +97,7 @@ impl MinerArgs {
             let base = match (endpoint, env::var("OPENAI_BASE_URL")) {
                 (Some(base), _) => base,
                 (None, Ok(text)) if !text.is_empty() => {
-                    base_url(&text).map_err(|remedy| invalid("OPENAI_BASE_URL is no URL", remedy))?
+                    base_url(&text).map_err(|remedy| invalid("OPENAI_BASE_URL is not a valid URL", remedy))?
                 }
                 (None, _) => {
                     return Err(invalid("the model has no server URL", "Pass the URL with --endpoint."));
@@ -110,8 +110,8 @@ impl MinerArgs {
 
             if let Some(fields) = env::var(FIELDS_VARIABLE).ok().filter(|fields| !fields.is_empty()) {
                 endpoint.fields = serde_json::from_str(&fields).map_err(|error| {
-                    let remedy = r#"Write it like '{"max_tokens": 64, "temperature": null}'."#;
-                    invalid(format!("{FIELDS_VARIABLE} is no JSON object: {error}"), remedy)
+                    let remedy = r#"Use a value such as '{"max_tokens": 64, "temperature": null}'."#;
+                    invalid(format!("{FIELDS_VARIABLE} is not a JSON object: {error}"), remedy)
                 })?;
             }
 
@@ -161,7 +161,7 @@ pub(super) async fn own_source(
         if policy.methods().any(|used| used == method) {
             let miner = miner.start(hotkey).await.map_err(|error| {
                 let remedy = "Check the function that creates its state.";
-                invalid(format!("the method `{method}` cannot start: {error}"), remedy)
+                invalid(format!("the method `{method}` failed to start: {error}"), remedy)
             })?;
             started.insert(method, miner);
         }
@@ -188,7 +188,7 @@ pub(super) async fn run(args: MinerArgs, access: &Access, work: Work) -> Result<
     let max_bytes = work.max_bytes();
     let (policy, source) = args.source(&subnet, work, key.account()).await?;
     tracing::info!(
-        "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
+        "hotkey {} is mining on subnet {netuid} with `{policy}`, listening on {address}",
         name(&key.account())
     );
 
@@ -265,7 +265,7 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                     }
                 }
                 Err(error) => {
-                    tracing::warn!("cannot read subnet {}: {error}", server.netuid);
+                    tracing::warn!("failed to read subnet {}: {error}", server.netuid);
                     // Payments can be collected even after the subnet is dissolved.
                     subnet.height = head.height;
                 }
@@ -273,7 +273,7 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
             Some(()) = publishing.next() => (),
             Some(()) = committing.next() => (),
             Some(result) = collecting.next() => if let Err(error) = result {
-                tracing::warn!("cannot collect a payment: {error}");
+                tracing::warn!("failed to collect a payment: {error}");
             },
         }
 
@@ -326,7 +326,7 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
 async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: u64) -> Result<(), ApiError> {
     let view = chain.channel(server.channel(payer)).await?;
     let Some(call) = locked(&server.seller).collect(&view, price) else { return Ok(()) };
-    chain.execute(call).await.inspect(|()| tracing::info!("collected what customer {} paid", name(&payer)))
+    chain.execute(call).await.inspect(|()| tracing::info!("collected payment from customer {}", name(&payer)))
 }
 
 /// Publishes the commitment of an author's miner, unless the chain has it. Publishing it again after a restart would
@@ -351,7 +351,7 @@ async fn commit<C: Chain>(chain: &C, server: &Server, miner: &own::StartedMiner,
     .await;
 
     if let Err(error) = committed {
-        tracing::warn!("cannot publish the commitment: {error}");
+        tracing::warn!("failed to publish the commitment: {error}");
     }
 }
 
@@ -359,6 +359,6 @@ async fn commit<C: Chain>(chain: &C, server: &Server, miner: &own::StartedMiner,
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
     match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
         Ok(()) => tracing::info!("published on chain: validators can now reach this miner at {address}"),
-        Err(error) => tracing::warn!("cannot publish {address}: {error} {}", error.remedy),
+        Err(error) => tracing::warn!("failed to publish {address}: {error} {}", error.remedy),
     }
 }

@@ -372,7 +372,7 @@ pub(super) async fn exchange(
         let mut parts = Body::new(body).into_data_stream();
         let mut body = Vec::new();
         while let Some(part) = parts.next().await {
-            body.extend_from_slice(&part.map_err(|_| "the answer is cut off")?);
+            body.extend_from_slice(&part.map_err(|_| "the answer was cut off")?);
             if body.len() > longest {
                 return Ok(Err(NoResponse::TooLarge(longest)));
             }

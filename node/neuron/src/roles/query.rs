@@ -96,7 +96,7 @@ impl Query {
                     return Ok(Reply { method: purchase.method, answer });
                 }
                 tracing::info!(
-                    "cannot buy from {}: {}",
+                    "failed to buy from {}: {}",
                     name(&miner.hotkey),
                     purchase.error.unwrap_or_default()
                 );

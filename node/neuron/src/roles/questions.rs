@@ -65,7 +65,7 @@ impl Questions {
 
         // Text that was copied from a chat or a README may still have its Markdown code fences.
         let Some(number) = stray_fence(text, read.as_ref().err(), read_any_form) else { return read };
-        let sentence = format!("line {number}: this line is a fence of Markdown; remove both fences");
+        let sentence = format!("line {number}: this line is a Markdown code fence; remove both fences");
         match read {
             Ok(questions) => Ok(Questions { remark: Some(sentence), ..questions }),
             Err(_) => Err(sentence),
@@ -78,7 +78,7 @@ impl Questions {
         let words = if are_sentences { text.split_whitespace().count() } else { 0 };
         for (count, what) in [(text.lines().count(), "lines"), (words, "words")] {
             if count > MAX_QUESTIONS_IN_FILE {
-                return Err(format!("it has {count} {what}, and the limit is {MAX_QUESTIONS_IN_FILE}"));
+                return Err(format!("it has {count} {what}, but the limit is {MAX_QUESTIONS_IN_FILE}"));
             }
         }
 
@@ -88,7 +88,7 @@ impl Questions {
         let text = &without_comments(text);
         if text.trim_start().starts_with('[') && serde_json::from_str::<IgnoredAny>(text).is_ok() {
             return Err(
-                "it is one JSON array; write one object in each line, as `jq -c '.[]'` does".to_owned()
+                "the file is a JSON array; use one object per line (convert it with `jq -c '.[]'`)".to_owned()
             );
         }
 
@@ -119,7 +119,7 @@ impl Questions {
             doubts.extend(doubts::of_comments(whole));
             if extension == "csv" && !are_sentences {
                 doubts.push(
-                    "the file has no columns, so the first word of each line counts as its answer".into(),
+                    "the file has no columns, so the first word of each line is read as its answer".into(),
                 );
             }
             if text.contains('\t') { "TSV" } else { "plain lines" }
@@ -230,7 +230,7 @@ impl Lines {
     fn add_json(&mut self, text: &str) -> Result<(), String> {
         for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
             let fields = object(line).map_err(|error| {
-                format!("line {number}, column {}: expected one JSON object in each line", error.column())
+                format!("line {number}, column {}: expected one JSON object per line", error.column())
             })?;
 
             let field = |names: &[&str], is_answer: bool| {
@@ -254,7 +254,7 @@ impl Lines {
 
     /// Describes the questions for the user. Fails if there are none, or if a line is invalid.
     fn summary(&self, form: &str) -> Result<String, String> {
-        let none = || "it has no question".to_owned();
+        let none = || "it has no questions".to_owned();
         if self.are_sentences {
             let mut sentences = self.text.lines().map(str::trim).filter(|line| !line.is_empty());
             let first = sentences.next().ok_or_else(none)?;

@@ -160,7 +160,7 @@ fn with_questions(subnet: &str, file: &Path, text: &str) -> Result<AnyTask, Erro
         Error::config(
             file,
             format!("invalid questions: {error}"),
-            "Correct the file; see `taonet validator --help`.",
+            "See `taonet validator --help` for the file format.",
         )
     };
 
@@ -298,7 +298,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let height = head.height;
         match self.read(head).await {
             Ok(view) => self.step(ValidatorEvent::Committed(view)),
-            Err(error) => tracing::warn!("cannot read subnet {}: {error}", self.query.netuid),
+            Err(error) => tracing::warn!("failed to read subnet {}: {error}", self.query.netuid),
         }
         self.doing.height = Some(height);
     }
@@ -427,7 +427,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
                 let is_new = self.notes.error(response.uid).is_none();
                 self.notes.failed(response.uid, &error);
                 if is_new {
-                    tracing::info!("UID {} has no answer: {}", response.uid, escaped(&error, MAX_ERROR));
+                    tracing::info!("no answer from UID {}: {}", response.uid, escaped(&error, MAX_ERROR));
                 }
                 None
             }
@@ -549,7 +549,7 @@ async fn weights_call<C: Chain>(ballot: Ballot, chain: &C, round: Option<u64>) -
 
     let mut entropy = [0; 32];
     getrandom::fill(&mut entropy).map_err(|error| {
-        let sentence = format!("cannot get random numbers from the system: {error}");
+        let sentence = format!("failed to get random numbers from the system: {error}");
         ApiError::named(Code::Internal, ErrorName::NoEntropy, sentence, "Try again.")
     })?;
 

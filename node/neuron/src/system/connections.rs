@@ -97,7 +97,7 @@ pub async fn accept(
             Ok(accepted) => accepted,
             Err(error) => {
                 let remedy = crate::error::remedy_for_open_files(&error.to_string()).unwrap_or_default();
-                tracing::warn!("cannot accept a connection: {error}. {remedy}");
+                tracing::warn!("failed to accept a connection: {error}. {remedy}");
                 sleep(ACCEPT_PAUSE).await;
                 continue;
             }

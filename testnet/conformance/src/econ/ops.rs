@@ -88,7 +88,7 @@ pub(super) fn call(name: &str, op: &Fields<'_>) -> Fallible<Call> {
         "update_symbol" => read!(op, UpdateSymbol { netuid, symbol }),
         "trigger_epoch" => read!(op, TriggerEpoch { netuid }),
         "set_tempo" => SetParam { netuid: op.get("netuid")?, param: ParamId::tempo, value: tempo()? },
-        _ => return Err(format!("the call {name} is not known").into()),
+        _ => return Err(format!("unknown call {name}").into()),
     })
 }
 
@@ -97,7 +97,7 @@ fn claim_type(op: &Fields<'_>) -> Fallible<RootClaimType> {
         "swap" => RootClaimType::Swap,
         "keep" => RootClaimType::Keep,
         "keep_subnets" => read!(op, RootClaimType::KeepSubnets { subnets }),
-        other => return Err(format!("the claim type {other:?} is not known").into()),
+        other => return Err(format!("unknown claim type {other:?}").into()),
     })
 }
 
@@ -157,7 +157,7 @@ pub(super) fn set(op: &Fields<'_>) -> Fallible<Vec<Write>> {
 
 /// The write that sets the parameter `name` to the value `written`.
 fn param(op: &Fields<'_>, name: &str, written: &Value) -> Fallible<Write> {
-    let param = find_param(name).ok_or_else(|| format!("the parameter {name:?} is not known"))?;
+    let param = find_param(name).ok_or_else(|| format!("unknown parameter {name:?}"))?;
     let netuid = if param.scope == Scope::Network { None } else { Some(op.get("netuid")?) };
 
     // A value is a number or a boolean, and may be written as a string. `recycle_withheld` is written as "recycle" or

@@ -231,7 +231,7 @@ pub(super) fn share_pool_sequence(cases: &mut Cases<'_>, name: &str, sequence: &
             ("distribute", _) => pool.distribute(amount),
             ("slash", _) => pool.slash(amount),
             (operation, _) => {
-                return Err(format!("the operation {operation:?} is not known or needs a key").into());
+                return Err(format!("the operation {operation:?} is unknown or needs a key").into());
             }
         }
         if let Some(key) = key {

@@ -70,7 +70,7 @@ struct Step {
 /// Replays a file of blocks.
 pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible {
     if let Some((name, _)) = root.iter().find(|(name, content)| *name != "steps" && !content.is_string()) {
-        return Err(format!("{name:?} is neither the list of steps nor a remark").into());
+        return Err(format!("{name:?} is neither the list of steps nor a comment").into());
     }
 
     let steps = Vec::<Step>::deserialize(&root["steps"])?;
@@ -102,7 +102,7 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible 
 
         if !agrees {
             if number < last {
-                cases.skip(&format!("blocks {} to {last}, as block {number} differs", number + 1));
+                cases.skip(&format!("blocks {} to {last}, because block {number} differs", number + 1));
             }
             break;
         }
@@ -309,14 +309,14 @@ const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 /// Compares a recorded state with the state of the chain. A recorded table lists all of its rows, and the first columns
 /// of a row are its key. Each missing, additional or different row is reported with its key.
 fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Fallible {
-    for (name, expected) in expected.as_object().ok_or("a state is an object of tables")? {
+    for (name, expected) in expected.as_object().ok_or("a state must be an object of tables")? {
         let place = format!("{place}.{name}");
         match name.as_str() {
             "global" => compare_fields(case, &place, expected, &global(state))?,
             "subnets" => compare_subnets(case, state, expected, &place)?,
             _ => {
                 let table = TABLES.iter().find(|(table, ..)| table == name);
-                let (_, key, rows) = table.ok_or_else(|| format!("the table {name:?} is not known"))?;
+                let (_, key, rows) = table.ok_or_else(|| format!("unknown table {name:?}"))?;
                 let zero_is_none = ZERO_IS_NONE.contains(&name.as_str());
                 compare_rows(case, &place, *key, zero_is_none, expected, &rows(state))?;
             }

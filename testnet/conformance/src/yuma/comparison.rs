@@ -162,7 +162,7 @@ mod tests {
             ("upscale", 30),
         ];
         let once =
-            once.map(|(kind, count)| format!("aux_{kind}.json: {count} cases, as this rule has one version"));
+            once.map(|(kind, count)| format!("aux_{kind}.json: {count} cases, because this rule has one version"));
         let versions = json!({
             "fast": { "passed": 619, "failed": 0, "skipped": [] },
             "reference": { "passed": 439, "failed": 0, "skipped": once },
@@ -276,7 +276,7 @@ mod tests {
         ] {
             let comparison = compare(&idle(n, weights), &FAST, &REFERENCE);
             assert_eq!((comparison.passed(), comparison.failed(), comparison.reference.passed), (2, 0, 0));
-            let second = "a.json: epoch 1, as it follows an epoch that was left out".to_owned();
+            let second = "a.json: epoch 1, as it follows an epoch that was skipped".to_owned();
             assert_eq!(comparison.reference.skipped, [format!("a.json: epoch 0, as {reason}"), second]);
         }
         let mut file = vector("aux_mechanisms.json");

@@ -69,7 +69,7 @@ impl Up {
         let janitor = Janitor::start(command(Path::new("/bin/sh"), folder), &mut up, folder)?;
         let process = up.spawn().map_err(|error| {
             io::Error::other(format!(
-                "cannot run {}: {error}; install taonet, and put it on the PATH",
+                "failed to run {}: {error}; install taonet, and put it on the PATH",
                 program.display()
             ))
         })?;

@@ -489,7 +489,7 @@ pallets! {
         70 sudo_set_bonds_reset_enabled { netuid: u16, enabled: bool } sets bonds_reset_enabled;
         71 sudo_set_commit_reveal_version { version: u16 } => match version {
             4 => NO_CHANGE,
-            _ => return Err(Unavailable("sudo_set_commit_reveal_version with another version than 4")),
+            _ => return Err(Unavailable("sudo_set_commit_reveal_version with a version other than 4")),
         };
         72 sudo_set_owner_immune_neuron_limit { netuid: u16, immune_neurons: u16 } sets immune_owner_uids_limit;
         73 sudo_set_ck_burn { burn: u64 } sets ck_burn;

@@ -61,8 +61,8 @@ pub(super) async fn to_publish(address: SocketAddr, args: &MinerArgs, chain: &im
     reachable.unwrap_or_else(|| {
         let local = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), address.port());
         tracing::warn!(
-            "this miner knows of no other computer, so it publishes {local}; if validators run elsewhere, give \
-             --listen the address at which they reach this computer"
+            "no remote hosts are known, so this miner is publishing {local}; if validators run elsewhere, pass \
+             --listen with an address that they can reach"
         );
         local
     })

@@ -159,7 +159,7 @@ impl Endpoint {
             self.advance(mode, false);
             let response = self.send(question, mode, deadline).await;
             let response = response.map_err(|error| match mode.reason() {
-                Some(reason) => format!("{error} (about the model: {reason})"),
+                Some(reason) => format!("{error} (model: {reason})"),
                 None => error,
             })?;
 
@@ -177,7 +177,7 @@ impl Endpoint {
             let choice = &reply["choices"][0];
             if !choice["message"].is_object() {
                 let body = String::from_utf8_lossy(response.body());
-                let hint = (status == 400).then(|| format!(" ({FIELDS_VARIABLE} changes the request)"));
+                let hint = (status == 400).then(|| format!(" (set {FIELDS_VARIABLE} to change the request)"));
                 return Err(format!("status {status}{}: {body}", hint.unwrap_or_default()));
             }
 
@@ -188,9 +188,9 @@ impl Endpoint {
                 return Err(match text {
                     "" => "the reply is empty".to_owned(),
                     _ if choice["finish_reason"] == "length" => {
-                        format!("the reply is cut off before it names an option: {text}")
+                        format!("the reply was cut off before it chose an option: {text}")
                     }
-                    _ => format!("the reply names no option: {text}"),
+                    _ => format!("the reply contains none of the options: {text}"),
                 });
             }
 
@@ -199,7 +199,7 @@ impl Endpoint {
         }
 
         Err(format!(
-            "the model wrote only thoughts; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
+            "the model returned reasoning but no answer; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
         ))
     }
 
@@ -213,7 +213,7 @@ impl Endpoint {
         if has_guessed {
             *negotiation = Negotiation { mode, is_settled: true };
             let reason = mode.reason().map(|reason| format!("; {reason}"));
-            tracing::info!("the model answers{}", reason.unwrap_or_default());
+            tracing::info!("the model is responding{}", reason.unwrap_or_default());
         } else {
             negotiation.mode = negotiation.mode.max(mode);
         }

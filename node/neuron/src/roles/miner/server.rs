@@ -279,7 +279,7 @@ impl Server {
                 "height": height,
             }))
             .into_response()),
-            _ => Err(ErrorReply::new(StatusCode::NOT_FOUND, "not_found", "ask with POST /forward")),
+            _ => Err(ErrorReply::new(StatusCode::NOT_FOUND, "not_found", "use POST /forward")),
         }
     }
 
@@ -314,7 +314,7 @@ impl Server {
         *count = count.saturating_add(1);
         // `u64::MAX` turns off the policy's check of the timeout, because `answer` really waits for `slow_ms`.
         if !self.policy.answers(*count, u64::MAX) {
-            return Err(busy("this miner skips this question"));
+            return Err(busy("this miner skipped this question"));
         }
 
         Ok(sender)
@@ -351,7 +351,7 @@ impl Server {
         let task = self.source.task();
         let netuid = self.netuid;
         if question.task != task || question.netuid != netuid {
-            return Err(bad_question(format!("this miner answers the task `{task}` of subnet {netuid}")));
+            return Err(bad_question(format!("this miner only serves the task `{task}` of subnet {netuid}")));
         }
         Ok(question)
     }
@@ -447,7 +447,8 @@ impl Server {
 
         let turn = timeout(question.timeout() / 10, self.learning.lock()).await.ok();
         if turn.is_none() {
-            tracing::warn!("the method is busy, so a copy answers, and what that copy learns is lost");
+            tracing::warn!("the mining method is busy, so a copy answers instead; anything the copy learns is \
+                discarded");
         }
         turn
     }
@@ -489,7 +490,7 @@ impl Server {
             // Fail instead of giving an incomplete answer. The customer may really be a validator, and would then give
             // the incomplete answer a low score. If the validator gets an error, it asks again with a signed request.
             if !learns && bought.contains(&None) {
-                return Err(busy("a supplier did not answer"));
+                return Err(busy("an upstream miner did not respond"));
             }
 
             // Move the permit into the thread, because the thread keeps running even if the sender disconnects.
@@ -522,7 +523,7 @@ fn not_for_sale() -> ErrorReply {
     ErrorReply::new(
         StatusCode::FORBIDDEN,
         "no_permit",
-        "this miner answers only the signed requests of validators",
+        "this miner answers only signed requests from validators",
     )
 }
 
@@ -535,8 +536,8 @@ fn busy(what: &str) -> ErrorReply {
 }
 
 fn broken(what: impl ToString) -> ErrorReply {
-    tracing::error!("the miner cannot answer: {}", what.to_string());
-    ErrorReply::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "this miner has a bug; its log says more")
+    tracing::error!("the miner failed to answer: {}", what.to_string());
+    ErrorReply::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "this miner has a bug; see its log for details")
 }
 
 impl From<taonet_subnets::Error> for ErrorReply {

@@ -272,7 +272,8 @@ impl Round {
         if let Some(neuron) =
             neurons.find(|neuron| has_weight(&neuron.coldkey) && !has_weight(&neuron.hotkey))
         {
-            tracing::warn!("the coldkey of {} has a weight; give it to the hotkey", name(&neuron.hotkey));
+            tracing::warn!("a weight was assigned to the coldkey of {}; assign it to the hotkey \
+                instead", name(&neuron.hotkey));
         }
     }
 

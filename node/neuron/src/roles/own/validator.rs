@@ -102,7 +102,7 @@ where
             let weights = (*self.validate)(round, &mut self.state).await.and_then(checked);
 
             self.save(weights.as_ref().ok().and_then(Option::as_ref))
-                .map_err(|error| format!("cannot save its state in {}: {error}", self.file.display()))?;
+                .map_err(|error| format!("failed to save state to {}: {error}", self.file.display()))?;
             weights
         }
         .boxed_local()
@@ -179,8 +179,8 @@ fn load<S: Default + DeserializeOwned>(file: &Path) -> Result<S, Error> {
     }
 
     serde_json::from_str(&files::read_text(file, MAX_STATE_BYTES)?).map_err(|error| {
-        let remedy = "give new fields #[serde(default)], or move the file away to start without a state";
-        Error::config(file, format!("this is not the validator's state: {error}"), remedy)
+        let remedy = "add #[serde(default)] to new fields, or move the file away to start with a fresh state";
+        Error::config(file, format!("failed to parse the validator's state: {error}"), remedy)
     })
 }
 

@@ -19,7 +19,7 @@ pub(super) fn of_header(all: &[Pair<'_>], may_have_header: bool) -> Option<Strin
     let is_known = |cell: &str| column([cell], &ANSWERS).or(column([cell], &INPUTS)).is_some();
     if let Some((line, ..)) = all.iter().find(|(_, answer, input)| is_known(answer) && is_known(input)) {
         return Some(format!(
-            "line {line} counts as a question, but looks like a header; if it is one, remove it"
+            "line {line} is read as a question, but looks like a header; if it is one, remove it"
         ));
     }
 
@@ -36,7 +36,7 @@ pub(super) fn of_header(all: &[Pair<'_>], may_have_header: bool) -> Option<Strin
         is_name(answer) && is_name(input) && others.iter().all(|(_, other, _)| other != answer);
     is_like_header.then(|| {
         format!(
-            "line {line} counts as a question with the answer {answer:?}; if it is a header, call its columns \
+            "line {line} is read as a question with the answer {answer:?}; if it is a header, call its columns \
              `answer` and `input`, and if not, add such a header"
         )
     })
@@ -52,7 +52,7 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
 
     if let Some(line) = first_line(&|line| line.matches('\t').count() > 1) {
         doubts.push(format!(
-            "line {line} has more than two columns, and all after the first count as the input; to choose columns, \
+            "line {line} has more than two columns, and all but the first are read as the input; to choose columns, \
              add a header with `answer` and `input`"
         ));
     }
@@ -70,7 +70,7 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
     };
     if let Some(lines) = csv_lines {
         doubts.push(format!(
-            "{lines} has a comma or a semicolon, but its first word counts as the answer; if this is CSV, add the \
+            "{lines} has a comma or a semicolon, but its first word is read as the answer; if this is CSV, add the \
              header `answer,input`"
         ));
     }
@@ -78,14 +78,14 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
     let has_no_break_space =
         |line: &str| !line.contains('\t') && line.split(' ').take(1).any(|word| word.contains('\u{a0}'));
     if let Some(line) = first_line(&has_no_break_space) {
-        doubts.push(format!("line {line} has a no-break space, which does not end its answer"));
+        doubts.push(format!("line {line} has a no-break space, which does not separate the answer from the input"));
     }
 
     let untabbed = first_line(&|line| !line.contains('\t'));
     if let Some(line) = untabbed
         && text.lines().any(|line| line.trim().contains('\t'))
     {
-        doubts.push(format!("line {line} has no tab, unlike others, so its first word counts as its answer"));
+        doubts.push(format!("line {line} has no tab, unlike other lines, so its first word is read as its answer"));
     }
 
     // Answer and input may be swapped: most answers end in a question mark, or are far longer than their inputs.
@@ -96,7 +96,7 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
         || untabbed.is_none() && most(|answer, input| answer.len() > 2 * input.len())
     {
         doubts.push(
-            "the first column counts as the answer, but looks like the input; to change the order, add a header \
+            "the first column is read as the answer, but looks like the input; to change the order, add a header \
              with `input` and `answer`"
                 .to_owned(),
         );
@@ -104,7 +104,7 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
         && most(|_, input| input.rsplit_once(' ').is_some_and(|(most, _)| most.ends_with('?')))
     {
         doubts.push(
-            "the first word counts as the answer, but the last looks like it; write it first".to_owned(),
+            "the first word is read as the answer, but the answer seems to come last; put it first".to_owned(),
         );
     }
 
@@ -120,7 +120,7 @@ pub(super) fn of_comments(text: &str) -> impl Iterator<Item = String> {
     let is_below = |number| questions.first().is_some_and(|(first, _)| number > *first);
     let comment = comments.into_iter().find(|(number, line)| is_below(*number) || line.ends_with('?'));
     let comment = comment.map(|(number, _)| {
-        format!("line {number} counts as a comment; if it is a question, put a tab after its `#`")
+        format!("line {number} is read as a comment; if it is a question, put a tab after its `#`")
     });
 
     let signs =
@@ -141,5 +141,5 @@ pub(super) fn has_comment_sign(line: &str) -> bool {
 pub(super) fn of_comment_signs(questions: Vec<(usize, bool)>) -> Option<String> {
     let is_usual = questions.len() > 1 && questions.iter().all(|(_, has_comment_sign)| *has_comment_sign);
     let (line, _) = questions.into_iter().find(|(_, has_comment_sign)| *has_comment_sign && !is_usual)?;
-    Some(format!("line {line} counts as a question; if it is a comment, begin it with `#` and a space"))
+    Some(format!("line {line} is read as a question; if it is a comment, begin it with `#` and a space"))
 }

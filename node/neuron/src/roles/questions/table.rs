@@ -79,7 +79,7 @@ fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row>
 pub(super) fn doubtful_comments(text: &str, separator: char) -> impl Iterator<Item = String> {
     let comment = all_rows(text, separator, true).find(|row| row.is_comment() && row.width() > 1);
     let comment = comment.map(|Row { line, .. }| {
-        format!("line {line} counts as a comment; if it is a question, put its first cell into double quotes")
+        format!("line {line} is read as a comment; if it is a question, put its first cell in double quotes")
     });
 
     let questions = rows(text, separator, true).filter(|row| row.width() > 1 && row.columns(false).is_none());
@@ -216,14 +216,16 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
 
         if !row.is_well_quoted {
             return Err(format!(
-                "line {line}: a cell begins with a quote, but does not end with one; inside a cell, write \"\""
+                "line {line}: a cell begins with a quote, but does not end with one; escape a quote inside a cell as \
+                 \"\""
             ));
         }
 
         if index == 0 && header.is_none() && row.is_like_header() {
             let answers = ANSWERS.join(", ");
             let inputs = INPUTS.join(", ");
-            return Err(format!("line {line}: a header needs one of {answers}; and one of {inputs}"));
+            return Err(format!("line {line}: a header needs an answer column ({answers}) and an input column \
+                ({inputs})"));
         }
 
         if header.is_none() && separator == '\t' && width != 2 {
@@ -231,8 +233,8 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
             lines.add_line(line, &row.cells.iter().collect::<Vec<_>>().join("\t"));
         } else if width > allowed {
             return Err(format!(
-                "line {line}: expected {allowed} cells, not {width}; put text with {separator:?} into double \
-                 quotes, or name all columns in a header, with `answer` and `input` among them"
+                "line {line}: expected {allowed} cells, not {width}; put text with {separator:?} in double quotes, \
+                 or name all columns in a header, with `answer` and `input` among them"
             ));
         } else {
             let (answer, input) = columns.unwrap_or((0, 1));

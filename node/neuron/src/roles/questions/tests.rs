@@ -87,14 +87,14 @@ fn errors_name_their_line() {
         ("q.csv", "a,b\n,c\n", "line 2: the answer is missing"),
         ("q.csv", "a,b\nc,d, e\n", "line 2: expected 2 cells, not 3"),
         ("q.csv", "a,b\nc,\"d\ne,f\n", "line 2: a cell begins with a quote"),
-        ("q.csv", "question,solution\na,b\n", "line 1: a header needs one of answer"),
+        ("q.csv", "question,solution\na,b\n", "line 1: a header needs an answer column (answer"),
         ("q.csv", long.as_str(), "line 3: expected at most 900 bytes"),
-        ("q.csv", "answer,input\n", "it has no question"),
+        ("q.csv", "answer,input\n", "it has no questions"),
         ("q", "{\"answer\":1,\"input\":\"a\"}\n{\"answer\":", "line 2, column"),
         ("q", "{\"answer\":1}", "line 1: expected one of the keys input"),
         ("q", "{\"answer\":[1],\"input\":\"a\"}", "line 1: expected one answer"),
-        ("q.json", "[\n{\"answer\":1,\"input\":\"a\"}\n]", "it is one JSON array"),
-        ("q", many.as_str(), "it has 1000001 lines, and the limit is 1000000"),
+        ("q.json", "[\n{\"answer\":1,\"input\":\"a\"}\n]", "the file is a JSON array"),
+        ("q", many.as_str(), "it has 1000001 lines, but the limit is 1000000"),
     ];
     for (file, text, says) in table {
         let error = read(file, text).expect_err(says);
@@ -141,13 +141,13 @@ fn a_fence_of_markdown_is_named() {
     for (file, text) in FORMS {
         for (open, close) in [("```", "```"), ("```csv", "```"), ("~~~ text", "~~~")] {
             let error = read(file, &format!("\n{open}\n{text}\n{close}\n")).expect_err(text);
-            assert!(error.starts_with("line 2: this line is a fence of Markdown"), "{error}");
+            assert!(error.starts_with("line 2: this line is a Markdown code fence"), "{error}");
         }
     }
     assert!(read("q.txt", "Paris capital?\n```\n").is_err_and(|error| error.contains("fence")));
     let quoted = "answer,input\n2,\"what is\n```\n1 + 1\n```\n\"\n";
     let error = |last: &str| read("q.csv", &format!("{quoted}{last}\n")).expect_err(last);
-    assert!(error("```").starts_with("line 7: this line is a fence"), "{}", error("```"));
+    assert!(error("```").starts_with("line 7: this line is a Markdown code fence"), "{}", error("```"));
     assert!(error("3,").starts_with("line 7") && !error("3,").contains("fence"), "{}", error("3,"));
     let remark = |text, subnet| Questions::read(text, "q.csv".as_ref(), subnet).expect(text).remark;
     assert!(remark("```\noff with her head\n```\n", "text").is_some_and(|text| text.contains("fence")));
@@ -172,7 +172,7 @@ fn a_comment_is_no_question_in_any_form_or_place() {
     }
     let sentences = Questions::read("# the test set\nOff with her head\n", "q".as_ref(), "text");
     assert_eq!(sentences.expect("a sentence").text, "\nOff with her head\n");
-    assert_eq!(read("q", "# the test set\n"), Err("it has no question".to_owned()));
+    assert_eq!(read("q", "# the test set\n"), Err("it has no questions".to_owned()));
     // A description in Rust gives its questions to the task as they are.
     assert_eq!(pairs("# the test set\nParis capital?"), Ok(vec![(2, "Paris", "capital?")]));
 }
@@ -205,10 +205,10 @@ fn a_line_that_may_be_a_comment_or_a_question_gets_a_remark() {
     let remark = |file: &str, text| Questions::read(text, file.as_ref(), "qa").expect(text).remark;
     assert_eq!(remark("q", "# the test set\nParis capital?"), None);
     for (file, text, says) in [
-        ("q", "# what begins a comment?\nParis capital?", "line 1 counts as a comment"),
-        ("q", "Paris capital?\n# the sign of comments", "line 2 counts as a comment"),
-        ("q.csv", "answer,input\nParis,capital?\n# of legs,what is 4?", "line 3 counts as a comment"),
-        ("q", "#the test set\nParis capital?", "line 1 counts as a question"),
+        ("q", "# what begins a comment?\nParis capital?", "line 1 is read as a comment"),
+        ("q", "Paris capital?\n# the sign of comments", "line 2 is read as a comment"),
+        ("q.csv", "answer,input\nParis,capital?\n# of legs,what is 4?", "line 3 is read as a comment"),
+        ("q", "#the test set\nParis capital?", "line 1 is read as a question"),
     ] {
         assert!(remark(file, text).is_some_and(|remark| remark.starts_with(says)), "{text}");
     }

@@ -174,7 +174,7 @@ async fn a_miner_spends_no_more_for_a_customer_than_the_customer_paid() {
                 .await
                 .purchase;
             assert_eq!(spent.take(), expected);
-            assert!(purchase.error.is_some_and(|error| error.contains("a supplier did not answer")));
+            assert!(purchase.error.is_some_and(|error| error.contains("an upstream miner did not respond")));
         }
     };
     tokio::select! {

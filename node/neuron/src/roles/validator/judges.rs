@@ -11,7 +11,7 @@ use taonet_subnets::neurons::{
 pub(super) fn of_task(task: &AnyTask, hotkey: AccountId) -> Box<dyn AnyJudge> {
     let own = task.judges().find(|name| hotkey_of(name) == Some(hotkey));
     if own.is_none() && task.judges().next().is_some() {
-        tracing::warn!("`judge_of` names no validator with this hotkey, so the common judge scores");
+        tracing::warn!("no `judge_of` entry matches this hotkey; using the default judge");
     }
 
     Box::new(OutsideRuntime(task.judge(own.unwrap_or_default())))

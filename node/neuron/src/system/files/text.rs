@@ -53,9 +53,9 @@ pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
     file.and_then(|file| at_most(&file, limit)).map_err(|error| {
         let (sentence, remedy) = match error.kind() {
             io::ErrorKind::NotFound => ("there is no such file".to_owned(), "Check the path."),
-            io::ErrorKind::IsADirectory => ("this is a folder".to_owned(), "Name a file."),
+            io::ErrorKind::IsADirectory => ("this is a folder".to_owned(), "Specify a file."),
             io::ErrorKind::InvalidData => (error.to_string(), "Check that this is the right file."),
-            _ => (format!("cannot read the file: {error}"), "Make it readable for this user."),
+            _ => (format!("failed to read the file: {error}"), "Check the file's permissions."),
         };
         Error::config(path, sentence, remedy)
     })
@@ -64,13 +64,13 @@ pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
 /// All bytes of an open file; `InvalidData` if it has more than `limit`.
 pub(super) fn at_most(file: &File, limit: u64) -> io::Result<Vec<u8>> {
     let too_long = |size: String| {
-        let sentence = format!("it is too long: {size}the limit is {} MiB", limit.div_ceil(1 << 20));
+        let sentence = format!("the file is too large: {size}the limit is {} MiB", limit.div_ceil(1 << 20));
         io::Error::new(io::ErrorKind::InvalidData, sentence)
     };
 
     let size = file.metadata()?.len();
     if size > limit {
-        return Err(too_long(format!("it has {} MiB, and ", size.div_ceil(1 << 20))));
+        return Err(too_long(format!("it is {} MiB, but ", size.div_ceil(1 << 20))));
     }
 
     // A pipe has no size. Reading one byte more than the limit shows whether it is too long.
@@ -104,7 +104,7 @@ pub(super) fn text_of(bytes: &[u8]) -> Result<String, (Option<usize>, String)> {
 
     let line_at = |byte: usize| Some(text[..byte].matches('\n').count() + 1);
     match (text.find('\0'), fault) {
-        (Some(byte), _) => Err((line_at(byte), "the file has a zero byte, so it is not text".to_owned())),
+        (Some(byte), _) => Err((line_at(byte), "the file contains a NUL byte, so it is not text".to_owned())),
         (None, Some(fault)) => Err((line_at(text.len()), fault)),
         (None, None) => Ok(text.to_owned()),
     }
@@ -157,7 +157,7 @@ mod tests {
             (b"\xff\xfea\0\n\0b", "f, line 2: the file begins as UTF-16"),
             (b"\xff\xfe\0\0a\0\0\0", "f: the file is text in UTF-32"),
             (b"PK\x03\x04", "f: the file is a zip archive"),
-            (b"ab\n\n\0", "f, line 3: the file has a zero byte"),
+            (b"ab\n\n\0", "f, line 3: the file contains a NUL byte"),
         ];
         for (bytes, says) in table {
             let error = decode("f".as_ref(), bytes).expect_err(says);
@@ -170,9 +170,9 @@ mod tests {
         let file = tempfile::NamedTempFile::new().expect("a file");
         file.as_file().set_len(1 << 30).expect("a long file");
         let error = read_text(file.path(), MAX_DATA_BYTES).expect_err("too long").to_string();
-        assert!(error.ends_with("it has 1024 MiB, and the limit is 32 MiB"), "{error}");
+        assert!(error.ends_with("it is 1024 MiB, but the limit is 32 MiB"), "{error}");
         let error = read_text("/dev/zero".as_ref(), MAX_FILE_BYTES).expect_err("endless").to_string();
-        assert_eq!(error, "/dev/zero: it is too long: the limit is 8 MiB");
+        assert_eq!(error, "/dev/zero: the file is too large: the limit is 8 MiB");
     }
 
     #[test]
