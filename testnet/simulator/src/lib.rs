@@ -43,7 +43,7 @@ pub enum HarnessError {
     #[error("subnet `{subnet}`: {sentence}")]
     Number { subnet: String, sentence: String },
     /// A name is unknown. `known` lists the valid names.
-    #[error("unknown name `{name}`; there are {known}")]
+    #[error("unknown name `{name}`; expected one of {known}")]
     Unknown { name: String, known: String },
     /// A string cannot be parsed as a neuron's policy.
     #[error(transparent)]
@@ -52,31 +52,31 @@ pub enum HarnessError {
     #[error("invalid questions: {0}")]
     Questions(#[source] taonet_subnets::Error),
     /// A neuron has a shell command, which a simulated network cannot run.
-    #[error("{0} runs a command, which needs a network of processes; give it a policy instead")]
+    #[error("{0} runs a command, which a simulated network cannot do; give it a policy instead")]
     Program(String),
     /// A neuron or an owner was added to the builder before any subnet.
-    #[error("{0} belongs to a subnet; add a subnet first")]
+    #[error("{0} requires a subnet; add a subnet first")]
     NoSubnet(&'static str),
     /// The number of authorities is not allowed.
-    #[error("{0} authorities cannot make blocks; use 1 to 128")]
+    #[error("cannot produce blocks with {0} authorities; use 1 to 128")]
     Authorities(u16),
     /// The network's description results in an invalid genesis.
     #[error(transparent)]
     Genesis(#[from] taonet_chain::Error),
     /// The mempool refused a transaction.
     #[error(
-        "the transaction of {who} was refused: {}. {}",
+        "the transaction from {who} was refused: {}. {}",
         reason.to_string().trim_end_matches('.'),
         reason.remedy()
     )]
     Refused { who: String, reason: taonet_consensus::Error },
     /// A call was executed and failed. The sender still pays the fee.
-    #[error("the call of {who} failed in block {height}: {}: {} {}", error.name(), error.sentence(), error.remedy())]
+    #[error("the call from {who} failed in block {height}: {}: {} {}", error.name(), error.sentence(), error.remedy())]
     Failed { who: String, height: u64, error: CallError, receipt: Receipt },
     /// A transaction was not executed in time.
     #[error(
-        "the transaction of {who} was not executed by block {height}; \
-         another transaction may have used its nonce or its funds"
+        "the transaction from {who} was not executed by block {height}; another transaction may have used \
+         its nonce or its funds"
     )]
     NotExecuted { who: String, height: u64 },
     /// A parameter does not exist, or the given value is invalid for that parameter.
@@ -98,7 +98,7 @@ pub enum HarnessError {
     #[error("after block {0}, {1}")]
     Broken(u64, taonet_chain::Error),
     /// A subnet no longer exists.
-    #[error("the subnet {0} has been dissolved; query it at an earlier block")]
+    #[error("subnet {0} has been dissolved; query it at an earlier block")]
     Dissolved(String),
     /// A subnet has not run an epoch yet.
     #[error("no epoch of {0} has run yet; produce more blocks first")]
@@ -127,7 +127,7 @@ pub enum HarnessError {
     NoEpochInBlock(u16, u64),
     #[error("subnet {0} has no mechanism {1}")]
     NoMechanism(u16, usize),
-    #[error("block {0} cannot be executed on the state before it: {1}")]
+    #[error("failed to execute block {0} on its parent state: {1}")]
     CannotExecute(u64, taonet_chain::Error),
     #[error("executing block {0} gives receipts that differ from the chain's")]
     OtherReceipts(u64),
@@ -172,7 +172,7 @@ impl HarnessError {
     /// The error for an unknown name. Its message lists the known names.
     fn unknown<'n>(name: &str, kind: &str, known: impl IntoIterator<Item = &'n str>) -> HarnessError {
         let known = listed(known.into_iter().map(str::to_owned));
-        HarnessError::Unknown { name: name.to_owned(), known: format!("{kind} {known}") }
+        HarnessError::Unknown { name: name.to_owned(), known: format!("{kind}: {known}") }
     }
 }
 

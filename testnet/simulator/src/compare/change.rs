@@ -28,7 +28,7 @@ impl FromStr for Setting {
 
     fn from_str(text: &str) -> Result<Setting, String> {
         let (path, value) =
-            text.split_once('=').ok_or("write a parameter and its value, such as kappa=40000")?;
+            text.split_once('=').ok_or("expected a parameter and its value, such as kappa=40000")?;
         let (subnet, name) = match path.trim().rsplit_once('.') {
             Some((subnet, name)) => (Some(subnet), name),
             None => (None, path.trim()),
@@ -175,7 +175,7 @@ impl Variant {
                 Some(subnet) => setting.apply(&mut subnet.params),
                 None => {
                     return Err(HarnessError::Backend(format!(
-                        "the fork has no subnet with the netuid {name}"
+                        "the fork has no subnet with netuid {name}"
                     )));
                 }
             }

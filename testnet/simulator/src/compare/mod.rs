@@ -81,7 +81,7 @@ pub fn scenario(
         || backend == BackendKind::Cluster && !revision.has(Correction::SeededDraws)
     {
         comparison.notes.push(format!(
-            "On the backend {backend}, validators ask different questions in each run. Small changes may be luck."
+            "On the {backend} backend, validators ask different questions in each run. Small changes may be noise."
         ));
     }
     if before.takes_all || after.takes_all {
@@ -178,7 +178,7 @@ pub fn fork(
     let blocks = next.saturating_sub(genesis.height).max(1).saturating_add(later);
     if blocks > MAX_FORK_BLOCKS {
         let sentence =
-            format!("{epochs} epochs take {blocks} blocks, but at most {MAX_FORK_BLOCKS} are compared");
+            format!("{epochs} epochs take {blocks} blocks, but at most {MAX_FORK_BLOCKS} can be compared");
         return Err(HarnessError::TooLarge(sentence));
     }
 

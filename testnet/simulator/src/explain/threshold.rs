@@ -48,7 +48,7 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
 pub(super) fn for_children(state: &dyn StateRead) -> String {
     let needed = amount(params::network(state).stake_threshold);
     format!(
-        "Stake more to the hotkey. For children, `stake_threshold` counts in TAO: the hotkey's stake on all subnets \
-         must be worth {needed} τ."
+        "Stake more to the hotkey. For child keys, `stake_threshold` is measured in TAO: the hotkey's stake \
+         on all subnets must be worth {needed} τ."
     )
 }

@@ -40,7 +40,7 @@ fn apply(rule: &Rule, weights: &Array2<I32F32>, stake: &Array1<I32F32>) -> Array
 
     assert!(
         consensus.len() == stake.len() && consensus.iter().all(|weight| *weight >= 0.0),
-        "the consensus function must return a number of at least 0 for each of the {} neurons, not {consensus}",
+        "the consensus function must return a non-negative number for each of the {} neurons, not {consensus}",
         stake.len()
     );
     // No weight is above 1, so a higher consensus would clip nothing either.

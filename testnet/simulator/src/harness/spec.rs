@@ -380,7 +380,7 @@ impl SubnetSpec {
     pub(crate) fn task(&self) -> Result<AnyTask, HarnessError> {
         if let Some(path) = self.questions.as_ref().filter(|questions| tables::is_like_path(questions)) {
             let sentence = format!(
-                "`{path}` looks like a path, but this needs the file's text; end a question with \\n"
+                "`{path}` looks like a path; pass the file's contents instead, or end it with \\n if it is a question"
             );
             return Err(HarnessError::Questions(taonet_subnets::Error::Parse(sentence)));
         }

@@ -36,7 +36,7 @@ impl TaskLimits {
         let took = began.elapsed();
         if took > self.timeout && !mem::replace(&mut self.has_warned_of_time, true) {
             self.warn(&format!(
-                "an answer took {took:.1?}, and a process gets {:?}; see `timeout_ms`",
+                "an answer took {took:.1?}, but would time out after {:?} on a running network; see `timeout_ms`",
                 self.timeout
             ));
         }
@@ -45,7 +45,7 @@ impl TaskLimits {
         let limit = self.max_bytes.unwrap_or(DEFAULT_MAX_BYTES);
         if bytes > limit && !mem::replace(&mut self.has_warned_of_size, true) {
             self.warn(&format!(
-                "a message has {bytes} bytes, and the limit is {limit}; see `TaskRegistry::max_bytes`"
+                "a message is {bytes} bytes long, but the limit is {limit}; see `TaskRegistry::max_bytes`"
             ));
         }
         bytes <= limit || self.max_bytes.is_none()

@@ -85,7 +85,7 @@ fn invalid_descriptions_are_refused() {
         setup.genesis().expect_err("the description is invalid").to_string()
     };
     let table: [(Change, &str); 5] = [
-        (|setup| setup.network.authorities = 0, "0 authorities cannot make blocks; use 1 to 128"),
+        (|setup| setup.network.authorities = 0, "cannot produce blocks with 0 authorities; use 1 to 128"),
         (|setup| setup.subnets[0].owner = "no name".into(), "invalid name `no name`"),
         (|setup| setup.subnets[0].miners[0].name = "val-a".into(), "`val-a` is used twice"),
         (|setup| setup.subnets.push(SubnetSpec::named("tour")), "`tour` is used twice"),
@@ -311,7 +311,7 @@ fn parameters_are_set_by_name() {
     for (subnet, name, value, says) in [
         ("tour", "tempoo", "5", "invalid value 5 for the parameter tempoo"),
         ("tour", "kappa", "a lot", "invalid value a lot for the parameter kappa"),
-        ("tuor", "tempo", "5", "unknown name `tuor`; there are the subnets tour"),
+        ("tuor", "tempo", "5", "unknown name `tuor`; expected one of the subnets: tour"),
     ] {
         let error = sim.set_param(subnet, name, value).expect_err(says).to_string();
         assert!(error.contains(says), "{error}");
@@ -341,10 +341,10 @@ fn waiting_ends_when_the_condition_holds() {
 #[test]
 fn errors_of_the_steps_are_returned_by_build() {
     let error = |builder: Builder| builder.build().err().map(|error| error.to_string()).unwrap_or_default();
-    assert_eq!(error(Sim::builder().miner("m", "sweep")), "a miner belongs to a subnet; add a subnet first");
+    assert_eq!(error(Sim::builder().miner("m", "sweep")), "a miner requires a subnet; add a subnet first");
     assert!(
         error(tour_network().miner("m", "swep"))
-            .contains("unknown name `swep`; there are the methods greedy,")
+            .contains("unknown name `swep`; expected one of the methods: greedy,")
     );
     assert!(error(tour_network().validator("v", 1, "honset")).contains("unknown policy `honset`"));
     assert!(error(tour_network().miner("val-a", "sweep")).contains("`val-a` is used twice"));

@@ -219,7 +219,7 @@ impl Index<&str> for Metagraph {
     fn index(&self, name: &str) -> &NeuronView {
         self.get(name).unwrap_or_else(|| {
             let names: Vec<&str> = self.iter().map(|neuron| neuron.name.as_str()).collect();
-            panic!("`{}` has no neuron `{name}`; there are {}", self.subnet, names.join(", "))
+            panic!("`{}` has no neuron `{name}`; available: {}", self.subnet, names.join(", "))
         })
     }
 }

@@ -28,7 +28,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 
 /// The error message for a scenario that needs nodes or links, but runs on the single chain of a [`Sim`].
 pub(super) const NO_NETWORK: &str =
-    "the backend `sim` has no nodes or links that could fail; run the scenario with `--on cluster`";
+    "the `sim` backend cannot simulate node or link failures; run the scenario with `--on cluster`";
 
 /// A network that a scenario runs on.
 ///

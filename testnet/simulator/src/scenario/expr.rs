@@ -308,7 +308,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
             letter if in_word(letter) => rest.find(|letter| !in_word(letter)).unwrap_or(rest.len()),
             _ => signs.into_iter().find(|sign| rest.starts_with(sign)).map(str::len).ok_or_else(|| {
                 let hint = match first {
-                    '=' => ": to compare, write `==`",
+                    '=' => ": to compare, use `==`",
                     '&' | '|' => ": the logical operators are `&&` and `||`",
                     _ => "",
                 };
@@ -385,7 +385,7 @@ impl<'t> Parser<'t> {
             let right = self.level(level + 1)?;
             left = Expr::Binary { operator, sides: Box::new([left, right]), at };
             if level == COMPARISONS && self.operator(operators).is_some() {
-                return Err(self.error("comparisons do not chain: write `a < b && b < c`"));
+                return Err(self.error("comparisons cannot be chained: use `a < b && b < c`"));
             }
         }
         Ok(left)
@@ -439,7 +439,7 @@ impl<'t> Parser<'t> {
     fn call(&mut self, at: usize, name: &str) -> Result<Expr, HarnessError> {
         if !self.take("(") {
             let sentence =
-                format!("unexpected `{name}`: write `{name}(…)` for a fact, or `'{name}'` for a name");
+                format!("unexpected `{name}`: use `{name}(…)` for a fact, or `'{name}'` for a name");
             return Err(error_at(at, sentence));
         }
 
@@ -528,10 +528,10 @@ mod tests {
             ("(1 < 2", "6: expected a closing parenthesis"),
             ("calm(1 2)", "7: expected a closing parenthesis"),
             ("1 < 2 3", "6: expected an operator"),
-            ("1 < 2 < 3", "6: comparisons do not chain: write `a < b && b < c`"),
-            ("1 = 1", "2: unexpected `=`: to compare, write `==`"),
+            ("1 < 2 < 3", "6: comparisons cannot be chained: use `a < b && b < c`"),
+            ("1 = 1", "2: unexpected `=`: to compare, use `==`"),
             ("calm() & calm()", "7: unexpected `&`: the logical operators are `&&` and `||`"),
-            ("pay(ann) > 1", "4: unexpected `ann`: write `ann(…)` for a fact, or `'ann'` for a name"),
+            ("pay(ann) > 1", "4: unexpected `ann`: use `ann(…)` for a fact, or `'ann'` for a name"),
             ("pay('ann", "4: unclosed quote"),
             ("1.2.3 > 1", "0: invalid number `1.2.3`"),
             ("pay('eve') > 1", "0: unknown fact `pay`"),

@@ -285,7 +285,7 @@ impl Facts for Current<'_> {
         let value = Fact::by_name(name).and_then(|fact| self.read(&fact.read, arguments));
         value.ok_or_else(|| {
             let arguments: Vec<String> = arguments.iter().map(Value::to_string).collect();
-            format!("`{name}({})` has no value here", arguments.join(", "))
+            format!("`{name}({})` has no value at this block", arguments.join(", "))
         })
     }
 }

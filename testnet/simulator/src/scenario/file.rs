@@ -495,7 +495,7 @@ pub(super) fn known<'n>(
     }
 
     let hint = nearest(name, names.iter().copied()).map(|right| format!("did you mean `{right}`?"));
-    let all = || format!("there are {}", crate::listed(names.iter().map(|name| format!("`{name}`"))));
+    let all = || format!("available: {}", crate::listed(names.iter().map(|name| format!("`{name}`"))));
     Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
 }
 

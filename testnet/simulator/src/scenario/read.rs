@@ -211,7 +211,7 @@ fn subtable<'t>(parent: &'t mut Table, name: &str) -> Option<&'t mut Table> {
 pub fn with_network(text: &str, tables: &str) -> Result<String, HarnessError> {
     let own: Table = parse(text)?;
     if let Some(key) = NETWORK_TABLES.into_iter().find(|key| own.contains_key(*key)) {
-        let sentence = format!("`setup` names a network file; move `{key}` into that file");
+        let sentence = format!("`setup` points to a network file; move `{key}` into that file");
         return Err(HarnessError::at_value(text, key, sentence));
     }
 
@@ -276,7 +276,7 @@ fn changed(text: &str, change: &Change) -> Option<String> {
 /// Checks the names in a scenario, and parses its assertions.
 fn check_names(text: &str, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
     if scenario.schema != SCHEMA {
-        return invalid("schema", format!("this program reads schema {SCHEMA} only"));
+        return invalid("schema", format!("this version of taonet only supports schema {SCHEMA}"));
     }
 
     let name = scenario.name.get_ref();
@@ -511,7 +511,7 @@ fn check_nodes(setup: &NetworkSpec, hint: &str) -> Valid {
     if setup.network.authorities <= MAX_PROCESSES {
         return Ok(());
     }
-    invalid("network.authorities", format!("at most {MAX_PROCESSES} nodes run as processes{hint}"))
+    invalid("network.authorities", format!("at most {MAX_PROCESSES} nodes can run as processes{hint}"))
 }
 
 /// Checks that a scenario ends, and that no action or assertion comes after the end.
@@ -522,13 +522,13 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
             MAX_BLOCKS
         }
         Until::Blocks(blocks) if blocks > MAX_BLOCKS => {
-            return invalid("time.until.blocks", format!("a scenario has at most {MAX_BLOCKS} blocks"));
+            return invalid("time.until.blocks", format!("a scenario can have at most {MAX_BLOCKS} blocks"));
         }
         Until::Blocks(blocks) => blocks,
     };
 
     let check_block = |block: u64, path: String| match block {
-        0 => invalid(path, "a scenario begins with block 1"),
+        0 => invalid(path, "a scenario starts at block 1"),
         block if block > last => {
             invalid(path, format!("block {block} is after the end: the scenario has at most {last} blocks"))
         }

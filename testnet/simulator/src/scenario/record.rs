@@ -353,7 +353,7 @@ impl Recording {
             if block > 0 && subnet.epochs.last_block == block {
                 match sim.epoch(&subnet.name) {
                     Ok(epoch) => self.epoch(&epoch),
-                    Err(error) => self.note(block, format!("an epoch is not recorded: {error}")),
+                    Err(error) => self.note(block, format!("failed to record an epoch: {error}")),
                 }
             }
         }

@@ -196,7 +196,7 @@ impl<'a> Run<'a> {
                 // An epoch that cannot be explained is missing from the plots, but does not fail the scenario.
                 match backend.epoch(&subnet.name) {
                     Ok(epoch) => recording.epoch(&epoch),
-                    Err(error) => recording.note(block, format!("an epoch is not recorded: {error}")),
+                    Err(error) => recording.note(block, format!("failed to record an epoch: {error}")),
                 }
             }
         }

@@ -38,7 +38,7 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
             let older = runtime.number;
             let latest = Runtime::LATEST.number;
             let sentence = format!(
-                "`{name}` needs a newer runtime than {older}; write `runtime = {latest}` at the top of the file"
+                "`{name}` needs a newer runtime than {older}; set `runtime = {latest}` at the top of the file"
             );
             return Err(HarnessError::at(text, places::of(text, &format!("{path}.{name}")).key, sentence));
         }

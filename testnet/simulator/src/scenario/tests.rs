@@ -113,7 +113,7 @@ fn errors_have_a_position_and_the_right_name() {
         ("tempo = 20", "tmepo = 20", "line 14, column 1: unknown field `tmepo`", "did you mean `tempo`?"),
         ("[time]", "[tiem]", "line 9, column 2: unknown field `tiem`", "did you mean `time`?"),
         ("epochs = 3", "epoch = 3", "line 10, column 11: unknown variant `epoch`", "did you mean `epochs`?"),
-        ("schema = 1", "schema = 2", "line 1, column 10: this program reads schema 1", ""),
+        ("schema = 1", "schema = 2", "line 1, column 10: this version of taonet only supports schema 1", ""),
         ("\"two-honest\"", "\"Two Honest\"", "line 2, column 8: a scenario's name is", ""),
         ("[\"n0\"]", "[\"n7\"]", "line 20, column 22: there is no node `n7`", "`n"),
         ("\"heal\"", "\"heel\"", "line 24, column 6: unknown variant `heel`", "did you mean `heal`?"),
@@ -168,10 +168,10 @@ fn blocks_after_the_end_are_refused() {
     let full = full();
     let table = [
         ("block = 40", "block = 61", "line 26, column 9: block 61 is after the end", "at most 60"),
-        ("block = 30", "block = 0", "line 22, column 9: a scenario begins with block 1", ""),
+        ("block = 30", "block = 0", "line 22, column 9: a scenario starts at block 1", ""),
         ("block 60", "block 61", "line 33, column 8: block 61 is after the end", "at most 60"),
-        ("block 60", "block 0", "line 33, column 8: a scenario begins with block 1", ""),
-        ("blocks = 60", "blocks = 9999", "line 12, column 20: a scenario has at most 7200 blocks", ""),
+        ("block 60", "block 0", "line 33, column 8: a scenario starts at block 1", ""),
+        ("blocks = 60", "blocks = 9999", "line 12, column 20: a scenario can have at most 7200 blocks", ""),
         ("slot_ms = 250", "slot_ms = 0", "line 8, column 11: invalid slot of 0 ms", ""),
         (
             "slot_ms = 250",
@@ -179,7 +179,7 @@ fn blocks_after_the_end_are_refused() {
             "line 8, column 11: invalid slot of 9000000000000 ms",
             "",
         ),
-        ("authorities = 3", "authorities = 129", "line 7, column 15: 129 authorities cannot", "1 to 128"),
+        ("authorities = 3", "authorities = 129", "line 7, column 15: cannot produce blocks with 129", "1 to 128"),
         (
             "{ name = \"good\"",
             "{ name = \"good\" }, { name = \"good\"",
@@ -197,7 +197,7 @@ fn blocks_after_the_end_are_refused() {
             "line 10, column 20: 9000000000000000000 epochs",
             "7200",
         ),
-        ("block = 30", "block = 0", "line 19, column 9: a scenario begins with block 1", ""),
+        ("block = 30", "block = 0", "line 19, column 9: a scenario starts at block 1", ""),
     ];
     refused(GOOD, &table);
 }
@@ -272,8 +272,8 @@ fn parts_that_a_backend_cannot_run_are_refused_with_their_line() {
     let misspelled =
         calm.replace("magic", "oropt").replace("  { name = \"c\", command = \"python miner.py\" },\n", "");
     let table: [(BackendKind, &str, usize, &str); 7] = [
-        (BackendKind::Sim, FILE, 22, "links that could fail; run the scenario with `--on cluster`"),
-        (BackendKind::Sim, calm, 6, "links that could fail; run the scenario with `--on cluster`"),
+        (BackendKind::Sim, FILE, 22, "node or link failures; run the scenario with `--on cluster`"),
+        (BackendKind::Sim, calm, 6, "node or link failures; run the scenario with `--on cluster`"),
         (BackendKind::Cluster, FILE, 17, "`c` is a custom program; run the scenario with `--on processes`"),
         (BackendKind::Cluster, &misspelled, 16, "there is no method `oropt`; did you mean `or-opt`?"),
         (BackendKind::Processes, FILE, 16, "use `command`"),
@@ -338,7 +338,7 @@ fn check_every_nth_scenario(step: usize) {
             wrong.push_str(&format!("assertions of {name} failed:\n{}", failures(&report)));
         }
         let marks = &report.recording.marks;
-        assert!(marks.iter().all(|mark| !mark.text.contains("not recorded")), "{name}: {marks:?}");
+        assert!(marks.iter().all(|mark| !mark.text.contains("failed to record")), "{name}: {marks:?}");
         if ran(&broken).held() {
             wrong.push_str(&format!("{name} still passes with its `fails_if` change\n"));
         }

@@ -93,10 +93,10 @@ impl fmt::Display for Violation {
                 write!(f, "node {node} sent a signed message before it synced its write-ahead log")
             }
             Violation::Halted { node, height, reason } => {
-                write!(f, "node {node} cannot execute the decided block {height}: {reason}")
+                write!(f, "node {node} failed to execute the decided block {height}: {reason}")
             }
             Violation::FalseAlarm { node, height } => {
-                write!(f, "node {node} took its own vote at height {height} for that of another node")
+                write!(f, "node {node} mistook its own vote at height {height} for another node's")
             }
             Violation::Ledger { height, broken } => write!(f, "after block {height}, {broken}"),
             Violation::Open { node } => write!(f, "the store of node {node} is damaged after a crash"),
@@ -112,7 +112,7 @@ impl fmt::Display for Violation {
             Violation::Storm { seed, nodes, failure, trace, command } => {
                 writeln!(f, "seed {seed}, {nodes} nodes: {failure}\n{COLUMNS}")?;
                 trace.iter().try_for_each(|line| writeln!(f, "{line}"))?;
-                write!(f, "repeat it with: {command}")
+                write!(f, "reproduce with: {command}")
             }
         }
     }

@@ -119,18 +119,18 @@ impl Compare {
             ([before, after], _) => (*before, *after),
             _ => {
                 return Err(CliError::usage(
-                    "more than two runtimes are named",
-                    "Name two, as in --runtime 425,495.",
+                    "--runtime accepts at most two runtimes",
+                    "Pass two, as in --runtime 425,495.",
                 ));
             }
         };
 
         if before == after && self.set.is_empty() {
             let message =
-                format!("both runs would follow runtime {}, with the same parameters", after.number);
+                format!("both runs would use runtime {} with the same parameters", after.number);
             return Err(CliError::usage(
                 message,
-                "Name two runtimes, as in --runtime 425,495, or add --set NAME=VALUE.",
+                "Pass two runtimes, as in --runtime 425,495, or add --set NAME=VALUE.",
             ));
         }
 
@@ -139,15 +139,15 @@ impl Compare {
 
     fn cannot_run(&self, error: &HarnessError) -> CliError {
         let hint = match error {
-            HarnessError::TooLarge(_) => "Run fewer epochs, with --epochs.",
+            HarnessError::TooLarge(_) => "Pass --epochs to run fewer epochs.",
             _ => "Check that both runtimes support the features and parameters that the file and --set use.",
         };
-        CliError::usage(format!("{} cannot be compared: {error}", self.what), hint)
+        CliError::usage(format!("failed to compare {}: {error}", self.what), hint)
     }
 
     fn fork(&self, screen: &mut Screen, output: Output) -> Result<Compared, CliError> {
         if self.on.is_some() || self.seed.is_some() {
-            return Err(CliError::usage("a fork has no backend and no seed", "Leave out --on and --seed."));
+            return Err(CliError::usage("--on and --seed do not apply to a fork", "Omit --on and --seed."));
         }
 
         let fork = block_on(fork::open(&self.what, self.netuid, screen, output))?;
@@ -161,13 +161,13 @@ impl Compare {
 
     fn scenario(&self, screen: &mut Screen) -> Result<Compared, CliError> {
         if self.netuid.is_some() {
-            return Err(CliError::usage("--netuid chooses the subnet of a fork", "Leave out --netuid."));
+            return Err(CliError::usage("--netuid only applies to a fork", "Omit --netuid."));
         }
 
         let Ok([source]) = <[_; 1]>::try_from(sources(std::slice::from_ref(&self.what))?) else {
             return Err(CliError::usage(
                 format!("{} contains several scenarios", self.what),
-                "Name one file.",
+                "Pass a single scenario file.",
             ));
         };
 

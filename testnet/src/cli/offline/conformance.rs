@@ -25,7 +25,7 @@ impl Conformance {
     /// read.
     pub(crate) fn run(self, output: Output) -> CommandResult {
         let unreadable =
-            |error: io::Error| CliError::usage(error, "Name a folder with the JSON files of the vectors.");
+            |error: io::Error| CliError::usage(error, "Pass a folder that contains the test vectors as JSON files.");
 
         let failed = match &self {
             Conformance::Yuma { dir } => {

@@ -170,11 +170,11 @@ async fn read(
     match (block, download.is_resumed) {
         (None, true) => {
             output.warn(
-                "note: resumed an interrupted download, at its block. Fork again for the newest block.",
+                "note: resumed an interrupted download at its original block. Fork again to get the latest block.",
             );
         }
         (None, false) if was_interrupted => {
-            output.warn("note: started over, because this node cannot continue the interrupted download.");
+            output.warn("note: starting over, because this node cannot resume the interrupted download.");
         }
         _ => {}
     }
@@ -202,7 +202,7 @@ pub(crate) async fn open(
             genesis
         }
         (true, None) => {
-            let message = "no subnet was named";
+            let message = "no subnet was specified";
             return Err(CliError::usage(message, "Add --netuid, as in --netuid 64."));
         }
         (false, _) => of_file(source)?,
@@ -220,13 +220,13 @@ pub(crate) async fn open(
 /// Reads and checks the genesis file of a fork.
 fn of_file(file: &str) -> Result<Genesis, CliError> {
     if !Path::new(file).exists() {
-        let message = format!("{file}: cannot be read: there is no such file");
-        return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
+        let message = format!("failed to read {file}: there is no such file");
+        return Err(CliError::new(message, "Pass a file, or a node URL that starts with ws:// or wss://."));
     }
 
     let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
     check_holdings(&text).map_err(|error| {
-        CliError::new(format!("{file}, {error}"), "Write the amount in quotes, in one of these two ways.")
+        CliError::new(format!("{file}, {error}"), "Quote the amount, using one of these two forms.")
     })?;
     spellings::remark_on_file(file, &text, true);
 
@@ -241,7 +241,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         let hint = if text.lines().any(is_of_setup) && !text.contains("\nsudo") {
             "This is a network file or a scenario: pass it to --setup."
         } else {
-            "Correct the file, or fork the subnet again."
+            "Fix the file, or fork the subnet again."
         };
         CliError::new(format!("{file}: {error}"), hint)
     })
@@ -282,7 +282,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     let is_newer = source > latest.into() && !Runtime::LATEST.has_rules_of(source);
     if !genesis.runtime().has_rules_of(source) {
         let newer =
-            if is_newer { format!(", and the newest that taonet has is {latest}") } else { String::new() };
+            if is_newer { format!(", but taonet only supports up to {latest}") } else { String::new() };
         sentences.push(format!(
             "The source ran runtime {source}{newer}. The fork follows runtime {own}, so its emissions may differ."
         ));
@@ -300,13 +300,14 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         } else {
             String::new()
         };
-        sentences.push(format!("This storage of the source is not modelled: {named}{more}."));
+        sentences.push(format!("These storage items of the source are not modelled: {named}{more}."));
     }
 
     sentences.extend(record.notes);
     let forked = genesis.subnets.iter().find(|subnet| subnet.netuid == record.netuid);
     for (param, value) in forked.map(GenesisSubnet::out_of_range).unwrap_or_default() {
-        sentences.push(format!("Subnet {} keeps {param} = {value}, which no call could set.", record.netuid));
+        sentences.push(format!("Subnet {} keeps {param} = {value}, although it is outside the \
+            allowed range.", record.netuid));
     }
     sentences
 }

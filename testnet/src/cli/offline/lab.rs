@@ -114,8 +114,8 @@ impl Lab {
 pub(crate) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output) -> Result<(), CliError> {
     if let Some(file) = out {
         files::write(file, lab::svg(answer).as_bytes()).map_err(|error| {
-            let message = format!("cannot write {}: {error}", file.display());
-            CliError::new(message, "Name a file in a folder that exists, on a disk with free space.")
+            let message = format!("failed to write {}: {error}", file.display());
+            CliError::new(message, "Check that the folder exists and the disk has free space.")
         })?;
     }
 

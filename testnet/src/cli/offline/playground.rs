@@ -68,11 +68,11 @@ impl Playground {
             let usual = [PORT, 0].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
             let addresses = self.listen.map_or(usual.to_vec(), |address| vec![address]);
             let listener = TcpListener::bind(addresses.as_slice()).await.map_err(|error| {
-                let message = format!("cannot listen on {}: {error}", addresses[0]);
-                CliError::new(message, "Give --listen an address of this computer, and a free port or 0.")
+                let message = format!("failed to listen on {}: {error}", addresses[0]);
+                CliError::new(message, "Pass --listen a local address with a free port, or port 0.")
             })?;
 
-            let address = listener.local_addr().map_err(|error| system("cannot serve the page", &error))?;
+            let address = listener.local_addr().map_err(|error| system("failed to serve the page", &error))?;
             let url = format!("http://{address}/#{}", self.view);
             output.line(&json!({ "url": url }), || url.clone());
             if io::stdout().is_terminal() && !output.json {

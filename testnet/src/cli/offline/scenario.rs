@@ -158,7 +158,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> CommandRe
 
     let commands = commands_of(&sources);
     for command in &commands {
-        output.note(format!("a run would execute {command:?}"));
+        output.note(format!("running this would execute {command:?}"));
     }
 
     let mut refused = Vec::<Value>::new();
@@ -258,7 +258,7 @@ impl Run {
 
         if let Some(message) = unwritten {
             let hint =
-                "Choose another place with --report, --junit or --bundle. Everything else was written.";
+                "Choose another path with --report, --junit or --bundle. Everything else was written.";
             return Err(CliError::usage(message, hint));
         }
 
@@ -281,7 +281,7 @@ impl Run {
             if self.broken {
                 let changed = broken(&checked).ok_or_else(|| {
                     let hint =
-                        "Add [fails_if] with `path`, `to` and `about` to the file, or leave out --broken.";
+                        "Add [fails_if] with `path`, `to` and `about` to the file, or omit --broken.";
                     let message = format!("{} has no `fails_if` table", source.name);
                     CliError::usage(message, hint)
                 })?;
@@ -511,13 +511,13 @@ fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
 
     if files.is_empty() {
         let message = format!("no scenario in {}", path.display());
-        return Err(CliError::usage(message, "Name a folder with .toml files."));
+        return Err(CliError::usage(message, "Pass a folder that contains .toml files."));
     }
     files.iter().map(|file| Source::read(file)).collect()
 }
 
 fn cannot_write(path: &Path, error: &io::Error) -> String {
-    format!("cannot write {}: {error}", path.display())
+    format!("failed to write {}: {error}", path.display())
 }
 
 /// Writes the report of a run as an HTML page, as JSON and as CSV tables.
@@ -640,6 +640,6 @@ mod tests {
         assert!(error.remedy.starts_with("Did you mean `clipping`?"), "{error:?}");
         let folder = tempfile::tempdir().expect("a folder");
         let error = sources(&[folder.path().display().to_string()]).expect_err("the folder is empty").error;
-        assert_eq!(error.remedy, "Name a folder with .toml files.");
+        assert_eq!(error.remedy, "Pass a folder that contains .toml files.");
     }
 }

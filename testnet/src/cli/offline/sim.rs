@@ -156,8 +156,8 @@ impl Storms {
         // A shard takes consecutive seeds, so that every shard has both small and large networks.
         let size = self.seeds.clone().count().div_ceil(count);
         if size > MAX_SEEDS {
-            let message = format!("one process would run {size} seeds, and the limit is {MAX_SEEDS}");
-            return Err(CliError::usage(message, "Name fewer seeds, or divide them with --shard."));
+            let message = format!("one process would run {size} seeds, but the limit is {MAX_SEEDS}");
+            return Err(CliError::usage(message, "Pass fewer seeds, or split them across processes with --shard."));
         }
 
         let seeds = self.seeds.clone().skip(index * size).take(size);
@@ -207,7 +207,7 @@ impl Replay {
         if self.trace && !output.json {
             print_trace(&trace);
             if trace.len() >= MAX_TRACE_LINES {
-                output.note(format!("these are only the last {MAX_TRACE_LINES} lines of the trace"));
+                output.note(format!("showing only the last {MAX_TRACE_LINES} lines of the trace"));
             }
         }
 
@@ -267,7 +267,7 @@ fn print_trace(trace: &[impl Display]) {
 /// Prints the trace of a failed storm, and returns an error with the command that reproduces it.
 fn error(violation: &Violation, output: Output) -> CliError {
     let Violation::Storm { seed, nodes, failure, trace, command } = violation else {
-        return CliError::new(violation, "This is a bug: report it.");
+        return CliError::new(violation, "This is a bug. Please report it.");
     };
 
     if !output.json {

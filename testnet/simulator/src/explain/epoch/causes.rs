@@ -280,7 +280,7 @@ impl<'e> Causes<'e> {
             causes.push(if is_unfunded {
                 "the subnet gives this mechanism no alpha".into()
             } else {
-                "its share is less than one unit".into()
+                "its share is less than one base unit".into()
             });
         }
         causes

@@ -37,7 +37,7 @@ pub(super) fn notes(
     let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
         let state = match due(commit.epoch) {
             _ if matches!(Due::of(commit.round, commit.block), Due::Time(_)) => {
-                "is for the public beacon and will never open: the program needs taonet's shim".to_owned()
+                "targets the public beacon and will never be revealed: the program needs taonet's shim".to_owned()
             }
             due if due > open.epoch => format!("{HIDDEN} until epoch {due}"),
             due if due < open.epoch => {
@@ -88,7 +88,7 @@ fn when_due(
     let stored = commits::timelocked(before, index, commit.epoch);
     let stored = stored.iter().find(|other| (other.hotkey, other.block) == (commit.hotkey, commit.block))?;
     Some(match Ciphertext::read(&commits::sealed(before, index, commit.epoch, stored)) {
-        Some(_) => "waits for a later block, because this one has reached its limit of reveals".into(),
+        Some(_) => "is postponed, because this block has reached its limit of reveals".into(),
         None => "was dropped: it did not contain valid weights".into(),
     })
 }

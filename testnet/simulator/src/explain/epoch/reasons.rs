@@ -263,7 +263,7 @@ impl Causes<'_> {
         }
         if epoch.is_null() {
             return Some(
-                self.why_little_stake(neuron).unwrap_or("it has no stake, or too little for one unit".into()),
+                self.why_little_stake(neuron).unwrap_or("it has no stake, or too little to earn one base unit".into()),
             );
         }
         if let Some(cause) = self.why_silent(neuron) {
@@ -312,7 +312,7 @@ impl Causes<'_> {
         // A validator has chosen to give it 0. The caller may know why.
         let scored = self.scored.filter(|(uid, _)| *uid == neuron.uid).map(|(_, why)| format!("{why}. So "));
         if let Some(voter) = self.largest_with_zero(neuron) {
-            let zero = format!("{} gave it the weight 0, and no validator gave it more", voter.name);
+            let zero = format!("{} gave it weight 0, and no validator gave it more", voter.name);
             return Some(scored.map_or_else(|| format!("{zero}. {ROUNDING}"), |scored| scored + &zero));
         }
 
@@ -351,7 +351,7 @@ impl Causes<'_> {
             .find(|weight| weight.uid == miner.uid)
             .map(|weight| weight.because.clone());
         let zero =
-            || self.has_given_zero(largest, miner).then(|| format!("it gave the weight 0. {ROUNDING}"));
+            || self.has_given_zero(largest, miner).then(|| format!("it gave weight 0. {ROUNDING}"));
         let cause = ignored.or_else(|| self.why_silent(largest)).or_else(zero)?;
         Some(format!(". The vote of {} is missing: {cause}", largest.name))
     }
@@ -395,7 +395,7 @@ impl Causes<'_> {
         if self.serves_since(miner).is_none() && !has_commitment() {
             "it has published no axon and no commitment, and the validators gave it no weight".into()
         } else if self.epoch.neurons.iter().any(is_hiding) {
-            "the validators' revealed weights leave it out, and their newer commits are still hidden".into()
+            "the validators' revealed weights omit it, and their newer commits are still hidden".into()
         } else {
             "the validators gave it no weight".into()
         }

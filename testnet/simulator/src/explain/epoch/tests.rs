@@ -379,7 +379,7 @@ fn the_check_finds_a_reason_that_is_false_or_unknown() {
             4,
             "m2 mined nothing: it has published no axon and no commitment, and the validators gave it no weight.",
         ),
-        (5, "m3 mined nothing: val-a gave it the weight 0, and no validator gave it more."),
+        (5, "m3 mined nothing: val-a gave it weight 0, and no validator gave it more."),
         (5, "m3 mined nothing: the moon is full."),
         (0, "val-a earned no dividends: it is inactive: no weights since block 0."),
         (5, "m3 mined nothing: it is rated by only 100.00 % of the voting stake."),

@@ -257,7 +257,7 @@ impl FailedCall<'_> {
                 )
             }
             _ if id == ParamId::runtime => {
-                "A network keeps its runtime. Start a new one with --runtime.".into()
+                "A network's runtime cannot be changed. Start a new one with --runtime.".into()
             }
             _ if matches!(
                 id,
@@ -396,7 +396,7 @@ impl FailedCall<'_> {
                 return Some("Use a number from min_allowed_uids to max_allowed_uids.".into());
             }
             Call::SetMechanismSplit { .. } if is_invalid => {
-                return Some("Give mechanism_count parts.".into());
+                return Some("Pass one share for each mechanism (mechanism_count).".into());
             }
             _ => return None,
         };
@@ -441,7 +441,7 @@ impl FailedCall<'_> {
     fn related_limits(&self, param: ParamId, value: i128) -> Option<String> {
         let count = neurons::count(self.state, self.netuid?);
         Some(match param {
-            ParamId::epoch_consensus => "Wait until all timelocked commits of the subnet are opened.".into(),
+            ParamId::epoch_consensus => "Wait until all timelocked commits of the subnet are revealed.".into(),
             ParamId::registration_allowed | ParamId::pow_registration_allowed => {
                 "One of registration_allowed and pow_registration_allowed must stay on.".into()
             }

@@ -24,8 +24,9 @@ pub fn told(shortfalls: &[Shortfall]) -> Vec<String> {
     groups.sort_by_key(|group| (!group.first.is_unpaid, group.first.role));
 
     let sentence = |group: &Group<'_>| {
-        let each = if group.names.len() > 1 { "each of " } else { "" };
-        group.first.told_of(&format!("{each}{}", first_names(&group.names, MAX_ENTRIES)))
+        let others = first_names(&group.names[1..], MAX_ENTRIES - 1);
+        let like = if others.is_empty() { others } else { format!(" (like {others})") };
+        group.first.told_of(&format!("{}{like}", group.first.name))
     };
     groups.iter().map(sentence).collect()
 }

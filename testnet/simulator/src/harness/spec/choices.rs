@@ -58,7 +58,7 @@ impl SubnetSpec {
         for (key, value) in &self.params {
             let Some(Choice::Uid(name)) = Choice::read(key) else { continue };
             if !names.contains(name) {
-                let sentence = format!("{name} is not registered from the start, so it cannot choose a UID");
+                let sentence = format!("{name} is not registered at genesis, so it cannot choose a UID");
                 return invalid(name, sentence);
             }
             if self.chosen_uid(name).is_none_or(|uid| uid > HIGHEST) {
@@ -118,7 +118,7 @@ impl NetworkSpec {
             }
 
             if !seen.insert(netuid) {
-                return invalid(format!("another subnet has netuid {netuid} too; change one"));
+                return invalid(format!("netuid {netuid} is used by two subnets; change one"));
             }
         }
         Ok(())
@@ -196,11 +196,11 @@ expr = "incentive('good') > incentive('poor') && conviction('judge') > 0"
         let table = [
             ("netuid = 120", "netuid = 0", "invalid netuid 0"),
             ("netuid = 120", "netuid = 4096", "invalid netuid 4096"),
-            ("name = \"other\"", "name = \"other\"\nnetuid = 120", "another subnet has netuid 120"),
+            ("name = \"other\"", "name = \"other\"\nnetuid = 120", "netuid 120 is used by two subnets"),
             ("uid = 7", "uid = 111", "judge and good both have UID 111"),
             ("uid = 111", "uid = 256", "slots for only 256"),
             ("uid = 111", "uid = 65535", "invalid UID 65535"),
-            ("uid = 111", "uid = 111, joins = 5", "good is not registered from the start"),
+            ("uid = 111", "uid = 111, joins = 5", "good is not registered at genesis"),
             ("command = false", "command = true", "a shell command, or `false`"),
             ("= true }", "= true, commit_reveal_enabled = false }", "also set as commit_reveal_enabled"),
         ];

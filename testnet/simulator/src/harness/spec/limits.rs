@@ -21,7 +21,7 @@ pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
     if sizes.len() > MAX_SUBNETS {
         return Err((
             MAX_SUBNETS,
-            format!("there are {} subnets, and the limit is {MAX_SUBNETS}", sizes.len()),
+            format!("there are {} subnets, but the limit is {MAX_SUBNETS}", sizes.len()),
         ));
     }
 
@@ -29,8 +29,8 @@ pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
     for (index, size) in sizes.iter().enumerate() {
         if *size > usize::from(MAX_NEURONS_IN_SUBNET) {
             let sentence = format!(
-                "a subnet lists {size} neurons, and the limit is {MAX_NEURONS_IN_SUBNET}; it has at most 256 \
-                 slots, or 2500 with Null consensus"
+                "a subnet lists {size} neurons, but the limit is {MAX_NEURONS_IN_SUBNET}; it has at most \
+                 256 slots, or 2500 with Null consensus"
             );
             return Err((index, sentence));
         }
@@ -38,7 +38,7 @@ pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
         all += size;
         if all > MAX_NEURONS {
             let all = sizes.iter().fold(0_usize, |sum, size| sum.saturating_add(*size));
-            return Err((index, format!("the subnets have {all} neurons, and the limit is {MAX_NEURONS}")));
+            return Err((index, format!("the subnets have {all} neurons, but the limit is {MAX_NEURONS}")));
         }
     }
 

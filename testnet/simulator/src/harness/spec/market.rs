@@ -54,7 +54,7 @@ const SHARES: RangeInclusive<u64> = WHOLE / 100_000..=WHOLE / 2;
 
 /// The market's entry in [`SubnetSpec::params`], which never reaches a genesis.
 const MARKET: Extra<Market> =
-    Extra::new(MARKET_KEY, "Write `market` beside the subnet's name, not among its `params`.");
+    Extra::new(MARKET_KEY, "Set `market` next to the subnet's name, not in its `params`.");
 
 /// The values of the table `market` that are kept in the subnet's `params`, in billionths. The table's other values
 /// only set the subnet's pool.
@@ -200,7 +200,7 @@ impl MarketTable {
         };
         let price = amount("market.price", self.price, MEDIAN_PRICE)?.units();
         if !(WHOLE / 10_000..=WHOLE).contains(&price) {
-            return Err(invalid("market.price", &"expected 0.0001 to 1 TAO for one alpha"));
+            return Err(invalid("market.price", &"expected 0.0001 to 1 TAO per alpha"));
         }
         subnet.tao = amount("market.tao", self.tao, tao.unwrap_or(MEDIAN_POOL))?;
         let at_price = u128::from(subnet.tao.units()) * u128::from(WHOLE) / u128::from(price);
@@ -285,7 +285,7 @@ impl NetworkSpec {
 
         if let Some(second) = placed.next() {
             let sentence =
-                "another subnet has a `market` too; keep one, and give the other `tao` and `alpha`";
+                "only one subnet can have a `market`; keep one, and set `tao` and `alpha` on the others";
             return Err(self.subnets[second].refusal("market", sentence));
         }
         if !subnet.started || subnet.shares_per_unit.is_some() {
@@ -304,7 +304,8 @@ impl NetworkSpec {
         let others = prices.others_for(share as f64 / WHOLE as f64).ok_or_else(|| {
             subnet.refusal(
                 "market.share",
-                "the other subnets leave less than market.share; lower their prices with `tao` and `alpha`",
+                "the other subnets take too much of the emissions to reach market.share; lower their prices \
+                 with `tao` and `alpha`",
             )
         })?;
         if prices.has_gate && !self.network.params.contains_key(RANK) {

@@ -124,7 +124,7 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
         number(file.get("network").and_then(|network| network.get("authorities"))).unwrap_or(4).min(128);
 
     let clash = |path: String, name: &str, meaning: &str| {
-        let sentence = format!("on a network of processes, `{name}` means {meaning}; choose another name");
+        let sentence = format!("on a running network, `{name}` means {meaning}; choose another name");
         is_wanted(name, meaning).then(|| (format!("{path}.name"), sentence))
     };
 
@@ -176,8 +176,8 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
         let name = name_of(participant);
         let first: &str = spellings.entry(name.to_lowercase()).or_insert(name);
         let sentence = match name {
-            "holders" | "deposits" => format!("`{name}` hides the chain's own account of that name"),
-            "sudo" => "`sudo` is an ordinary participant here; the sudo key is that of `alice`".to_owned(),
+            "holders" | "deposits" => format!("`{name}` shadows the built-in account of the same name"),
+            "sudo" => "`sudo` is an ordinary participant here; the sudo key belongs to `alice`".to_owned(),
             _ if first != name => format!("`{name}` and `{first}` differ only in case"),
             _ => continue,
         };
@@ -203,7 +203,7 @@ fn on_subnet(subnet: &Value) -> Vec<Finding> {
 
     if let Some(meant) = BUILT_IN.iter().find(|task| task.name == plain && task.name != name) {
         let sentence = format!(
-            "the subnet `{name}` does not run the built-in task `{0}`; for that, call it `{0}`",
+            "the subnet `{name}` does not run the built-in task `{0}`; rename it to `{0}` if it should",
             meant.name
         );
         found.push(("name".to_owned(), sentence));
@@ -232,7 +232,7 @@ fn on_subnet(subnet: &Value) -> Vec<Finding> {
     let built_in = items(subnet.get("miners")).find(|(_, miner)| miner.get("command").is_none());
     if is_custom && let Some((index, miner)) = built_in {
         let sentence =
-            format!("no built-in method answers your own questions; give `{}` a `command`", name_of(miner));
+            format!("built-in miners cannot answer custom questions; set a `command` for `{}`", name_of(miner));
         found.push((format!("miners.{index}.name"), sentence));
     }
 

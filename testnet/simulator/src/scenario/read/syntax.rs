@@ -72,7 +72,7 @@ fn hint(text: &str, at: usize, message: &str) -> Option<String> {
     // These tables exist once, but `[[name]]` has made an array of them.
     let is_doubled = |name: &&str| file.get(*name).is_some_and(Value::is_array);
     if let Some(name) = ["network", "time", "report", "fails_if"].into_iter().find(is_doubled) {
-        return Some(format!("write [{name}], with single brackets"));
+        return Some(format!("use [{name}], with single brackets"));
     }
 
     Some(match (table, unknown) {
@@ -84,7 +84,7 @@ fn hint(text: &str, at: usize, message: &str) -> Option<String> {
                 .to_owned()
         }
         (_, Some("nodes" | "authorities")) => {
-            "the number of nodes is `authorities`, under [network]".to_owned()
+            "set the number of nodes with `authorities`, under [network]".to_owned()
         }
         (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link" | "consensus")))
             if mentions("network") =>
@@ -92,10 +92,10 @@ fn hint(text: &str, at: usize, message: &str) -> Option<String> {
             format!("`{key}` belongs under [network]")
         }
         (Some(name), None) if is_list(name) && !line.starts_with("[[") => {
-            format!("write [[{name}]], with double brackets")
+            format!("use [[{name}]], with double brackets")
         }
         (None, None) if message.ends_with("expected a sequence") => {
-            "write a list, in square brackets".to_owned()
+            "use a list, in square brackets".to_owned()
         }
         _ => return None,
     })

@@ -18,9 +18,9 @@ pub const NO_ACTIONS: &str = "none";
 /// An error repeats at most this many characters of an action.
 const MAX_QUOTED: usize = 40;
 
-const SYNTAX: &str = "Write the time in milliseconds and then the action, as in 0-crash-n1, 0-restart-n1, \
-                      0-cut-n0-n2, 0-heal-n0-n2, 0-double-n3, 0-collude-n1.n2, 0-honest-n3 or 0-wait. \
-                      Join several with `_`.";
+const SYNTAX: &str = "Specify the time in milliseconds followed by the action, as in 0-crash-n1, \
+    0-restart-n1, 0-cut-n0-n2, 0-heal-n0-n2, 0-double-n3, 0-collude-n1.n2, 0-honest-n3 or 0-wait. Join \
+    several with `_`.";
 
 /// Everything that determines a run.
 #[derive(Debug)]
@@ -126,7 +126,7 @@ impl Script {
                 let left = self.group(left)?;
                 let right = self.group(right)?;
                 if !left.is_disjoint(&right) {
-                    return Err("Name different nodes for the two ends of a link.".to_owned());
+                    return Err("Specify different nodes for the two ends of a link.".to_owned());
                 }
                 Ok(Action::Rewire { left, right, is_cut: verb == "cut" })
             }
@@ -141,7 +141,7 @@ impl Script {
 
     fn node(&self, name: &str) -> Result<usize, String> {
         let found = (0..usize::from(self.nodes)).find(|node| name == format!("n{node}"));
-        found.ok_or_else(|| format!("Name a node from n0 to n{}.", self.nodes - 1))
+        found.ok_or_else(|| format!("Specify a node from n0 to n{}.", self.nodes - 1))
     }
 
     /// Whether the actions so far leave a node crashed.

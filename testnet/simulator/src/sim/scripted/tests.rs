@@ -98,9 +98,9 @@ fn an_indirect_quorum_starts_the_chain_and_continues_it() {
 fn an_invalid_script_says_what_to_do() {
     let too_many = ["0-wait"; 41].join("_");
     for (text, hint) in [
-        ("crash-n1", "Write the time"),
-        ("0-explode-n1", "Write the time"),
-        ("0-wait_", "Write the time"),
+        ("crash-n1", "Specify the time"),
+        ("0-explode-n1", "Specify the time"),
+        ("0-wait_", "Specify the time"),
         ("0-crash-n4", "from n0 to n3"),
         ("0-cut-n0-", "from n0 to n3"),
         ("0-cut-n0.n1-n1", "different nodes"),

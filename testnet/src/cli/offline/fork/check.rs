@@ -102,7 +102,7 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
         let _ = write!(text, "\nThe largest differences, in base units or in 65,535ths\n{table}");
     }
 
-    for (title, sentences) in [("What may explain them", causes), ("Not compared", not_compared)] {
+    for (title, sentences) in [("Possible causes", causes), ("Not compared", not_compared)] {
         if !sentences.is_empty() {
             let _ = writeln!(text, "\n{title}");
         }
@@ -116,11 +116,11 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
     let count = grouped(count as u64);
     let differing = grouped(differing as u64);
     let last = match verdict {
-        Verdict::Equal => format!("All {count} values that were compared are equal."),
+        Verdict::Equal => format!("All {count} compared values are equal."),
         Verdict::Different => format!("The fork differs from its source in {differing} of {count} values."),
         Verdict::Unknown => {
-            "Whether the fork's emissions match its source is unknown. Check another epoch with --block, or another \
-             subnet."
+            "Could not verify that the fork's emissions match its source. Check another epoch with --block, \
+             or another subnet."
                 .to_owned()
         }
     };

@@ -30,7 +30,7 @@ fn ending(is_of_earlier_block: bool) -> &'static str {
 }
 
 fn cannot_save(path: &Path, error: &io::Error) -> String {
-    format!("The download cannot be saved as {}: {error}.", path.display())
+    format!("Failed to save the download to {}: {error}.", path.display())
 }
 
 /// Replaces the subnet's file with this ending. Returns its name, or a sentence on why it cannot be written.
@@ -96,7 +96,7 @@ impl Pages {
         };
 
         let message = match &file {
-            Ok(_) => format!(" if this is interrupted, {} continues from {}", self.next(), path.display()),
+            Ok(_) => format!(" if this is interrupted, {} will resume from {}", self.next(), path.display()),
             Err(why) => format!("warning: {why}"),
         };
         self.file = Some(file);
@@ -109,8 +109,8 @@ impl Pages {
             // Everything readable was read, but the genesis is incomplete. Save that draft in place of the pages.
             (Some(draft), _) => self.keep("incomplete.toml", draft).map(|file| {
                 format!(
-                    "What could be read is in {file}, until the next fork replaces it. Complete a copy, and pass \
-                     that to `taonet up --fork`."
+                    "The partial fork was saved to {file}, which the next fork will overwrite. Copy it, \
+                     fill in what is missing, and pass the copy to `taonet up --fork`."
                 )
             }),
             // That block has no such subnet, but a later one may have it.
@@ -124,7 +124,7 @@ impl Pages {
                 return error;
             }
             _ if self.path.exists() => {
-                Ok(format!("Unless you delete {}, {} continues from it.", self.path.display(), self.next()))
+                Ok(format!("Unless you delete {}, {} will resume from it.", self.path.display(), self.next()))
             }
             _ => return error,
         };

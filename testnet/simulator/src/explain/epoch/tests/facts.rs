@@ -35,7 +35,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("too small a share to count", |facts, uid| {
         facts.stake(uid) <= facts.uids().map(|one| facts.stake(one)).sum::<u64>() >> 31
     }),
-    ("its share is less than one unit", |facts, uid| {
+    ("its share is less than one base unit", |facts, uid| {
         let here = stakes::hotkey_total(&facts.before, NETUID, &facts.hotkeys[uid]).units();
         facts.stored.dividends[uid] == 0
             || [here, facts.root_stake(uid)].iter().any(|stake| (1..1_000_000).contains(stake))
@@ -75,7 +75,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
         facts.support(uid) > facts.kappa() - 1e-6 && facts.stored.consensus[uid] < 7
     }),
     ("no validator gave it more", |facts, uid| facts.support(uid) == 0.0 && facts.has_zero(uid)),
-    ("it gave the weight 0", |facts, uid| facts.weights(uid).iter().any(|(_, value)| *value == 0)),
+    ("it gave weight 0", |facts, uid| facts.weights(uid).iter().any(|(_, value)| *value == 0)),
     ("no axon and no commitment", |facts, uid| facts.axon(uid).is_none() && !facts.has_zero(uid)),
     ("the validators gave it no weight", |facts, uid| facts.support(uid) == 0.0),
     ("the weights for it did not count", |facts, uid| {
@@ -161,7 +161,7 @@ pub(super) const RARE: [&str; 8] = [
     "root's part takes all",
     "were empty or not revealed",
     "too small a share to count",
-    "its share is less than one unit",
+    "its share is less than one base unit",
     "where no bond earns",
 ];
 

@@ -55,7 +55,7 @@ impl Context<'_> {
     pub(super) fn fund(&self) -> Vec<Fix> {
         let FailedCall { state, next, origin, call, .. } = self.failed;
         let reason = format!(
-            "{} has {} τ, and needs more.",
+            "{} has only {} τ, which is not enough.",
             self.name(origin),
             amount(balance(state, origin).units())
         );
@@ -188,7 +188,7 @@ impl Context<'_> {
         let is_of_subnet = Param::by_id(param).is_some_and(|param| param.scope != Scope::Network);
         let call = Call::DevSetParam { netuid: self.failed.netuid.filter(|_| is_of_subnet), param, value: 0 };
 
-        let reason = format!("{} A development network can lift it.", self.failed.describe());
+        let reason = format!("{} A development network can lift this limit.", self.failed.describe());
         vec![Fix::first(&reason, self.send(*self.failed.origin, call))]
     }
 
