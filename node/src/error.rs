@@ -86,7 +86,9 @@ pub enum Error {
 
 fn why_halted(reason: &taonet_chain::Error) -> String {
     match reason {
-        taonet_chain::Error::NotNext => "it belongs to a different history than this node's blocks".to_owned(),
+        taonet_chain::Error::NotNext => {
+            "it belongs to a different history than this node's blocks".to_owned()
+        }
         _ => format!("this node cannot execute it: {reason}"),
     }
 }

@@ -127,9 +127,7 @@ impl Cause {
             }
             Cause::OtherCopy => "check the address, and which network runs there",
             Cause::LinkClosed => "restore it with taonet net heal",
-            Cause::OtherKey(_) => {
-                "check the address, and if that is the right node, fix the id after /p2p/"
-            }
+            Cause::OtherKey(_) => "check the address, and if that is the right node, fix the id after /p2p/",
             Cause::OwnKey => "to join a network, a node needs its own key and the address of another node",
             Cause::Banned | Cause::OtherVersion(_) => {
                 "check that both nodes run compatible versions of taonet"

@@ -84,8 +84,8 @@ for _ in 1 2; do awaits '"height"' ask n1 wait block; done
 [ "$(grep -c "disconnected.*$paused" n0.log)" = 0 ]
 
 say "n0 names the addresses that it cannot reach"
-for failure in '10.0.0.13/tcp/30333: that host does not answer' '10.0.1.1/tcp/1: there is no route' \
-    'nowhere.invalid/tcp/1: its host name cannot be resolved'; do
+for failure in '10.0.0.13/tcp/30333: that host is not responding' '10.0.1.1/tcp/1: there is no route' \
+    'nowhere.invalid/tcp/1: its host name could not be resolved'; do
     awaits "$failure" ask n0 status
     [ "$(grep -c "$failure" n0.log)" = 1 ]
 done

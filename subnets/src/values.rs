@@ -182,8 +182,7 @@ pub fn is_one_of(word: &str, names: &str) -> bool {
 pub fn count<N: TryFrom<i128>>(text: &str) -> Result<N, Error> {
     const FORM: &str = "a whole number, such as 1000";
     let (number, "") = Number::split(text, FORM)? else { return Err(Error::expected(FORM)) };
-    let unfit =
-        |_| if number.is_negative { Error::expected("a non-negative number") } else { too_large() };
+    let unfit = |_| if number.is_negative { Error::expected("a non-negative number") } else { too_large() };
     N::try_from(number.integer()?).map_err(unfit)
 }
 

@@ -226,7 +226,9 @@ pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiEr
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         let remedy = "specify a writable folder on a disk with free space";
-        move |error: io::Error| ApiError::invalid(format!("failed to write {}: {error}", path.display()), remedy)
+        move |error: io::Error| {
+            ApiError::invalid(format!("failed to write {}: {error}", path.display()), remedy)
+        }
     };
 
     fs::create_dir_all(folder).map_err(failed(folder))?;

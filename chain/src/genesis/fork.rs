@@ -310,9 +310,5 @@ pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), Error> {
 }
 
 fn cut_short() -> Error {
-    Error::genesis(
-        "",
-        "the fork file was cut short",
-        "Copy the whole file, or fork the subnet again.",
-    )
+    Error::genesis("", "the fork file was cut short", "Copy the whole file, or fork the subnet again.")
 }

@@ -103,9 +103,7 @@ impl Unit {
             (Some(_), _) if is_bare && number.is_whole() && !number.has_point() => {
                 let text = text.trim();
                 let whole = if self == Unit::Rao { "TAO" } else { "alpha" };
-                Err(Error::Parse(format!(
-                    "`{text}` is ambiguous; use `{text} {whole}` or `{text} RAO`"
-                )))
+                Err(Error::Parse(format!("`{text}` is ambiguous; use `{text} {whole}` or `{text} RAO`")))
             }
             (Some(currency), _) => values::amount(text, currency).map(i128::from),
 
@@ -222,7 +220,10 @@ impl Param {
             String::new()
         };
 
-        Some(format!("{self} = {raw} is read as a raw on-chain value, which is {}{hint}", self.display(value)))
+        Some(format!(
+            "{self} = {raw} is read as a raw on-chain value, which is {}{hint}",
+            self.display(value)
+        ))
     }
 
     /// If `text` was taken as the raw `value` but would also be valid with a unit, returns it with that unit.

@@ -144,9 +144,7 @@ impl Error {
     pub fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
         match error.kind() {
             io::ErrorKind::NotFound => Error::config(file, "there is no such file", if_missing),
-            io::ErrorKind::InvalidData => {
-                Error::config(file, error, "use an unencrypted UTF-8 text file")
-            }
+            io::ErrorKind::InvalidData => Error::config(file, error, "use an unencrypted UTF-8 text file"),
             _ => Error::config(file, error, "check the file's permissions"),
         }
     }

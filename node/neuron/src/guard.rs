@@ -150,7 +150,8 @@ impl Guard {
             return Ok(());
         }
 
-        let allow = "restart with `--rpc-cors all` (an option of `taonet up`, `start`, `localnet` and `node`).";
+        let allow =
+            "restart with `--rpc-cors all` (an option of `taonet up`, `start`, `localnet` and `node`).";
         let error = if self.has_foreign_host(request) && !is_page_of_other_host(request) {
             let remedy = format!(
                 "From a container, use the host's IP address. To accept every host name, which also lets all \

@@ -29,8 +29,9 @@ impl FromStr for TrustedBlock {
             let id = Hash::from_hex(id.trim())?;
             Some(TrustedBlock { height, id })
         });
-        parsed
-            .ok_or_else(|| format!("invalid block `{text}`: expected HEIGHT:HASH, where HASH has 64 hex digits"))
+        parsed.ok_or_else(|| {
+            format!("invalid block `{text}`: expected HEIGHT:HASH, where HASH has 64 hex digits")
+        })
     }
 }
 

@@ -210,10 +210,7 @@ async fn go_to_named(node: &mut Reader<'_>, url: &str, height: u64) -> Result<()
     let last = number(node).await?;
     if height > last {
         let sentence = format!("block {height} is not final yet: the last final block of {url} is {last}");
-        return Err(ApiError::not_found(
-            sentence,
-            "Specify that block or an earlier one, or omit --block.",
-        ));
+        return Err(ApiError::not_found(sentence, "Specify that block or an earlier one, or omit --block."));
     }
     go_to(node, height).await.map_err(|error| naming_block(error, url, height, LATER_BLOCK))
 }
@@ -279,7 +276,8 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
         return Ok(Attempt::Missing(missing));
     }
 
-    let no_runtime = || ApiError::invalid("that network did not report a runtime version", "Use a different node.");
+    let no_runtime =
+        || ApiError::invalid("that network did not report a runtime version", "Use a different node.");
     let mut genesis = match genesis.unwrap_or_else(|| Err(no_runtime())) {
         Ok(genesis) => genesis,
         Err(error) => {

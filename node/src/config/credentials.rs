@@ -133,7 +133,8 @@ impl Settings {
     pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, Error> {
         let Some(file) = &self.rpc.token else { return Ok(None) };
         let file = dir.join(file);
-        let token = read_secret(&file, "save a token in that file, such as 32 random hex digits, with mode 0600")?;
+        let token =
+            read_secret(&file, "save a token in that file, such as 32 random hex digits, with mode 0600")?;
         let token = token.trim().to_owned();
 
         if token.len() >= SHORTEST_TOKEN {
@@ -157,7 +158,8 @@ fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
         Error::config(&certificate, "no certificate found", remedy)
     })?;
 
-    let text = read_secret(&key, "save the certificate's private key in that file, in PEM format, with mode 0600")?;
+    let text =
+        read_secret(&key, "save the certificate's private key in that file, in PEM format, with mode 0600")?;
     let secret = PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
         Error::config(&key, "no private key found", "use PEM format: -----BEGIN PRIVATE KEY----- ...")
     })?;

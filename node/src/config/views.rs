@@ -152,9 +152,7 @@ impl NodeFile {
     /// # Panics
     /// If one of its paths is not UTF-8, which TOML cannot express.
     pub fn to_toml(&self) -> String {
-        self.with_defaults()
-            .to_toml()
-            .unwrap_or_else(|error| panic!("failed to write {FILE_NAME}: {error}"))
+        self.with_defaults().to_toml().unwrap_or_else(|error| panic!("failed to write {FILE_NAME}: {error}"))
     }
 
     /// The address of the API and the credentials for it, for programs that can read the node's directory. The

@@ -113,8 +113,7 @@ impl Driver {
 
         let is_alone = peers.is_empty() && owners.is_none();
         if is_alone && self.replica.rejoining() == Some(Rejoining::QuorumLost) {
-            let sentence =
-                "the only node of this network has lost its chain: it had blocks before, but its database is now empty";
+            let sentence = "the only node of this network has lost its chain: it had blocks before, but its database is now empty";
             let marker = quoted(&self.rejoin.dir.join(NEVER_SIGNED).to_string_lossy());
             let remedy = format!(
                 "restore the database, or add a node that has the chain to `peers` in {FILE_NAME}; to start a new \
@@ -181,7 +180,10 @@ impl Driver {
         let file = self.rejoin.dir.join(HAS_BLOCKS);
         let text = "This node has had blocks. If its database has none, it does not begin a new chain.\n";
         if let Err(error) = fs::write(&file, text) {
-            tracing::warn!("failed to write {}, so a lost database may go unnoticed: {error}", file.display());
+            tracing::warn!(
+                "failed to write {}, so a lost database may go unnoticed: {error}",
+                file.display()
+            );
         }
     }
 
@@ -229,7 +231,9 @@ impl Driver {
             _ if now == before => {}
             Some(check) => tracing::warn!("{}", check.describe("this node")),
             None if self.replica.guard().is_open() => {
-                tracing::info!("no other node is voting with this node's key, so this one is rejoining consensus");
+                tracing::info!(
+                    "no other node is voting with this node's key, so this one is rejoining consensus"
+                );
             }
             None => {}
         }

@@ -87,9 +87,7 @@ impl Follower {
                 Ok(Some((answer, branch))) => {
                     let members = Member::all_of(&answer, url);
                     if answer.instance != team.instance {
-                        tracing::warn!(
-                            "the network was recreated, so this node is syncing its chain again"
-                        );
+                        tracing::warn!("the network was recreated, so this node is syncing its chain again");
                         return Ok(Team { instance: answer.instance, members, ..team });
                     }
 
@@ -150,7 +148,8 @@ impl Follower {
             Ok(Some((team, leading.map_or(0, |facts| facts.branch))))
         };
 
-        let late = |_| ApiError::not_found(format!("no response within {ANSWER_TIME:?}"), "Try another node.");
+        let late =
+            |_| ApiError::not_found(format!("no response within {ANSWER_TIME:?}"), "Try another node.");
         timeout(ANSWER_TIME, both).await.map_err(late)?
     }
 

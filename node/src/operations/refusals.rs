@@ -236,8 +236,7 @@ fn error_of(cause: Cause) -> ApiError {
     match cause {
         Cause::Invalid(error) => error.into(),
         Cause::Replaced => {
-            let remedy =
-                "Use each key in only one program, and give each transaction a unique nonce.";
+            let remedy = "Use each key in only one program, and give each transaction a unique nonce.";
             let sentence = "it was replaced by another transaction from the same signer";
             ApiError::named(Code::AlreadyExists, ErrorName::Replaced, sentence, remedy)
         }

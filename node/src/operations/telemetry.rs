@@ -37,7 +37,9 @@ pub(crate) fn contained(what: &str, work: impl FnOnce()) {
         std::panic::resume_unwind(reason);
     }
 
-    tracing::error!("failed to {what}, but the node is still running; this is a bug: report it with the lines above");
+    tracing::error!(
+        "failed to {what}, but the node is still running; this is a bug: report it with the lines above"
+    );
 }
 
 /// The metrics of a node.

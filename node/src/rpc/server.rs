@@ -528,7 +528,10 @@ mod tests {
 
         let (slow_node, _stop) = server(Timeouts { answer: SHORT, ..PATIENT });
         let answer = exchange(&slow_node, &GET_AND_GO.replace("quick", "never")).await;
-        assert!(answer.starts_with("HTTP/1.1 503 ") && answer.contains("did not respond within 20ms"), "{answer}");
+        assert!(
+            answer.starts_with("HTTP/1.1 503 ") && answer.contains("did not respond within 20ms"),
+            "{answer}"
+        );
     }
 
     #[tokio::test]

@@ -128,8 +128,8 @@ impl RocksStore {
 
         // Whole steps make the result independent of how the blocks were grouped.
         let thread = thread::Builder::new().name("prune".into()).spawn(move || job.run(head - head % step));
-        let thread =
-            thread.map_err(|error| Error::storage(self.dir(), format!("failed to start a thread: {error}")))?;
+        let thread = thread
+            .map_err(|error| Error::storage(self.dir(), format!("failed to start a thread: {error}")))?;
         self.pruning.replace(PruningThread(Some(thread)));
         Ok(())
     }

@@ -117,7 +117,8 @@ impl Saved {
             put(&mut entries, value);
             check_size(dir, entries.len())
         })?;
-        Saved::new(String::new(), entries).ok_or_else(|| database.corrupt(Column::Meta, "its contents are invalid"))
+        Saved::new(String::new(), entries)
+            .ok_or_else(|| database.corrupt(Column::Meta, "its contents are invalid"))
     }
 
     /// Like [`Saved::of_database`] followed by [`Saved::restore`], for a chain of any size. Returns its height.

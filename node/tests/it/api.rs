@@ -569,7 +569,7 @@ async fn an_untrusted_certificate_is_named_as_the_reason() {
     let error = Access::default().connect(&address).await.expect_err("no trusted certificate");
     assert!(error.remedy.contains("--ca"), "{error}: {}", error.remedy);
     let error = trusts(&Fixture::new("empty")).connect(&address).await.expect_err("no such file");
-    assert!(error.sentence.starts_with("no certificates can be read from"), "{error}");
+    assert!(error.sentence.starts_with("failed to read certificates from"), "{error}");
     node.stop().await.expect("stopped");
 }
 

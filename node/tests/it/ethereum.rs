@@ -185,7 +185,7 @@ async fn impossible_arguments_are_refused() {
         ("eth_getLogs", json!([1]), "must be an object"),
         ("eth_newFilter", json!([{ "blockHash": word(1) }]), "only eth_getLogs"),
         ("eth_newFilter", json!([{ "fromBlock": "0x2", "toBlock": "0x1" }]), "fromBlock is after toBlock"),
-        ("eth_getBalance", json!([&ALICE[..40]]), "0x and 40 hex digits"),
+        ("eth_getBalance", json!([&ALICE[..40]]), "0x followed by 40 hex digits"),
         ("eth_getBalance", json!([ALICE, "0x+1"]), "a block must be"),
         ("eth_getBalance", json!([ALICE, { "blockNumber": "0x1", "blockHash": word(1) }]), "either"),
         ("eth_getBlockByNumber", json!(["latest", 1]), "true for whole transactions"),
@@ -197,7 +197,7 @@ async fn impossible_arguments_are_refused() {
         ("eth_call", json!([{ "chainId": "0x1" }]), "chainId does not match"),
         ("eth_call", json!([{ "type": "0x4" }]), "type not supported"),
         ("eth_call", json!([{ "blobVersionedHashes": [word(1)] }]), "type not supported"),
-        ("eth_call", json!([{}, null, { ALICE: { "balance": "0x1" } }]), "whole RAO"),
+        ("eth_call", json!([{}, null, { ALICE: { "balance": "0x1" } }]), "whole number of RAO"),
         (
             "eth_call",
             json!([{}, null, { ALICE: { "state": {}, "stateDiff": {} } }]),

@@ -32,7 +32,7 @@ async fn pay(client: &Client) {
 }
 
 fn unverified(error: &Error) -> ApiError {
-    let sentence = format!("the node's answer cannot be verified: {error}");
+    let sentence = format!("failed to verify the node's response: {error}");
     let remedy = "Check that the genesis belongs to this network, then ask another node.";
     ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
 }

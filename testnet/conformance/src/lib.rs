@@ -124,7 +124,9 @@ fn read(path: &Path) -> Fallible<Value> {
     if metadata.len() > MAX_FILE_BYTES {
         let size = metadata.len().div_ceil(1 << 20);
         let limit = MAX_FILE_BYTES >> 20;
-        return Err(format!("a file that is too large: it is {size} MiB, but the limit is {limit} MiB").into());
+        return Err(
+            format!("a file that is too large: it is {size} MiB, but the limit is {limit} MiB").into()
+        );
     }
 
     Ok(serde_json::from_slice(&fs::read(path)?)?)

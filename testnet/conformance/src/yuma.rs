@@ -173,7 +173,8 @@ fn inherited(item: &Fields<'_>) -> Fallible<Results> {
 
             let mut parents = Vec::new();
             for link in links.iter().filter(|link| link.child == key) {
-                let stake = own_stakes.get(link.parent).ok_or("a link refers to a key that does not exist")?;
+                let stake =
+                    own_stakes.get(link.parent).ok_or("a link refers to a key that does not exist")?;
                 parents.push((*stake, link.proportion));
             }
 
@@ -366,8 +367,10 @@ impl Network {
                 continue;
             }
 
-            let current =
-                self.state.get_mut(field).ok_or_else(|| format!("a step changes the unknown field {field}"))?;
+            let current = self
+                .state
+                .get_mut(field)
+                .ok_or_else(|| format!("a step changes the unknown field {field}"))?;
             match (current, change) {
                 (Value::Array(elements), Value::Object(by_uid)) => {
                     for (uid, value) in by_uid {
@@ -529,8 +532,7 @@ impl Recorder {
     /// Compares the intermediate results that `trace` lists.
     fn compare(&self, version: &Version, case: &mut Case, trace: &Map<String, Value>) -> Fallible {
         for (name, expected) in trace {
-            let got =
-                self.results.get(name.as_str()).ok_or_else(|| format!("unknown trace {name:?}"))?;
+            let got = self.results.get(name.as_str()).ok_or_else(|| format!("unknown trace {name:?}"))?;
             let field = format!("trace.{name}");
             if name == Step::Alphas.name() {
                 case.equal(&field, &pick(expected, got)?, got);

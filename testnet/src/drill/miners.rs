@@ -278,8 +278,10 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
             neurons::restart(&mut trial.network.record, trial.index).await?;
             let height = trial.mine(1).await?;
             trial.recovery(height).await?;
-            let sentence =
-                format!("it restarted, but the check cannot tell whether it keeps its scores: {}", why.sentence);
+            let sentence = format!(
+                "it restarted, but the check cannot tell whether it keeps its scores: {}",
+                why.sentence
+            );
             return Err(ApiError { sentence, ..why }.into());
         }
     };

@@ -260,7 +260,8 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         Ok(false) => Ok(()),
         Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it queries them regularly"))),
         Err(Stop::Failed(why)) => {
-            let why = format!("{lack}. The check cannot tell whether it normally does: after a restart, {why}");
+            let why =
+                format!("{lack}. The check cannot tell whether it normally does: after a restart, {why}");
             Err(ApiError::invalid(why, "Make sure that it survives a restart, and miners that hang up.")
                 .into())
         }

@@ -495,9 +495,8 @@ impl<'d> Trial<'d> {
                 if began.elapsed() > self.time_limit + self.starved().saturating_sub(starved) {
                     return Ok(None);
                 } else if began.elapsed() > self.time_limit * MAX_STRETCH {
-                    let why = format!(
-                        "while the check waited for {what}, the program was starved of CPU time"
-                    );
+                    let why =
+                        format!("while the check waited for {what}, the program was starved of CPU time");
                     return Err(overloaded(ApiError::invalid(why, "")).into());
                 }
             }

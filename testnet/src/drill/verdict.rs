@@ -93,10 +93,7 @@ impl Finding {
     pub(super) fn with_second_run(self, second: Result<Finding, ApiError>) -> Finding {
         let doubt = match second {
             Ok(second) if second.result == Verdict::Failed => {
-                return Finding {
-                    sentence: format!("{}, in both runs", second.sentence),
-                    ..second
-                };
+                return Finding { sentence: format!("{}, in both runs", second.sentence), ..second };
             }
             Ok(second) if second.result == Verdict::Passed => "only in one of two runs",
             _ => "a second run was inconclusive",

@@ -211,10 +211,14 @@ impl Calls {
         let mut text = String::new();
 
         if self.refusals_from > self.first_block {
-            text += &format!(" Refused and dropped calls are only recorded from block {} on.", self.refusals_from);
+            text += &format!(
+                " Refused and dropped calls are only recorded from block {} on.",
+                self.refusals_from
+            );
         }
         if !self.unreachable.is_empty() {
-            text += &format!("\nCalls refused by {} are not listed: no response.", self.unreachable.join(", "));
+            text +=
+                &format!("\nCalls refused by {} are not listed: no response.", self.unreachable.join(", "));
         }
 
         text

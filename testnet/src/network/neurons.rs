@@ -88,7 +88,10 @@ pub(super) fn neuron(
 pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if !in_scenario && let Some(account) = trader {
-        return Err(format!("the account {} has `trades`, which is only supported in a scenario", account.name));
+        return Err(format!(
+            "the account {} has `trades`, which is only supported in a scenario",
+            account.name
+        ));
     }
 
     let mut miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);

@@ -282,7 +282,8 @@ impl Node {
             Ok(())
         };
 
-        let alone = || self.record.failure(format!("failed to connect to all other nodes within {TIMEOUT:?}"));
+        let alone =
+            || self.record.failure(format!("failed to connect to all other nodes within {TIMEOUT:?}"));
         timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(alone()))
     }
 

@@ -109,8 +109,12 @@ impl NetworkRecord {
 impl NeuronRecord {
     /// The neuron's network, as it is now.
     pub(crate) fn network(&self) -> Result<NetworkRecord, ApiError> {
-        let gone =
-            || ApiError::not_found(format!("the network of {} no longer exists", self.name), "Start a new network.");
+        let gone = || {
+            ApiError::not_found(
+                format!("the network of {} no longer exists", self.name),
+                "Start a new network.",
+            )
+        };
         NetworkRecord::with_processes(self.folder().network().path()).ok_or_else(gone)
     }
 }

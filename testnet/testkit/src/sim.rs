@@ -120,8 +120,9 @@ impl SimLedger {
                     continue;
                 }
 
-                let dropped =
-                    || HarnessError::Backend("the call became invalid before it was included in a block".into());
+                let dropped = || {
+                    HarnessError::Backend("the call became invalid before it was included in a block".into())
+                };
                 let result = id.and_then(|id| self.sim.outcome(name, &id)?.ok_or_else(dropped));
                 link.waiting_calls.fetch_sub(1, Ordering::SeqCst);
                 // The neuron may have been killed.
@@ -208,7 +209,10 @@ impl SimChain {
 
 /// The error for the requests that only buyers and sellers of answers make.
 fn no_market<T>() -> Result<T, ApiError> {
-    Err(ApiError::invalid("async neurons cannot buy or sell answers", "Implement the traits of `taonet_subnets`."))
+    Err(ApiError::invalid(
+        "async neurons cannot buy or sell answers",
+        "Implement the traits of `taonet_subnets`.",
+    ))
 }
 
 impl Chain for SimChain {

@@ -38,11 +38,11 @@ fn an_amount_has_many_spellings() {
     assert_eq!("1e-3".parse(), Ok(Tao::new(1_000_000)));
     assert_eq!("1,500 α".parse(), Ok(Alpha::whole(1_500)));
     for (text, says) in [
-        ("1,500", "write `1500` or `1.5`"),
-        ("1,5", "write `1.5` for a fraction, or `15`"),
-        ("0,500", "write `0.5`"),
+        ("1,500", "use `1500` or `1.5`"),
+        ("1,5", "use `1.5` for a fraction, or `15`"),
+        ("0,500", "use `0.5`"),
         ("1.000,50", "expected an amount"),
-        ("1 000", "without spaces, as `1_000`"),
+        ("1 000", "use `1_000` for one number"),
         ("5 alpha", "in TAO, not in alpha"),
         ("0.5 rao", "too many decimals"),
         ("1e-10", "too many decimals"),
@@ -72,12 +72,12 @@ fn counts_ratios_durations_and_booleans_have_many_spellings() {
         [values::ratio("1", 7), values::ratio("100%", 7), values::ratio("0%", 7)],
         [Ok(7), Ok(7), Ok(0)]
     );
-    assert_refused(values::ratio("18", 100), "write `18%` or `0.18`");
+    assert_refused(values::ratio("18", 100), "use `18%` or `0.18`");
     assert_refused(values::ratio("100.0001%", 100), "from 0% to 100%");
     for text in ["90s", "1.5min", "90_000 ms", "1m30s", "1 min 30 s", "0.025h", "90"] {
         assert_eq!(values::millis(text, Some(1_000)), Ok(90_000), "{text}");
     }
-    assert_refused(values::millis("12", None), "write `12ms` or `12s`");
+    assert_refused(values::millis("12", None), "use `12ms` or `12s`");
     assert_refused(values::millis("1m30", Some(1)), "expected a duration");
     assert_eq!(["True", "ON", "no", "0"].map(values::boolean), [Ok(true), Ok(true), Ok(false), Ok(false)]);
     assert_eq!("slow:1.5s+offline:1_000..".parse::<MinerPolicy>(), "slow:1500+offline:1000..".parse());
@@ -101,7 +101,7 @@ fn a_parameter_is_read_as_people_think_of_it() {
         texts.split('|').for_each(|text| assert_eq!(param(name).read(text), Ok(value), "{name} {text}"));
         assert_eq!(param(name).display(value), shown);
     }
-    assert_refused(param("max_burn").read("1e9"), "write `1e9 TAO` or `1e9 RAO`");
+    assert_refused(param("max_burn").read("1e9"), "use `1e9 TAO` or `1e9 RAO`");
     assert_refused(param("fee_rate").read("0.0001%"), "rounded to 0");
     assert_refused(param("tempo").read("12s"), "a whole number of blocks");
     assert_eq!(param("collateral_drain_ratio").read("20"), Ok(20 << 64), "out of range, but not raw bits");
@@ -125,7 +125,7 @@ fn a_genesis_keeps_the_meaning_of_its_integers_and_says_so() {
         assert_eq!(remarks(&with(balance), true).len(), usize::from(balance == "50000"));
     }
     let remark = remarks(&with("50000"), true).concat();
-    assert!(remark.contains("\"0.00005\"") && remark.contains("write \"50000\""), "{remark}");
+    assert!(remark.contains("\"0.00005\"") && remark.contains("use \"50000\""), "{remark}");
     let respelled = written.replace("slot_ms = 250", "slot_ms = \"0.25s\"").replace("= true", "= \"True\"");
     assert_ne!(respelled, written);
     assert_eq!(
@@ -137,22 +137,22 @@ fn a_genesis_keeps_the_meaning_of_its_integers_and_says_so() {
 #[test]
 fn no_small_integer_of_a_genesis_means_base_units_without_a_remark() {
     let table = [
-        ("[[subnets.stakes]]\nalpha = 700000", Some("write \"700000\"")),
-        ("[limits]\nfee_per_cost = 1", Some("write \"1\"")),
-        ("[limits]\njail_burn = 100", Some("write \"100\"")),
-        ("[params]\nstake_threshold = \"1000\"", Some("write `1000 alpha`")),
+        ("[[subnets.stakes]]\nalpha = 700000", Some("use \"700000\"")),
+        ("[limits]\nfee_per_cost = 1", Some("use \"1\"")),
+        ("[limits]\njail_burn = 100", Some("use \"100\"")),
+        ("[params]\nstake_threshold = \"1000\"", Some("use `1000 alpha`")),
         ("[params]\nstake_threshold = \"1000000000000\"", None),
-        ("[subnets.params]\ntao_reservoir = 5", Some("write \"5000000000\"")),
-        ("[subnets.params]\ntao_reservoir = \"5\"", Some("write \"5000000000\"")),
+        ("[subnets.params]\ntao_reservoir = 5", Some("use \"5000000000\"")),
+        ("[subnets.params]\ntao_reservoir = \"5\"", Some("use \"5000000000\"")),
         ("[subnets.params]\ntao_reservoir = \"5000000000\"", None),
-        ("[subnets.history.pending]\nserver = 40", Some("write \"40\"")),
+        ("[subnets.history.pending]\nserver = 40", Some("use \"40\"")),
         ("[subnets.history.pending]\nserver = 40000000000", None),
-        ("[fork]\nburned = 700000", Some("write \"700000\"")),
-        ("[[fork.collateral]]\nlocked = 50", Some("write \"50\"")),
+        ("[fork]\nburned = 700000", Some("use \"700000\"")),
+        ("[[fork.collateral]]\nlocked = 50", Some("use \"50\"")),
         ("[[fork.collateral]]\nlocked = \"50\"", None),
         ("[[fork.collateral]]\nlocked = 50000000000", None),
-        ("[[fork.collateral]]\nmin_locked = \"50\"", Some("write \"50000000000\"")),
-        ("[[fork.baskets]]\nholdings = [[1, 50], [2, 50000000000]]", Some("write \"50\"")),
+        ("[[fork.collateral]]\nmin_locked = \"50\"", Some("use \"50000000000\"")),
+        ("[[fork.baskets]]\nholdings = [[1, 50], [2, 50000000000]]", Some("use \"50\"")),
     ];
     for (text, says) in table {
         let found = remarks(text, true);

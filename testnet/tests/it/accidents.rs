@@ -164,7 +164,7 @@ fn a_folder_without_a_record_is_replaced_unless_it_is_in_use_or_not_ours() {
     leave("genesis.toml");
     let starting = File::open(&dir).expect("a folder");
     starting.lock().expect("locked, as by `up`");
-    refused(&home, up, "exists already");
+    refused(&home, up, "already exists");
     refused(&home, "down b", "no network");
     starting.unlock().expect("unlocked");
     ends(spawn(&home, "ls"), 0, &["taonet down b"]);
@@ -176,7 +176,7 @@ fn a_folder_without_a_record_is_replaced_unless_it_is_in_use_or_not_ours() {
     run(&home, up);
     run(&home, "down b");
     leave("thesis.txt");
-    refused(&home, up, "exists already");
+    refused(&home, up, "already exists");
     refused(&home, "down b", "no network");
     assert!(dir.join("thesis.txt").exists());
 }
@@ -202,7 +202,7 @@ fn exhaustive_an_interrupted_start_fails_and_a_killed_one_is_resumed_by_the_same
         };
         let command = starting();
         interrupt(&command);
-        ends(command, 130, &["and the network removed"]);
+        ends(command, 130, &["and the network was removed"]);
         kill(starting());
         fs::write(file("go"), "").expect("written");
         until("the miner ends", || column(&status(&home), "neurons", "state") == json!(["finished"]));
@@ -220,7 +220,7 @@ fn a_node_that_ends_under_a_transaction_and_a_full_disk_are_named() {
     let transfer = spawn(&home, TRANSFER);
     until("the transfer is pending", || home.node_status()["mempool"] == 1);
     run(&home, "kill n0");
-    ends(transfer, 1, &["the node ended; the transaction may have been executed"]);
+    ends(transfer, 1, &["the node exited; the transaction may have been executed"]);
     let settings = home.0.path().join("a/n0/node.toml");
     let text = fs::read_to_string(&settings).expect("readable");
     fs::write(settings, text.replace("free_mib = 64", "free_mib = 1000000000000")).expect("written");

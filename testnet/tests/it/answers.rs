@@ -198,8 +198,8 @@ fn a_reveal_opens_the_newest_valid_commit() {
     }
     net.epoch();
     net.says("weights reveal -u 1 -k val-a", &["older commits dropped: 1"]);
-    net.says("weights reveal-batch -u 1 -k val-b", &["commit 1 of 2 is skipped"]);
-    net.says("weights reveal -u 1 -k val-c", &["commit 2 of 2 is skipped"]);
+    net.says("weights reveal-batch -u 1 -k val-b", &["skipping commit 1 of 2"]);
+    net.says("weights reveal -u 1 -k val-c", &["skipping commit 2 of 2"]);
     net.says("weights show", &["val-a → m2:1.0000 val-b → m2:1.0000 val-c → m1:1.0000"]);
 }
 
@@ -392,7 +392,7 @@ fn exhaustive_a_purchase_and_its_epochs_are_explained_after_the_blocks_around_th
     net.run("dev set-param tempo 360 -u 1");
     net.says("dev warp --blocks 12700", &["the weights of val-a have expired"]);
     net.refuses("query block 33", &["no longer kept", "no transaction"]);
-    assert!(!net.says("calls //Dave", &["add_stake"]).contains("record begins"));
+    assert!(!net.says("calls //Dave", &["add_stake"]).contains("history starts"));
     net.says("explain stake //Dave", &["paid 100.0000 τ"]);
     net.says("explain epoch --block 40", &["m2"]);
     net.says("history m2 --csv --epochs 999", &[&rows]);

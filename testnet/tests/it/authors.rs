@@ -139,7 +139,7 @@ fn a_program_that_exits_fails_the_network_with_its_exit_code_and_log() {
         let failed = home.taonet(&[&["up", "--nodes", "1", "--run", run], way].concat());
         let printed = String::from_utf8_lossy(&failed.stderr);
         assert_eq!(failed.status.code(), Some(1), "{way:?}: {printed}");
-        for part in ["m1: its program has ended", "out of coffee", "exit status: 3", "correct the program"] {
+        for part in ["m1: its program exited", "out of coffee", "exit status: 3", "fix the program"] {
             assert!(printed.contains(part), "{way:?}: {part} is missing in\n{printed}");
         }
     }
@@ -269,13 +269,13 @@ fn neurons_are_paused_killed_and_restarted_like_nodes() {
         let others = || Writers::below(&dir.join("own")).others().into_iter();
         assert!(wait_until(|| others().all(|process| NodeState::of(Some(process)).name() == then)), "{line}");
     }
-    fails(&home, "wait axon own", &["own: its program has ended", "taonet restart own"]);
+    fails(&home, "wait axon own", &["own: its program exited", "taonet restart own"]);
     json(&home, "kill judge");
     json(&home, "wait epoch");
 
     write(&home, "judge.sh", "echo a new bug; exit 3");
     fails(&home, "restart judge", &["a new bug", "exit status: 3"]);
-    fails(&home, "dev mine 1 --with-neurons", &["judge: its program has ended"]);
+    fails(&home, "dev mine 1 --with-neurons", &["judge: its program exited"]);
     write(&home, "judge.sh", JUDGE);
     json(&home, "down --keep");
     assert!(Command::new("cp").arg("-a").args([dir, other.0.path()]).status().expect("cp runs").success());
@@ -292,7 +292,7 @@ fn an_epoch_waits_for_the_weights_of_a_custom_validator() {
     home.up(&["--setup", &file, "--blocks", "manual"]);
     json(&home, "kill judge");
     let start = number(&json(&home, "dev warp --epochs 2"), "height");
-    fails(&home, "wait weights judge", &["has ended"]);
+    fails(&home, "wait weights judge", &["program exited"]);
     fails(&home, "wait epoch --timeout 0", &["only on request"]);
     json(&home, "dev mine 2");
     // The next block is the validator's last chance to set weights for this epoch.
@@ -382,7 +382,7 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
     );
     write(&home, "judge.sh", "echo a new bug; exit 3");
     for command in ["scenario run", "up -d --setup"] {
-        fails(&home, &format!("{command} {file}"), &["judge: its program has ended", "a new bug"]);
+        fails(&home, &format!("{command} {file}"), &["judge: its program exited", "a new bug"]);
     }
     write(&home, "subnet.toml", &SHELL_SUBNET.replace("tempo", "tmepo"));
     fails(&home, &format!("--json scenario check {file}"), &["subnet.toml: line 6, column 1"]);
@@ -688,10 +688,10 @@ fn errors_say_what_to_do() {
     fs::write(here.join("full/notes"), "mine").expect("a file");
     let table: [(&[&str], &str); 5] = [
         (&["init", "My_Subnet"], "invalid name"),
-        (&["init", "match"], "keyword of Rust"),
+        (&["init", "match"], "Rust keyword"),
         (&["init", "full"], "is not empty"),
         (&["init", "fresh", "--path", "full"], "no checkout"),
-        (&["init", "full/notes/below"], "cannot write"),
+        (&["init", "full/notes/below"], "failed to write"),
     ];
     for (words, because) in table {
         let told = taonet(here, words);

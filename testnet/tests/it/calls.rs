@@ -78,7 +78,7 @@ fn a_commit_has_its_reveal_and_explain_names_the_first_refusal() {
     let explained = String::from_utf8(home.taonet(&["explain", "neuron", "judge"]).stdout).expect("text");
     let summary = Vec::from_iter(explained.split("\n\n").take(1).flat_map(str::split_whitespace)).join(" ");
     assert!(
-        summary.contains("failed at its reveal") && summary.contains("IncorrectWeightVersionKey"),
+        summary.contains("failed when revealed") && summary.contains("IncorrectWeightVersionKey"),
         "{explained}"
     );
     assert_eq!(run(&home, "explain neuron one")["first_refusal"], Value::Null);
@@ -173,7 +173,7 @@ fn calls_outlive_the_empty_blocks() {
     run(&home, "dev mine 2");
     let printed = said(&home.taonet(&["calls", "bob", "--since", "3"]));
     assert!(
-        printed.contains("Blocks before 3 are left out") && !printed.contains("record begins"),
+        printed.contains("Blocks before 3 are not shown") && !printed.contains("history starts"),
         "{printed}"
     );
     run(&home, "dev mine 12100");

@@ -136,7 +136,10 @@ fn exhaustive_a_lone_node_without_its_chain_names_the_colleague_and_a_new_chain_
     signal(&colleague.node, Signal::STOP);
     net.lose_all_databases();
     let problem = net.problem(&format!("no answer from {}", colleague.account));
-    assert!(text(&problem, "remedy").starts_with("bring back the nodes that do not answer"), "{problem}");
+    assert!(
+        text(&problem, "remedy").starts_with("bring back the nodes that are not responding"),
+        "{problem}"
+    );
     refused(&net.home, "dev mine 1", "has lost its chain");
 
     fs::write(net.file("n0/never-signed"), "").expect("written");
@@ -187,7 +190,8 @@ fn exhaustive_the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way
 
     drop(colleague);
     let problem = net.problem("no quorum");
-    let (_, way_out) = text(&problem, "remedy").split_once("their seats with taonet ").expect("a way out");
+    let (_, way_out) =
+        text(&problem, "remedy").split_once("became authorities with taonet ").expect("a way out");
     net.run(way_out);
     net.run("dev fund //Zed 1");
     assert_eq!(net.run("wallet balance //Zed")["balance"], 8_000_000_000_u64);
@@ -224,7 +228,7 @@ fn colleagues_have_different_names_and_one_that_sleeps_is_a_note() {
     until("the sleeper is noted, or has lost its connection", || {
         let verdict = status(&net.home);
         assert!(verdict["well"] == true && verdict["moving"] == true, "{verdict}");
-        verdict["notes"].to_string().contains("does not answer") || verdict["nodes"][0]["peers"] == 1
+        verdict["notes"].to_string().contains("is not responding") || verdict["nodes"][0]["peers"] == 1
     });
 }
 
@@ -273,10 +277,10 @@ fn a_peer_that_is_too_slow_to_greet_is_not_called_foreign() {
             run(&home, "net restart n1");
             run(&home, "net pause n1");
         }
-        logs().contains("it did not answer in time")
+        logs().contains("it did not respond in time")
     });
 
-    for foreign in ["another network", "its genesis is", "it speaks the protocol"] {
+    for foreign in ["another network", "its genesis is", "it speaks protocol"] {
         assert!(!logs().contains(foreign), "{}", logs());
     }
 }

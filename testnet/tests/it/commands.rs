@@ -408,13 +408,13 @@ fn the_gateway_sells_to_programs_and_not_to_web_pages() {
     let table = [
         (ask(input, streamed), "200", r#""total_tokens":5"#),
         (ask(input, json!({ "model": "text", "n": 129 })), "400", "from 1 to 128"),
-        (ask("Hello", json!({ "model": "text" })), "400", "no guess"),
+        (ask("Hello", json!({ "model": "text" })), "400", "no prediction"),
         (send("GET /v1/models/text", "host: localhost", ""), "200", r#""id":"text""#),
         (send("GET /v1/models/gpt", "host: localhost", ""), "404", "Use one of: text"),
         (post("host: localhost", "text", false), "200", r#""message":{"content":"head""#),
         (post("host: localhost", "1", true), "200", "data: [DONE]"),
         (post("host: localhost", "gpt", false), "404", "Use one of: text"),
-        (post("host: localhost", "text+1", false), "400", "named twice"),
+        (post("host: localhost", "text+1", false), "400", "listed twice"),
         (post("host: localhost\r\norigin: https://example.org", "text", false), "401", "web page"),
         (post("host: example.org", "text", false), "401", "web page"),
     ];

@@ -313,13 +313,13 @@ fn commands_inject_and_remove_faults() {
     assert_eq!(whole["links"].as_array().map(Vec::len), Some(0));
     let alone = home.taonet(&["net", "link", "n0", "n0", "--cut"]);
     let talk = String::from_utf8_lossy(&alone.stderr).into_owned();
-    assert!(alone.status.code() == Some(1) && talk.contains("no link with itself"), "{talk}");
+    assert!(alone.status.code() == Some(1) && talk.contains("no link to itself"), "{talk}");
 
     // While the first node is paused, a query goes to another node.
     home.json(&["--json", "net", "pause", "n0"]);
     assert!(number(&home.json(&["--json", "query", "status"]), "height") > 0);
     let paused = home.json(&["--json", "net", "pause", "all"]);
-    assert_eq!(text(&paused, "done"), "paused: n1 n2 n3\nleft as they are: n0 (paused)");
+    assert_eq!(text(&paused, "done"), "paused: n1 n2 n3\nleft unchanged: n0 (paused)");
     let resumed = home.json(&["--json", "net", "resume", "all"]);
     assert_eq!(text(&resumed, "done"), "resumed: n0 n1 n2 n3");
 

@@ -81,7 +81,7 @@ fn a_file_that_is_too_long_is_refused_with_the_limit() {
         refused(
             &home,
             words,
-            &["big: it is too long: it has 1024 MiB", &format!("the limit is {limit} MiB")],
+            &["big: the file is too large: it is 1024 MiB", &format!("the limit is {limit} MiB")],
         );
     }
     write(&home, "token", "\n");
@@ -102,13 +102,13 @@ fn exhaustive_a_count_above_its_limit_is_refused() {
         SCENARIO.to_owned() + &(0..count).map(one).collect::<String>()
     };
     let table = [
-        (subnets(70_000, ""), "70000 subnets, and the limit is 4095"),
+        (subnets(70_000, ""), "70000 subnets, but the limit is 4095"),
         (
             subnets(1, &"{ name = \"m\", count = 4000 },".repeat(1_000)),
-            "4000000 neurons, and the limit is 4096",
+            "4000000 neurons, but the limit is 4096",
         ),
-        (subnets(1_000, "{ name = \"m\", count = 256 }"), "256000 neurons, and the limit is 65536"),
-        (subnets(1_000, "{ name = \"m\", uid = 255 }"), "256000 neurons, and the limit is 65536"),
+        (subnets(1_000, "{ name = \"m\", count = 256 }"), "256000 neurons, but the limit is 65536"),
+        (subnets(1_000, "{ name = \"m\", uid = 255 }"), "256000 neurons, but the limit is 65536"),
         (subnets(100, "{ name = \"m#\", count = 256 }"), "the supply covers only 21000"),
         (subnets(1, "{ name = \"m\", count = 257 }"), "up to 256, or to 2500 with Null consensus"),
     ];
@@ -188,9 +188,9 @@ fn usual_slips_get_a_hint() {
     // This command reads a file as `up --setup` does, but starts nothing if the file is accepted.
     let setup = "export kubernetes --setup";
     let table = [
-        (setup, "[subnet]\nname = \"mine\"\n", "write [[subnet]], with double brackets"),
-        (setup, "[[network]]\nauthorities = 1\n", "write [network], with single brackets"),
-        (setup, "[network]\nnodes = 1\n", "the number of nodes is `authorities`"),
+        (setup, "[subnet]\nname = \"mine\"\n", "use [[subnet]], with double brackets"),
+        (setup, "[[network]]\nauthorities = 1\n", "use [network], with single brackets"),
+        (setup, "[network]\nnodes = 1\n", "the number of nodes with `authorities`"),
         (setup, "link = { latency_ms = 5 }\n", "`link` belongs under [network]"),
         (setup, "[[subnet]]\nname = “mine”\n", "typographic quotes"),
         (setup, "id = \"f\"\nsudo = \"a\"\n[[accounts]]\n", "pass it to `taonet up --fork`"),
@@ -231,13 +231,13 @@ fn a_result_that_cannot_be_written_is_an_error() {
         let full = File::options().write(true).open("/dev/full").expect("a device");
         let output = command(&home, words).stdout(full).output().expect("taonet runs");
         assert_eq!(output.status.code(), Some(1), "{words}");
-        assert!(said(&output).contains("cannot write the result: No space left on device"), "{words}");
+        assert!(said(&output).contains("failed to write the result: No space left on device"), "{words}");
         let (_, closed) = std::io::pipe().expect("a pipe");
         let output = command(&home, words).stdout(closed).output().expect("taonet runs");
         assert!(output.status.success() && output.stderr.is_empty(), "{words}: {}", said(&output));
     }
     write(&home, "s.toml", SCENARIO);
-    refused(&home, "scenario run s.toml --junit /dev/full", &["cannot write /dev/full"]);
+    refused(&home, "scenario run s.toml --junit /dev/full", &["failed to write /dev/full"]);
 }
 
 #[test]

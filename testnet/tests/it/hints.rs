@@ -135,7 +135,7 @@ fn a_hint_has_no_secret_and_no_command_that_would_fail() {
 
     for (task, cause) in [
         ("dev set-param max_weights_limit 10% -u 1", "is a constant"),
-        ("hparams set runtime 495", "keeps its runtime"),
+        ("hparams set runtime 495", "runtime cannot be changed"),
         ("subnets start -u 1 -k //Bob", "already been started"),
     ] {
         let error = shell.succeed(task).unwrap_err();

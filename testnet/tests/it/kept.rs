@@ -76,14 +76,14 @@ fn a_name_creates_a_network_or_resumes_it_and_no_option_is_ignored() {
         ("--archive", "--archive cannot change it"),
         ("--blocks 12s", "block time of 250 ms"),
         ("--run m1=true", "no neuron m1"),
-        ("--name y", "two networks"),
+        ("--name y", "different networks"),
     ] {
         refused(&home, &format!("up -d -n x {option}"), says);
     }
     for name in ["../x", "keys", "a.b"] {
         refused(&home, &format!("up -d --name {name}"), "Choose another name");
     }
-    refused(&home, "down --rpc http://127.0.0.1:1", "none has the node");
+    refused(&home, "down --rpc http://127.0.0.1:1", "none has a node at");
     assert!(
         String::from_utf8_lossy(&home.taonet(&["ls", "-n", "x"]).stderr).contains("--network has no effect")
     );
@@ -150,7 +150,7 @@ fn neurons_join_and_leave_and_a_state_file_carries_them_without_their_commands()
     refused(&home, "net add plain --miner", "already has plain");
     refused(&home, "net add ../x --miner", "invalid name");
     refused(&home, "net add x --miner -u 9", "no subnet 9");
-    refused(&home, "net add late --miner --run false", "its program has ended");
+    refused(&home, "net add late --miner --run false", "its program exited");
     let late = run(&home, "net add late --miner --policy greedy");
     assert_eq!(
         (&late["uid"], &late["registered"]),
@@ -179,7 +179,7 @@ fn neurons_join_and_leave_and_a_state_file_carries_them_without_their_commands()
         json!(["running", "no program", "running", "running"])
     );
     let setup = network_file(&other, PROGRAM);
-    refused(&other, &format!("up -d --name b --setup {setup}"), "another program as own");
+    refused(&other, &format!("up -d --name b --setup {setup}"), "a different program for own");
     run(&other, "down");
     run(&other, &format!("up -d --name b --state {file} --setup {setup}"));
     let mark = other.0.path().join("marked-by-program");
@@ -206,9 +206,9 @@ fn the_first_state_file_opens_and_a_damaged_one_does_not() {
     let mut flipped = whole.clone();
     flipped[whole.len() / 2] ^= 1;
     for (bytes, says) in [
-        (&whole[..whole.len() - 1], "cut off or damaged"),
-        (&whole[..20], "cut off or damaged"),
-        (&flipped[..], "cut off or damaged"),
+        (&whole[..whole.len() - 1], "truncated or damaged"),
+        (&whole[..20], "truncated or damaged"),
+        (&flipped[..], "truncated or damaged"),
         (&b"[network]\n"[..], "not a state file"),
     ] {
         fs::write(&file, bytes).expect("written");
@@ -249,7 +249,7 @@ fn authorities_are_added_and_removed_under_both_kinds_of_consensus() {
         run(&home, "dev revert start");
         assert_eq!(run(&home, "net add")["name"], "n1");
         refused(&home, "net remove n0", "last authority");
-        refused(&home, "net remove n0 n1", "needs a node");
+        refused(&home, "net remove n0 n1", "needs at least one node");
         run(&home, "dev mine 2");
         run(&home, "dev revert start");
         assert_eq!(run(&home, "net add n7 --authority")["role"], "authority");

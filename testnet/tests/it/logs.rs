@@ -32,7 +32,7 @@ fn what_is_left_out_is_named() {
     until("the program ends", || printed(&home, &["logs", "m1"]).0.contains("the program has ended"));
     let (last, note) = printed(&home, &["logs", "m1"]);
     assert!(last.starts_with("m1     13\n") && last.contains("\nm1     not UTF-8: \\xff\n"), "{last}");
-    assert_eq!(note, "note: earlier lines are left out: 12 of m1; --lines 32 shows all\n");
+    assert_eq!(note, "note: earlier lines omitted: 12 of m1; --lines 32 shows all\n");
     let (all, note) = printed(&home, &["--json", "logs", "m1", "--lines", "32"]);
     let line = |line| serde_json::from_str::<Value>(line).expect("JSON")["line"].clone();
     let all = Vec::from_iter(all.lines().map(line));
@@ -59,7 +59,7 @@ fn a_follower_sees_every_member_from_its_first_line_to_its_last() {
     let comes = |file, text: &str, times| {
         until(text, || fs::read_to_string(file).expect("text").matches(text).count() == times);
     };
-    comes(&notes, "m1: a line is shown when it ends; one begins with: one", 1);
+    comes(&notes, "m1: waiting for the end of a line that begins with: one", 1);
     fs::write(home.0.path().join("go"), "").expect("written");
     comes(&out, "m1     one line\n", 1);
 

@@ -133,7 +133,7 @@ fn miners_may_submit_and_end_or_have_no_program() {
     );
     assert!(number(&neurons[111], "incentive") > number(&neurons[1], "incentive"));
     assert_eq!(user.json("explain epoch")["netuid"], 120);
-    assert!(user.error("wait axon submits").contains("has ended"));
+    assert!(user.error("wait axon submits").contains("program exited"));
 
     let states = || {
         let status = user.json("status");
@@ -168,7 +168,7 @@ fn exhaustive_a_scenario_runs_miners_that_submit_and_end() {
     assert_eq!(user.json("scenario run pays.toml")[0]["held"], true);
     user.write("submit.sh", "echo nothing to do");
     let printed = String::from_utf8_lossy(&user.taonet("scenario run pays.toml").stdout).into_owned();
-    assert!(printed.contains("ended with code 0, but") && printed.contains("logs are kept"), "{printed}");
+    assert!(printed.contains("exited with code 0, but") && printed.contains("logs are kept"), "{printed}");
 }
 
 #[test]
@@ -178,8 +178,7 @@ fn a_failed_start_shows_refused_transactions_and_the_traceback_and_keeps_the_log
     let hidden = "taonet axon commit -u 1 --data model >/dev/null 2>&1";
     user.write("lost.sh", &format!("{hidden}; {traceback}; seq -f 'noise %g.' 100"));
     let error = user.error(UP);
-    for part in ["ended with code 0, but", "set_commitment on subnet 1", "KeyError: 7", "write `netuid = 1`"]
-    {
+    for part in ["exited with code 0, but", "set_commitment on subnet 1", "KeyError: 7", "set `netuid = 1`"] {
         assert!(error.contains(part), "{part} is missing in\n{error}");
     }
     assert!(!error.contains("noise 90."), "{error}");

@@ -201,7 +201,7 @@ fn up_notes_names_with_another_meaning_and_options_without_effect() {
     for name in ["all", "0", "-v", "default", "64"] {
         assert!(talk.contains(&format!("`{name}` means")), "{talk}");
     }
-    for note in ["--rpc has no effect", "--insecure has no effect", "--run names default twice"] {
+    for note in ["--rpc has no effect", "--insecure has no effect", "--run specifies default twice"] {
         assert!(talk.contains(note), "{talk}");
     }
     let metagraph = home.json(&["--json", "query", "metagraph", "1"]);

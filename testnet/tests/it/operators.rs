@@ -78,7 +78,7 @@ fn exhaustive_a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_kill
         says(command, &holder);
     }
     run(&home, "pause n0");
-    says(&mut miner, "waits for `taonet net resume n0`");
+    says(&mut miner, "is waiting for `taonet net resume n0`");
     run(&home, "resume n0");
     kill(miner);
     for command in waiting {
@@ -94,9 +94,9 @@ fn exhaustive_nothing_is_mined_while_other_nodes_could_decide_the_same_heights()
     let height = || home.height();
     let before = height();
     for (fault, cause, remedy) in [
-        ("net partition n0", "links keep n1 n2 n3 from n0", "net heal"),
-        ("net link n0 all --mute", "links keep n1 n2 n3 from n0", "net heal"),
-        ("net kill n1 n2 n3", "could make other blocks", "net restart n1"),
+        ("net partition n0", "links separate n1 n2 n3 from n0", "net heal"),
+        ("net link n0 all --mute", "links separate n1 n2 n3 from n0", "net heal"),
+        ("net kill n1 n2 n3", "could fork the chain", "net restart n1"),
     ] {
         run(&home, fault);
         ends(spawn(&home, "dev mine 5"), 1, &["nothing was mined", cause, &format!("`taonet {remedy}`")]);
@@ -115,7 +115,7 @@ fn mining_and_saving_respect_a_stopped_node_that_is_ahead() {
     let height = number(&run(&home, FUND), "height");
     run(&home, "kill n1");
     run(&home, "restart n0");
-    refused(&home, "dev mine 1", &format!("n1 does not run, and only it has block {height}"));
+    refused(&home, "dev mine 1", &format!("n1 is not running, and is the only node with block {height}"));
     assert_eq!(run(&home, &format!("save {}/s", home.0.path().display()))["height"], height);
     run(&home, "restart n1");
     is_one_chain(&home);
@@ -138,7 +138,11 @@ fn alone_blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
     ends(interrupted, 130, &[]);
     let orphaned = mine();
     run(&home, "kill n0");
-    ends(orphaned, 1, &["blocks stay manual", "`taonet net restart n0`", "`taonet dev blocks interval`"]);
+    ends(
+        orphaned,
+        1,
+        &["production stays manual", "`taonet net restart n0`", "`taonet dev blocks interval`"],
+    );
     for line in ["net restart n0", "dev blocks interval", "net heal --all"] {
         run(&home, line);
     }
@@ -229,13 +233,13 @@ fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
     }
     for (line, part, stops) in [
         ("authorities set-mode stake --dry-run", "too few candidates", false),
-        ("authorities join -k //Ferdie --dry-run", "see no node for //Ferdie", false),
+        ("authorities join -k //Ferdie --dry-run", "not connected to a node for //Ferdie", false),
         ("authorities join -k //Bob", "", false),
         ("authorities set-mode stake", "the authorities will be //Bob (100.00 %)", false),
         ("authorities join -k //Ferdie --dry-run", "No node is connected for //Ferdie", true),
         ("dev mine 80", "", false),
         ("authorities set --authority //Ferdie --dry-run", "elections ignore this list", false),
-        ("authorities leave -k //Bob", "these seats stay, and their nodes must keep running: //Bob", false),
+        ("authorities leave -k //Bob", "keep their seats, and their nodes must keep running: //Bob", false),
         ("authorities set-mode authority", "the authorities will be //Bob", false),
         ("dev mine 80", "", false),
         ("tx set-authorities --authority //Ferdie --dry-run", "No node is connected for //Ferdie", true),

@@ -49,7 +49,7 @@ fn a_subnet_is_a_name_or_a_number_with_or_without_its_flag() {
         }
     }
 
-    refused(&home, "ask -u hear", "no miner runs");
+    refused(&home, "ask -u hear", "no miner is running");
     refused(&home, "explain price haer", "did you mean `hear`");
     refused(&home, "explain scores hear", "`-u hear`");
     refused(&home, "history hear", "`-u hear`");

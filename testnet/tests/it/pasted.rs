@@ -125,17 +125,21 @@ fn a_lost_value_gets_a_note_and_right_ones_get_one_together() {
 
 #[test]
 fn an_error_in_a_dump_speaks_of_the_dump() {
-    let unread = "this line in or beside a dump cannot be read";
+    let unread = "failed to parse this line in or next to a dump";
     let table = [
-        (dumped(&format!("tempo = 5\n{PYTHON}")), "line 8", "`tempo` is also set in line 7, and a dump's"),
-        (dumped(&format!("{TABLE}\ntempo = 5")), "line 18", "`tempo` is also set in line 16"),
+        (
+            dumped(&format!("tempo = 5\n{PYTHON}")),
+            "line 8",
+            "`tempo` is also set on line 7, and a dump cannot",
+        ),
+        (dumped(&format!("{TABLE}\ntempo = 5")), "line 18", "`tempo` is also set on line 16"),
         (dumped(&TABLE.replace("700 ", "n/a ")), "line 14", unread),
         (dumped(&tight().replace("700", "n/a")), "line 14", unread),
         (dumped(&format!("{}max_burn 1 TAO", tight())), "line 18", unread),
         (dumped(&JSON.replace(", ", ",\n").replace("40000", "NaN")), "line 8", unread),
         (dumped(&TABLE.replace("   ", " | ")), "line 8", unread),
         (dumped(&TABLE.replace("min_burn ", "min_brun ")), "line 14", "did you mean `min_burn`"),
-        (PYTHON.to_owned(), "line 6", "belongs below the line [subnet.params]"),
+        (PYTHON.to_owned(), "line 6", "must go below the line [subnet.params]"),
     ];
     for (lines, line, says) in table {
         let (said, root) = read(&lines);
@@ -187,29 +191,29 @@ fn a_doubtful_question_gets_a_note_in_any_line() {
         (
             "q.csv",
             "Message,Category\nSee you at 8,ham\n".to_owned(),
-            "line 1 counts as a question with the answer",
+            "line 1 is read as a question with the answer",
         ),
         (
             "q.csv",
             format!("# export\n\nCity name;Riddle\n{}", csv.replace(',', ";")),
-            "line 3 counts as a question",
+            "line 3 is read as a question",
         ),
-        ("q.txt", format!("City Riddle\n{plain}"), "line 1 counts as a question"),
+        ("q.txt", format!("City Riddle\n{plain}"), "line 1 is read as a question"),
         (
             "q.csv",
             format!("answer,input\n{csv}Question,Answer\ncapital?,Rome\n"),
-            "line 3 counts as a question, but",
+            "line 3 is read as a question, but",
         ),
         (
             "q.txt",
             format!("{plain}#Rome capital of Italy?\n"),
-            "line 3 counts as a question; if it is a comment",
+            "line 3 is read as a question; if it is a comment",
         ),
-        ("q.txt", format!("{plain}// the hard ones\n"), "line 3 counts as a question; if it is a comment"),
+        ("q.txt", format!("{plain}// the hard ones\n"), "line 3 is read as a question; if it is a comment"),
         (
             "q.csv",
             format!("answer,input\n{csv}#Rome,capital?\n"),
-            "line 3 counts as a question; if it is a comment",
+            "line 3 is read as a question; if it is a comment",
         ),
         ("q.csv", "capital of France?\ncapital of Italy?\n".to_owned(), "the file has no columns"),
         ("q.txt", format!("{plain}Rome\u{a0}capital of Italy?\n"), "line 3 has a no-break space"),
@@ -219,8 +223,8 @@ fn a_doubtful_question_gets_a_note_in_any_line() {
             "Paris\tcapital of France?\n2\tRome\tcapital?\n".to_owned(),
             "line 2 has more than two columns",
         ),
-        ("q.txt", "capital of France? Paris\ncapital of Italy? Rome\n".to_owned(), "the last looks like it"),
-        ("q.txt", format!("{plain}# or so?\n#Rome capital?\n"), "Also, line 4 counts as a question"),
+        ("q.txt", "capital of France? Paris\ncapital of Italy? Rome\n".to_owned(), "seems to come last"),
+        ("q.txt", format!("{plain}# or so?\n#Rome capital?\n"), "Also, line 4 is read as a question"),
     ];
     let silent =
         Vec::from_iter(doubtful.iter().filter(|(file, text, says)| !notes(file, text).contains(says)));
@@ -259,6 +263,6 @@ fn a_file_of_vectors_that_is_too_long_is_refused_with_the_limit() {
         .expect("a long file");
     for words in ["conformance yuma .", "conformance econ ."] {
         let (printed, said) = run(&home, words);
-        assert!(printed.contains("it has 33 MiB, and the limit is 32 MiB"), "{printed}{said}");
+        assert!(printed.contains("it is 33 MiB, but the limit is 32 MiB"), "{printed}{said}");
     }
 }

@@ -165,8 +165,8 @@ fn a_miner_gets_answers_from_a_thinking_model_or_logs_why_not() {
         ("hybrid", "", "hybrid", "the miner turns thinking off", true),
         ("brief", "", "brief", "the miner turns thinking off", true),
         ("strict", "", "strict", "thinking cannot be turned off", true),
-        ("endless", "", "endless", "wrote only thoughts", false),
-        ("wordy", "", "wordy", "cut off before it names an option: Okay", false),
+        ("endless", "", "endless", "returned reasoning but no answer", false),
+        ("wordy", "", "wordy", "cut off before it chose an option: Okay", false),
         ("refused", "", "picky", "temperature does not support 0", false),
         ("mended", fields, "picky", "published on chain", true),
     ];
@@ -185,9 +185,10 @@ fn a_miner_gets_answers_from_a_thinking_model_or_logs_why_not() {
         let neurons = network["neurons"].as_array().expect("neurons");
         let log = text(neurons.iter().find(|one| one["name"] == name).expect(name), "log");
         let read = || fs::read_to_string(log).expect("a log");
-        let has_said = |log: String| log.contains(says) && (!answers || log.contains("the model answers"));
+        let has_said =
+            |log: String| log.contains(says) && (!answers || log.contains("the model is responding"));
         until(&format!("{name} says `{says}`"), || has_said(read()));
         let log = read();
-        assert_eq!(log.contains("the model answers"), answers, "{name}:\n{log}");
+        assert_eq!(log.contains("the model is responding"), answers, "{name}:\n{log}");
     }
 }

@@ -320,7 +320,7 @@ fn a_changed_file_is_rolled_out_host_by_host_and_the_settings_stay() {
     drop(n0);
     let n0 = start(0);
     assert!(n0.after("describes a new chain").ends_with(&old.as_str().expect("a hash")[..8]));
-    n0.after(&format!("{} has another genesis", hosts[1]));
+    n0.after(&format!("{} has a different genesis", hosts[1]));
     drop(n1);
     let _n1 = start(1);
     until("the new chain has blocks", || has_blocks(&old));

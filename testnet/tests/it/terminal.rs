@@ -103,7 +103,7 @@ fn a_program_ends_when_its_shell_fails_or_its_last_process_ends() {
 
 #[test]
 fn a_hangup_ends_a_network_unless_it_is_ignored() {
-    for (ignore, cause) in [("trap '' HUP", "terminated"), (":", "the terminal is closed")] {
+    for (ignore, cause) in [("trap '' HUP", "terminated"), (":", "the terminal was closed")] {
         let home = Home::new();
         let script =
             format!("{ignore}; exec \"$0\" up --bare --nodes 1 --blocks manual --no-sync --sdk-port 0 2>&1");
@@ -298,7 +298,10 @@ fn a_drill_changes_no_file_of_the_user() {
 
     File::create(at("repo/subnet/model/huge")).and_then(|file| file.set_len(1 << 31)).expect("a file");
     let report = drill(&home, "work/repo/subnet", "true");
-    assert!(report.contains("model/huge they exceed 1 GiB") && report.contains("absolute paths"), "{report}");
+    assert!(
+        report.contains("model/huge the copy would exceed 1 GiB") && report.contains("absolute paths"),
+        "{report}"
+    );
     let mut left = fs::read_dir(home.0.path()).expect("a folder").flatten();
     assert!(left.all(|entry| !entry.path().join(".isolation").exists()));
 }

@@ -220,7 +220,7 @@ fn a_development_command_makes_its_block_and_other_commands_print_a_hint() {
     let printed = String::from_utf8_lossy(&left.stdout);
     assert_eq!(left.status.code(), Some(130), "{printed}");
     assert!(
-        printed.contains("will be executed with the next block") && printed.contains("taonet query tx"),
+        printed.contains("will be executed in the next block") && printed.contains("taonet query tx"),
         "{printed}"
     );
     mine(&home, 1);
@@ -295,7 +295,7 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     home.json(&["--json", "net", "pause", "n1"]);
     refused(&home, &["dev", "blocks", "manual"], "n1 is paused");
     home.json(&["--json", "net", "kill", "n1"]);
-    refused(&home, &["dev", "blocks", "manual"], "n1 does not run");
+    refused(&home, &["dev", "blocks", "manual"], "n1 is not running");
     assert_eq!(text(&standing(&home)[0], "blocks"), "interval");
 }
 

@@ -64,10 +64,10 @@ fn a_refused_number_gets_a_remedy_that_fits() {
     let home = Home::new();
     says(&home, "wallet transfer --to bob --amount -5", false, &["invalid value '-5'", "negative"]);
     says(&home, "dev mine -1", false, &["invalid value '-1'"]);
-    let refusal = says(&home, "wallet transfer --to bob --amount 0,5", false, &["write `0.5`"]);
+    let refusal = says(&home, "wallet transfer --to bob --amount 0,5", false, &["use `0.5`"]);
     assert!(!refusal.contains("`05`"), "{refusal}");
     for line in ["wallet transfer --to bob --amount 1~000", "dev mine 1\u{202f}000"] {
-        says(&home, line, false, &["two meanings", "`1_000`"]);
+        says(&home, line, false, &["is ambiguous", "`1_000`"]);
     }
     for line in
         ["weights set 1 --uids 1,2 --weights 1,2,", "up --subnets text,", "lab consensus-map --cabal 1,,2"]
@@ -96,7 +96,7 @@ fn no_tao_goes_to_a_guessed_account() {
     assert!(!refusal.contains("1717"), "{refusal}");
     says(&home, &format!("wallet transfer --to seed:{digits} --amount 3"), true, &[]);
     assert_eq!(balance(&home, &digits), 3_000_000_000, "a query reads a seed, as in release 0.1.0");
-    says(&home, &format!("wallet transfer --to {digits} --amount 1"), false, &["two meanings"]);
+    says(&home, &format!("wallet transfer --to {digits} --amount 1"), false, &["are ambiguous"]);
     says(&home, &format!("wallet transfer --to public:{digits} --amount 1"), true, &[]);
     says(&home, &format!("wallet transfer --to {digits} --amount 1"), true, &["the public key of"]);
     assert_eq!(balance(&home, &AccountId([0x17; 32]).to_string()), 2_000_000_000);
@@ -160,12 +160,12 @@ fn keys_are_read_as_the_sdk_and_editors_write_them() {
     let encrypted = secret_file(folder, "coldkey", b"$NACL\xea\x24\xbb\x87");
     says(&home, &format!("wallet create k --seed {encrypted}"), false, &["is encrypted", "coldkeypub.txt"]);
 
-    says(&home, "wallet create bob", true, &["`bob` now means this key"]);
+    says(&home, "wallet create bob", true, &["`bob` now refers to this key"]);
     for secret in [hex::encode(bob.seed()), WORDS.replace(' ', "~")] {
         assert!(!says(&home, &format!("wallet create {secret}"), false, &[]).contains(&secret[..5]));
     }
     secret_file(&folder.join("keys"), "empty", b"");
-    says(&home, "wallet list", true, &["a key is left out", "keys/empty", "utf16", OF_WORDS]);
+    says(&home, "wallet list", true, &["skipping a key", "keys/empty", "utf16", OF_WORDS]);
     says(&home, "wallet create empty", false, &["Its file is empty"]);
 }
 
@@ -193,7 +193,7 @@ fn flags_and_parameters_take_every_spelling() {
         assert_eq!(value(&format!("{name} -u 1")), stored);
         says(&home, "hparams list -u 1", true, &[&format!("{name} {shown}")]);
     }
-    says(&home, "dev set-param min_burn 1 -u 1", true, &["the chain's integer, which is 0.000000001 τ"]);
+    says(&home, "dev set-param min_burn 1 -u 1", true, &["a raw on-chain value, which is 0.000000001 τ"]);
     says(&home, "dev set-param subnet_moving_alpha 12885", true, &["which is 0.000003"]);
     says(&home, "weights set 1 -k judge --uids [1,~m-2] --weights 25%,~0.75 --dry-run", true, &[]);
     says(&home, "dev mine 1_0", true, &[]);

@@ -210,7 +210,7 @@ fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
     net.run("net kill n3");
     net.node_sees(0, &["AuthorityAbsent"]);
     let log = || fs::read_to_string(text(&nodes(&net.record)[0], "log")).expect("a log");
-    until("the node logs it", || log().contains("unhealthy: the authority n3 is connected to no node"));
+    until("the node logs it", || log().contains("unhealthy: the authority n3 is not connected to any"));
     net.assert_hint_fixes(&["NodeDown"]);
     until("the node logs it", || log().contains("healthy again"));
     assert_eq!(log().matches("unhealthy: the authority n3").count(), 1);
@@ -474,15 +474,19 @@ fn exhaustive_the_remedies_for_nodes_of_other_computers_work() {
     let net = Net::up("--bare --blocks manual --nodes 4");
     let step = |line: &str| drop(net.run(line));
     step("net kill n3");
-    net.assert_remote_hint_fixes("AuthorityAbsent", "start each node that does not run", || {
+    net.assert_remote_hint_fixes("AuthorityAbsent", "start each node that is not running", || {
         step("net restart n3");
     });
     step("net pause n3");
     net.assert_remote_hint_fixes("NodeSilent", "restart n3 on its computer", || step("net restart n3"));
     step("net partition n3");
-    net.assert_remote_hint_fixes("LinksCut", "run taonet net heal on the computer of the network", || {
-        step("net heal");
-    });
+    net.assert_remote_hint_fixes(
+        "LinksCut",
+        "run taonet net heal on the computer that runs the network",
+        || {
+            step("net heal");
+        },
+    );
     net.produce(3, Production::Instant, 0);
     net.assert_remote_hint_fixes("ModesDiffer", "run taonet dev blocks manual on the", || {
         step("dev blocks manual");
@@ -493,14 +497,14 @@ fn exhaustive_the_remedies_for_nodes_of_other_computers_work() {
         net.mine_alone(node, 1);
     }
     net.home.taonet(&["net", "heal"]);
-    let remedy = "stop n3 on its computer, move its folder db aside, and start it again";
+    let remedy = "stop n3 on its computer, move its db folder aside, and start it again";
     net.assert_remote_hint_fixes("Fork", remedy, || net.start_without_database("n3"));
     assert_eq!(net.balance(), 5);
 
     step("net kill all");
     (0..4).for_each(|node| fs::remove_dir_all(net.file(&format!("n{node}/db"))).expect("removed"));
     net.home.taonet(&["net", "restart", "all"]);
-    let remedy = "begin a new chain: run taonet net recover --yes on the computer of each authority";
+    let remedy = "start a new chain: run taonet net recover --yes on the computer of each authority";
     net.assert_remote_hint_fixes("ChainIsGone", remedy, || {
         assert!(net.run_remotely(0, "net recover --yes").status.success());
     });

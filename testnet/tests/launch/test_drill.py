@@ -19,19 +19,19 @@ WEAK = {
     "half-dead-rpc": "it has set no weights in",
     "silent-miner": "has not given up on the silent",
     "dropped-rpc": "connections that the drill closed or refused",
-    "slow-rpc": "its program has ended",
-    "refused-weights": "its program has ended",
-    "rate-limit": "its program has ended",
-    "weights-version": "keeps sending weights that cannot count",
-    "pruned-state": "its program has ended",
-    "runtime-upgrade": "its program has ended",
+    "slow-rpc": "its program exited",
+    "refused-weights": "its program exited",
+    "rate-limit": "its program exited",
+    "weights-version": "keeps sending weights that the chain refuses",
+    "pruned-state": "its program exited",
+    "runtime-upgrade": "its program exited",
     "reused-uid": "has never answered, but got",
-    "garbage-answers": "its program has ended",
+    "garbage-answers": "its program exited",
     "restart": "a restart resets its scores",
 }
 # Changes that leave no evidence of a failure.
 SOUND = {
-    "is-starved": ("request-limit", "not_tried", "often waited for a processor"),
+    "is-starved": ("request-limit", "not_tried", "often starved of CPU time"),
     "has-a-helper": ("request-limit", "passed", "requests in its first minute"),
     "is-hasty": ("request-limit", "not_tried", "does not run at mainnet's pace"),
     "reads-the-archive": ("pruned-state", "passed", "of its reads of old state"),
@@ -151,7 +151,7 @@ def test_no_row_is_tried_on_a_program_that_does_not_start(taonet):
     assert done.returncode == 3 and [row["result"] for row in rows] == ["not_tried"] * len(WEAK)
     assert sum("ZeroDivisionError" in row["sentence"] for row in rows) == 1
     assert sum("taonet up --setup" in (row["remedy"] or "") for row in rows) == 1
-    with pytest.raises(TaonetError, match=r"no validator one with a program\ntry: Name one of: judge"):
+    with pytest.raises(TaonetError, match=r"no validator one with a program\ntry: Specify one of: judge"):
         taonet.drill(file, "one")
 
 

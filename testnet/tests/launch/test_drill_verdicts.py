@@ -9,8 +9,8 @@ from taonet import Taonet
 PROGRAMS = Path(__file__).parents[1] / "python/drilled"
 # For each habit of `base.py`: a row, its result, and words of its sentence.
 CASES = {
-    "saves-by-clock": ("restart", "passed", "still knew the score"),
-    "saves-at-exit": ("restart", "passed", "still knew the score"),
+    "saves-by-clock": ("restart", "passed", "remembered the score"),
+    "saves-at-exit": ("restart", "passed", "remembered the score"),
     "reads-by-clock": ("reused-uid", "passed", "inherited no weight"),
     "burns": ("reused-uid", "passed", "inherited no weight"),
     "counts-360": ("dropped-rpc", "passed", "reconnected"),

@@ -304,8 +304,8 @@ describe('the Blocks view', () => {
     for (const [query, message] of [
       ['nodes=8', 'from 4 to 7'],
       ['step=9999', 'The input `step` cannot be `9999`'],
-      ['actions=0-crash-n4', 'The action `0-crash-n4` is invalid. Name a node from n0 to n3.'],
-      ['actions=<img src=x>', 'Write the time in milliseconds'],
+      ['actions=0-crash-n4', 'The action `0-crash-n4` is invalid. Specify a node from n0 to n3.'],
+      ['actions=<img src=x>', 'Specify the time in milliseconds'],
     ]) {
       await page.goto(`${origin}/#blocks?${query}`);
       await shows('#problem', message);

@@ -272,7 +272,7 @@ describe('the playground', () => {
   });
 
   it('refuses a port that is taken, ends with Ctrl-C, and then says that it is gone', async () => {
-    assert.throws(() => taonet(`playground --listen ${new URL(origin).host}`), { stdout: /cannot listen on/ });
+    assert.throws(() => taonet(`playground --listen ${new URL(origin).host}`), { stdout: /failed to listen on/ });
     await open('supply');
     server.kill('SIGINT');
     assert.deepEqual(await once(server, 'exit'), [0, null]);

@@ -135,7 +135,7 @@ def test_until_makes_blocks_for_a_validator_that_counts_them(taonet):
     goal = net.height + 7
     net.until(lambda: net.height >= goal)
     assert net.height == goal and net.run("dev", "blocks")[0]["blocks"] == "manual"
-    with pytest.raises(TaonetError, match=r"(?s)condition of `until`.*judge: its last weights are of block.*kept"):
+    with pytest.raises(TaonetError, match=r"(?s)condition of `until`.*judge: it last set weights in block.*kept"):
         net.until(lambda: False, timeout=1)
     with pytest.raises(TaonetError, match="cannot change"):
         net.until(net.height > 0)
@@ -246,12 +246,12 @@ def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
         with pytest.raises(TaonetError, match="^caught: "):
             net.epochs(1)
     for wait in (net.check, lambda: net.epochs(1), lambda: net.until(lambda: False)):
-        with pytest.raises(TaonetError, match=r"(?s)caught: .*has ended with a traceback.*the node is gone"):
+        with pytest.raises(TaonetError, match=r"(?s)caught: .*exited with a traceback.*the node is gone"):
             wait()
     net.may_crash(*DEAD, "plain")
     net.until(lambda start=net.height: net.height > start + 2)
     # A block does not wait for a program that will not wake in time.
-    with pytest.raises(TaonetError, match=r"backs-off: .*now sleeps for another \d+ s"):
+    with pytest.raises(TaonetError, match=r"backs-off: .*is sleeping for another \d+ s"):
         net.epochs(2)
     Path("break").unlink()
     net.restart(*programs)
@@ -334,8 +334,8 @@ def test_the_keys_of_a_miner_do_not_depend_on_when_it_opens_its_wallet(taonet):
     assert start("while time.process_time() < 0.4: pass")[1]
     net, has_sr25519 = start("while not os.path.exists('now'): time.sleep(0.1)")
     Path("now").touch()
-    eventually(lambda: "one: it has opened its wallet" in " ".join(net.run("status")["notes"]))
-    with pytest.warns(UserWarning, match="write `sdk = true`"):
+    eventually(lambda: "one: it opened its wallet" in " ".join(net.run("status")["notes"]))
+    with pytest.warns(UserWarning, match="set `sdk = true`"):
         net.check()
     net.remove("one")
     assert not has_sr25519

@@ -165,7 +165,7 @@ def test_a_started_subnet_gets_tao_under_the_preset_mainnet(taonet):
 
 def test_an_impossible_market_is_refused(taonet):
     table = [
-        ({"share": 5}, {}, "write `5%`"),
+        ({"share": 5}, {}, "use `5%`"),
         ({"share": 0}, {}, "0.001% to 50%"),
         ({"price": 0}, {}, "0.0001 to 1"),
         ({"price": 0.0001}, {}, "half of all alpha"),

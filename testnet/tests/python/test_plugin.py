@@ -67,7 +67,7 @@ def test_a_program_that_ends_fails_the_test_with_its_log(pytester):
     """)
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["E *m: its program has ended", "*exit status: 3", "*taonet logs of*", "n0 *"])
+    result.stdout.fnmatch_lines(["E *m: its program exited", "*exit status: 3", "*taonet logs of*", "n0 *"])
     assert not Path(re.search(r"home (/\S+)", result.stdout.str())[1]).exists()
 
 

@@ -136,7 +136,7 @@ def test_a_network_warns_of_the_weights_of_its_programs(taonet):
 
 @pytest.mark.parametrize("start", [Taonet.up, Taonet.sim])
 def test_an_integer_in_base_units_warns(taonet, start):
-    with pytest.warns(UserWarning, match="stake_threshold = 10000 is read as the chain's integer.*10000 alpha"):
+    with pytest.warns(UserWarning, match="stake_threshold = 10000 is read as a raw on-chain value.*10000 alpha"):
         net = start(taonet, network(None, {"bonds_penalty": 1.0}, stake_threshold=10000))
     assert net.params()["bonds_penalty"] == 1
 

@@ -87,5 +87,5 @@ def test_an_epoch_warns_if_the_weights_for_which_it_has_waited_fail_in_their_blo
                 assert set_weights(client, net, version_key, wait=False)[0]
                 net.epochs(1)
                 said = capsys.readouterr().err
-                assert ("without new weights of judge" in said) == ("IncorrectWeightVersionKey" in said), said
-                assert ("without new weights of judge" in said) == (version_key == 3), said
+                assert ("without new weights from judge" in said) == ("IncorrectWeightVersionKey" in said), said
+                assert ("without new weights from judge" in said) == (version_key == 3), said

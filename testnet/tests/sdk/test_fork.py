@@ -286,7 +286,7 @@ def stopped(source, words, sent):
 def test_a_signal_loses_no_page(source, part, words, sent):
     before, rest = fork(source, source.url).stdout, []
     pages, said = stopped(source, words, sent)
-    assert f"the next fork continues from {part}" in said and "the network removed" not in said
+    assert f"the next fork will resume from {part}" in said and "the network removed" not in said
     source.taonet("dev mine 1")
     with gateway(source, recording(rest)) as url:
         done = fork(source, url)
@@ -327,7 +327,7 @@ def test_a_download_outlasts_the_size_limit(source, part):
     size, pages = 128 << 20, part.read_bytes()
     part.write_bytes(pages + pages[:68] + b"\x04\x04\xff\x01" + (size << 2 | 2).to_bytes(4, "little") + bytes(size))
     said = fork(source, source.url).stderr
-    assert "has more data" in said and f"Unless you delete {part}" in said and part.stat().st_size > size
+    assert "returned more data" in said and f"Unless you delete {part}" in said and part.stat().st_size > size
 
 
 def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
@@ -359,8 +359,8 @@ def test_a_newer_runtime_is_named_with_what_is_not_modelled(source):
         ([("TotalHotkeyAlpha", "TotalHotkeyGamma")], "SubtensorModule.TotalHotkeyAlpha is missing"),
         ([("SubnetEpochConsensus", "SubnetEpochAgreement")], "SubtensorModule.SubnetEpochConsensus is missing"),
         # Both values have eight bytes, and one has a sign.
-        ([("SubnetLocked", "Former"), ("SubnetTaoFlow", "SubnetLocked")], "SubnetLocked has another type"),
-        ([("Yuma3On", "Former"), ("IsNetworkMember", "Yuma3On")], "Yuma3On has other keys"),
+        ([("SubnetLocked", "Former"), ("SubnetTaoFlow", "SubnetLocked")], "SubnetLocked has a different type"),
+        ([("Yuma3On", "Former"), ("IsNetworkMember", "Yuma3On")], "Yuma3On has different keys"),
     ],
 )
 def test_an_item_that_is_missing_or_different_is_an_error(source, renames, says):

@@ -175,7 +175,7 @@ def test_a_source_that_does_not_follow_its_state_is_noticed(source, key, item, v
     with gateway(source, changing({raw: lambda _: value}, answer=other_runtime(497))) as url:
         result, text = check(source, url=url), fork(source, "--check", url=url).stdout
     assert result["verdict"] == "different" and expected in differing(result)
-    assert "a rule that taonet leaves out" in result["causes"][-1] and "runtime" not in " ".join(result["causes"])
+    assert "a rule that taonet omits" in result["causes"][-1] and "runtime" not in " ".join(result["causes"])
     [largest] = (kind["largest_differences"] for kind in result["values"] if kind["what"] == expected)
     sizes = [abs(one["source"] - one["fork"]) for one in largest]
     assert sizes == sorted(sizes, reverse=True) and f"{largest[0]['source']:,}" in text and "are equal" not in text
@@ -328,7 +328,7 @@ def test_a_clamped_value_is_named_only_for_what_it_can_change(source, key, rule,
     *causes, last = result["causes"]
     assert "there, and" in " ".join(warnings.split()), "the fork has clamped it"
     assert [cause[: len(named or "")] for cause in causes] == [named] * bool(named), result["causes"]
-    start = f"Nothing above can explain all differences in: {unexplained}" if unexplained else "The source may"
+    start = f"The causes above do not explain all differences in: {unexplained}" if unexplained else "The source may"
     assert last.startswith(start), last
 
 
@@ -338,7 +338,7 @@ def test_bonds_that_a_transaction_has_reset_are_not_compared_and_hide_no_other_r
     in_the_epochs_block(source, "tx set-commitment 1 --reset-bonds -k good")
     result = check(source)
     assert (result["verdict"], counts(result)["bonds"]) == ("equal", 2), result
-    assert result["not_compared"] == ["The bonds to UID 3: a transaction in that block has reset them."]
+    assert result["not_compared"] == ["The bonds to UID 3: a transaction in that block reset them."]
     with gateway(source, changing({key("Yuma3On", 1): lambda _: "0x00"})) as url:
         result = check(source, url=url)
     assert "bonds" in differing(result) and len(result["causes"]) == 1, result
@@ -353,7 +353,7 @@ def test_a_rounding_is_named_only_for_a_small_difference_under_another_split(sta
     source.taonet("dev warp --epochs 1 -u 1")
     with gateway(source, changing({key("Emission", 1): last_raised}, hash_of(source, 10))) as url:
         result = check(source, url=url)
-    assert (differing(result), "a rounding" in result["causes"][0]) == ({"emission of neurons"}, is_named), result
+    assert (differing(result), "rounding errors" in result["causes"][0]) == ({"emission of neurons"}, is_named), result
 
 
 @pytest.mark.parametrize("how", ["error", "no block", "empty"])

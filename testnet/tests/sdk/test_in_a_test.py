@@ -200,5 +200,5 @@ def test_a_sleeping_validator_is_followed_shared_between_tests_and_found_dead(tm
             net.until(lambda start=start: net["judge"].last_update > start + 5)
             assert net.subnet().epochs >= epoch + 2 and net["one"].incentive == 1
         (tmp_path / "break").touch()
-        with pytest.raises(Exception, match=r"(?s)judge: .*has ended with a traceback.*ZeroDivisionError"):
+        with pytest.raises(Exception, match=r"(?s)judge: .*exited with a traceback.*ZeroDivisionError"):
             net.until(lambda: False)

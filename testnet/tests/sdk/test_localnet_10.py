@@ -58,7 +58,7 @@ def test_set_storage_writes_parameters_with_every_hasher_and_width(client):
     # turbobt reads a missing value as None.
     key = client.substrate.create_storage_key("Drand", "NextUnsignedAt").to_hex()
     assert client.substrate.rpc_request("state_getStorage", [key])["result"]
-    with pytest.raises(Exception, match="Here it writes parameters"):
+    with pytest.raises(Exception, match="It can only write parameters"):
         write(client, ("SubtensorModule", "TotalIssuance", [], "0x" + "00" * 8))
 
 

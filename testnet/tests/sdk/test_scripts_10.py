@@ -115,13 +115,13 @@ def test_a_thousand_transactions_of_one_account_all_arrive(start):
             await asyncio.gather(*map(chain.submit_extrinsic, signed))
 
     asyncio.run(send(1_000))
-    assert "waits for the next block" in network.taonet("calls sdk://Bob")["waiting"][0]
+    assert "is waiting for the next block" in network.taonet("calls sdk://Bob")["waiting"][0]
     network.taonet("dev mine 3")
     with bt.Subtensor(network.url) as client:
         assert free(client.substrate, ZED) == 999_000
 
     asyncio.run(send(1, nonce=1_005))
-    assert "the nonce 1000" in network.taonet("calls sdk://Bob")["waiting"][0]
+    assert "with nonce 1000" in network.taonet("calls sdk://Bob")["waiting"][0]
 
 
 def test_stakes_that_are_sent_together_all_arrive(start, tmp_path):

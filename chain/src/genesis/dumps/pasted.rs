@@ -104,8 +104,7 @@ pub fn unreadable(text: &str, at: usize) -> Option<String> {
     // First cause: the dump is in the wrong table.
     if !takes_a_dump(header) {
         let is_pasted = marked.any(|line| !line.contains(" = ") && !is_toml(line));
-        return is_pasted
-            .then(|| "a hyperparameter dump must go below the line [subnet.params]".to_owned());
+        return is_pasted.then(|| "a hyperparameter dump must go below the line [subnet.params]".to_owned());
     }
 
     // The other causes apply only to a table that has a dump.
@@ -114,17 +113,14 @@ pub fn unreadable(text: &str, at: usize) -> Option<String> {
     // Second cause: the line is not TOML.
     let Some(name) = key_of(line) else {
         return (!is_toml(line)).then(|| {
-            "failed to parse this line in or next to a dump; use `name = value`, or remove it"
-                .to_owned()
+            "failed to parse this line in or next to a dump; use `name = value`, or remove it".to_owned()
         });
     };
 
     // Third cause: the line's key is set twice.
     let first = before.iter().position(|other| key_of(other).as_ref() == Some(&name))?;
     let first = line_at(text, start - before[first..].concat().len());
-    Some(format!(
-        "`{name}` is also set on line {first}, and a dump cannot have duplicate keys; remove one"
-    ))
+    Some(format!("`{name}` is also set on line {first}, and a dump cannot have duplicate keys; remove one"))
 }
 
 fn is_toml(text: &str) -> bool {

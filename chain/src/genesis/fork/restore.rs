@@ -151,7 +151,8 @@ impl ForkRecord {
 
         for ForkRevealed { uid, block, payload } in &self.revealed {
             let payload = hex::decode(payload).ok().filter(|bytes| bytes.len() <= MAX_TIMELOCKED_FIELD_BYTES);
-            let payload = payload.ok_or_else(|| invalid("revealed", "a payload is not hex, or is too long"))?;
+            let payload =
+                payload.ok_or_else(|| invalid("revealed", "a payload is not hex, or is too long"))?;
             let hotkey = hotkey_of(neurons, "revealed", *uid)?;
             timelocks::push_revealed(state, (self.netuid, hotkey), payload, (*block, *block));
         }

@@ -116,7 +116,8 @@ impl<'c, C: Chain> Customer<'c, C> {
         };
 
         let purchases = timeout(time, buying).await.ok()?;
-        let purchases = purchases.inspect_err(|error| tracing::warn!("failed to buy an answer: {error}")).ok()?;
+        let purchases =
+            purchases.inspect_err(|error| tracing::warn!("failed to buy an answer: {error}")).ok()?;
         purchases.into_iter().find_map(|bought| Some(bought.answer?.as_str().to_owned()))
     }
 

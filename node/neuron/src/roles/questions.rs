@@ -87,9 +87,8 @@ impl Questions {
         let whole = text;
         let text = &without_comments(text);
         if text.trim_start().starts_with('[') && serde_json::from_str::<IgnoredAny>(text).is_ok() {
-            return Err(
-                "the file is a JSON array; use one object per line (convert it with `jq -c '.[]'`)".to_owned()
-            );
+            return Err("the file is a JSON array; use one object per line (convert it with `jq -c '.[]'`)"
+                .to_owned());
         }
 
         let extension = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();

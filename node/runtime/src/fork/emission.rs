@@ -57,9 +57,9 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
 
     if unmodelled > 0 {
         let part = values::show_percent(unmodelled, WHOLE);
-        let clause =
-            format!("its split gives {part} to recipients that taonet does not model, such as Gamma; that part is \
-                 burned here");
+        let clause = format!(
+            "its split gives {part} to recipients that taonet does not model, such as Gamma; that part is burned here"
+        );
         source.note_on(subnet.netuid, Effect::Nothing, clause);
     } else if miner > miners_part {
         source.note_change(

@@ -155,7 +155,11 @@ impl Source {
     pub(super) fn has_optional(&self, name: &str) -> bool {
         let Some(difference) = self.own.difference(&self.schema, &full_name(name)) else { return true };
         if self.has(name) {
-            self.note(ROOT, Effect::Nothing, format!("{name} {difference} in the source; the fork uses the default."));
+            self.note(
+                ROOT,
+                Effect::Nothing,
+                format!("{name} {difference} in the source; the fork uses the default."),
+            );
         }
         false
     }
@@ -243,11 +247,7 @@ impl Source {
     /// subnet.
     pub(super) fn refuse(&self, name: &str) {
         if let Some(netuid) = self.other.get() {
-            self.note_on(
-                netuid,
-                Effect::of_item(name),
-                format!("skipped an unreadable value of {name}"),
-            );
+            self.note_on(netuid, Effect::of_item(name), format!("skipped an unreadable value of {name}"));
         } else {
             self.unreadable.borrow_mut().insert(full_name(name));
         }

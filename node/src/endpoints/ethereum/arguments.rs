@@ -117,8 +117,9 @@ pub(super) fn number<T: TryFrom<u128>>(value: &Value) -> Answer<T> {
     let number = value.as_u64().map(u128::from).or_else(from_text).and_then(|number| number.try_into().ok());
 
     let bits = 8 * size_of::<T>();
-    number.ok_or_else(|| RpcError::params(format!("a number must be 0x followed by hex digits, and fit in \
-         {bits} bits")))
+    number.ok_or_else(|| {
+        RpcError::params(format!("a number must be 0x followed by hex digits, and fit in {bits} bits"))
+    })
 }
 
 /// How a request names a block.
@@ -136,8 +137,7 @@ pub(super) enum Block {
 impl Block {
     /// Reads a number or a tag.
     fn numbered(value: &Value) -> Answer<Block> {
-        let text =
-            "a block must be 0x followed by at most 16 hex digits, or earliest, latest, safe, finalized or pending";
+        let text = "a block must be 0x followed by at most 16 hex digits, or earliest, latest, safe, finalized or pending";
         match value.as_str() {
             Some("earliest") => Ok(Block::Earliest),
             Some("latest" | "safe" | "finalized") => Ok(Block::Latest),

@@ -80,9 +80,7 @@ impl Chain<'_> {
         let last = self.head.height;
         self.find(block)?.ok_or_else(|| match block {
             Block::Hash(_) => RpcError::new(-32000, "header for hash not found: this node has no such block"),
-            _ => {
-                RpcError::new(-32000, format!("header not found: the chain has blocks {first} to {last}"))
-            }
+            _ => RpcError::new(-32000, format!("header not found: the chain has blocks {first} to {last}")),
         })
     }
 

@@ -212,7 +212,10 @@ fn read_overrides(overrides: &Value) -> Answer<Vec<(Address, Override)>> {
         Ok((address(&owner.as_str().into())?, change))
     };
 
-    require(overrides.is_null() || overrides.is_object(), "state overrides must be an object, keyed by address")?;
+    require(
+        overrides.is_null() || overrides.is_object(),
+        "state overrides must be an object, keyed by address",
+    )?;
     overrides.as_object().into_iter().flatten().map(read).collect()
 }
 
@@ -225,7 +228,10 @@ fn read_balance(value: &Value) -> Answer<Tao> {
 }
 
 fn read_storage(words: &Value) -> Answer<Vec<(Hash, Hash)>> {
-    require(words.is_null() || words.is_object(), "state and stateDiff must be objects, keyed by storage slot")?;
+    require(
+        words.is_null() || words.is_object(),
+        "state and stateDiff must be objects, keyed by storage slot",
+    )?;
     let read = |(index, word): (&String, &Value)| Ok((slot(&index.as_str().into())?, hash(word)?));
     words.as_object().into_iter().flatten().map(read).collect()
 }

@@ -93,7 +93,8 @@ pub(super) fn encoded_refusal(error: &ApiError) -> Vec<u8> {
 }
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
-    let data = format!("{} is not modelled or is misspelled. `rpc_methods` lists all methods.", quoted(method));
+    let data =
+        format!("{} is not modelled or is misspelled. `rpc_methods` lists all methods.", quoted(method));
     RpcError::new(-32601, "Method not found").with_data(data)
 }
 

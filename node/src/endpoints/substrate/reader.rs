@@ -66,7 +66,11 @@ impl<'a> Reader<'a> {
         let mut reader = Reader { url, client: None, block, pace, began, answers: 0, progress, report };
 
         reader.block = reader.call("chain_getFinalizedHead", json!([])).await?;
-        if is_hash(&reader.block) { Ok(reader) } else { Err(unreachable(url, "it did not report a finalized block")) }
+        if is_hash(&reader.block) {
+            Ok(reader)
+        } else {
+            Err(unreachable(url, "it did not report a finalized block"))
+        }
     }
 
     /// The hash of the block.

@@ -201,7 +201,8 @@ impl Endpoint {
 
         if last.checked_sub(first).is_none_or(|later| later >= MAX_QUERIED) {
             let message = format!("Cannot resolve a block range ['{first}' ... '{last}'].");
-            let advice = format!("Specify the older block first, and a range of at most {MAX_QUERIED} blocks.");
+            let advice =
+                format!("Specify the older block first, and a range of at most {MAX_QUERIED} blocks.");
             return Err(RpcError::new(4001, message).with_data(advice));
         }
 

@@ -209,7 +209,8 @@ impl HealthSnapshot {
             let (who, verb) = if absent.len() == 1 { ("authority", "is") } else { ("authorities", "are") };
             let sentence =
                 format!("the {who} {} {verb} not connected to any reachable node", self.names_of(&absent));
-            let remedy = format!("start each node that is not running. If a node is running, {CHECK_ADDRESSES}");
+            let remedy =
+                format!("start each node that is not running. If a node is running, {CHECK_ADDRESSES}");
             problems.push(Problem::passing(ErrorName::AuthorityAbsent, sentence, remedy));
         }
 
@@ -238,7 +239,8 @@ impl HealthSnapshot {
             );
         }
 
-        let sentence = format!("{name} is cut off from {other}, so blocks and transactions cannot get through");
+        let sentence =
+            format!("{name} is cut off from {other}, so blocks and transactions cannot get through");
         let remedy = format!("{}; if that does not help, {CHECK_ADDRESSES}", self.restart(account));
         Problem::passing(ErrorName::CutOff, sentence, remedy).with_restart(self.is_member(account))
     }

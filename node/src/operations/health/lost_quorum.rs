@@ -208,8 +208,7 @@ impl HealthSnapshot {
 
         if let (None, Some(name)) = (longest, &self.recorded.last_checkpoint) {
             let flag = &self.recorded.flag;
-            remedy =
-                format!("revert to checkpoint {name} with taonet dev revert {name}{flag}, or {remedy}");
+            remedy = format!("revert to checkpoint {name} with taonet dev revert {name}{flag}, or {remedy}");
         }
 
         if let Some((peer, _)) = self.longer_claim() {

@@ -224,8 +224,9 @@ impl HealthSnapshot {
         let name = self.name(&node.account);
         let id = waiting.id;
         let time = duration(waiting.ms);
-        let sentence =
-            format!("the transaction {id} has been pending on {name} for {time} and has not reached all authorities");
+        let sentence = format!(
+            "the transaction {id} has been pending on {name} for {time} and has not reached all authorities"
+        );
         let remedy =
             format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
         Some(

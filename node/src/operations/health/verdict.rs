@@ -285,7 +285,8 @@ impl HealthSnapshot {
         for node in self.trusted().filter(|node| self.stays_ahead(node)) {
             let name = self.name(&node.account);
             let height = node.height;
-            let sentence = format!("{name} has block {height}, and the authorities are continuing without it");
+            let sentence =
+                format!("{name} has block {height}, and the authorities are continuing without it");
             problems.push(self.fixed_by_sync(ErrorName::Fork, Kind::Passing, sentence, &[node.account]));
         }
         problems

@@ -161,8 +161,9 @@ mod tests {
             ("split", 14),
             ("upscale", 30),
         ];
-        let once =
-            once.map(|(kind, count)| format!("aux_{kind}.json: {count} cases, because this rule has one version"));
+        let once = once.map(|(kind, count)| {
+            format!("aux_{kind}.json: {count} cases, because this rule has one version")
+        });
         let versions = json!({
             "fast": { "passed": 619, "failed": 0, "skipped": [] },
             "reference": { "passed": 439, "failed": 0, "skipped": once },

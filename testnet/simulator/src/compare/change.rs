@@ -174,9 +174,7 @@ impl Variant {
                 _ if setting.is_of_network() => setting.apply(&mut genesis.params),
                 Some(subnet) => setting.apply(&mut subnet.params),
                 None => {
-                    return Err(HarnessError::Backend(format!(
-                        "the fork has no subnet with netuid {name}"
-                    )));
+                    return Err(HarnessError::Backend(format!("the fork has no subnet with netuid {name}")));
                 }
             }
         }

@@ -179,7 +179,12 @@ fn blocks_after_the_end_are_refused() {
             "line 8, column 11: invalid slot of 9000000000000 ms",
             "",
         ),
-        ("authorities = 3", "authorities = 129", "line 7, column 15: cannot produce blocks with 129", "1 to 128"),
+        (
+            "authorities = 3",
+            "authorities = 129",
+            "line 7, column 15: cannot produce blocks with 129",
+            "1 to 128",
+        ),
         (
             "{ name = \"good\"",
             "{ name = \"good\" }, { name = \"good\"",

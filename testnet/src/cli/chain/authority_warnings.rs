@@ -197,8 +197,7 @@ async fn warn_of_guests(
         return false;
     }
 
-    let remedy =
-        "To avoid that, keep more than two thirds of the power on the network's own nodes, for example with \
+    let remedy = "To avoid that, keep more than two thirds of the power on the network's own nodes, for example with \
          --authority //Bob=10.";
     session.output.warn(for_stderr("warning: ", &format!("after this, {sentence}. {remedy}")).trim_end());
 

@@ -110,7 +110,8 @@ async fn why_waiting(session: &Session, calls: &Calls) -> Result<Vec<String>, Ap
         } else {
             "the next block".to_owned()
         };
-        sentences.push(format!("A transaction from {} is waiting for {reason}.", session.names.show(&account)));
+        sentences
+            .push(format!("A transaction from {} is waiting for {reason}.", session.names.show(&account)));
     }
     Ok(sentences)
 }

@@ -260,8 +260,9 @@ fn publications(state: &dyn StateRead, ExecutedCall { actor, call, .. }: &Execut
                 && uids.contains(&uid)
                 && !is_owner
             {
-                remarks
-                    .push(format!("UID {uid} belongs to the signer, and Yuma consensus ignores self-weights"));
+                remarks.push(format!(
+                    "UID {uid} belongs to the signer, and Yuma consensus ignores self-weights"
+                ));
             }
         }
         Call::ServeAxonTls { netuid, certificate, .. } => {

@@ -272,9 +272,7 @@ impl<'c> Executed<'c> {
         before.finish()?;
 
         let epoch = explained.map_err(|error| match error {
-            HarnessError::NoMechanism(..) => {
-                CliError::new(error, "Omit --mechanism to use mechanism 0.")
-            }
+            HarnessError::NoMechanism(..) => CliError::new(error, "Omit --mechanism to use mechanism 0."),
             _ => disagreement(error),
         })?;
         Ok(Executed { epoch, trace, before })

@@ -47,8 +47,9 @@ pub(super) async fn explain(
     let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
     if is_claim_without_subnets && error.name == CallError::InvalidSubnetNumber.name() {
         return Ok(Some(ApiError {
-            sentence: "on this network you must specify which subnets to claim dividends from; nothing was sent"
-                .into(),
+            sentence:
+                "on this network you must specify which subnets to claim dividends from; nothing was sent"
+                    .into(),
             remedy: format!(
                 "Choose up to five with -u, as in `-u 1,2`. `{}` lists the dividends.",
                 line.other(&format!("root claims {account}"))

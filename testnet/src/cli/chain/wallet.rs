@@ -64,7 +64,10 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
     }
     if names::is_secret(name) {
         let remedy = "Choose a name, and pass the secret with --seed.";
-        return Err(ApiError::invalid("the key name is 64 hex digits, which looks like a secret seed", remedy));
+        return Err(ApiError::invalid(
+            "the key name is 64 hex digits, which looks like a secret seed",
+            remedy,
+        ));
     }
 
     // The name may already stand for another account. If so, the user is told at the end.

@@ -122,7 +122,10 @@ fn select_by_address(
     let named =
         global.network.as_ref().filter(|network| is_typed(matches, "network") && !network.contains(':'));
     if named.is_some_and(|named| !record.id.starts_with(named.as_str())) {
-        return Err(CliError::usage("--network and --rpc refer to different networks", "Pass only one of them."));
+        return Err(CliError::usage(
+            "--network and --rpc refer to different networks",
+            "Pass only one of them.",
+        ));
     }
 
     global.network = Some(record.id);

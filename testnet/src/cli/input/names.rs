@@ -404,7 +404,10 @@ impl Names {
             Err(_) => self.account_of_key(text).or_else(|error| {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
-                    self.distrust(&format!("`{text}` is a name defined in a network file"), "Use the address.");
+                    self.distrust(
+                        &format!("`{text}` is a name defined in a network file"),
+                        "Use the address.",
+                    );
                 }
                 Ok(account)
             }),

@@ -62,9 +62,7 @@ pub(crate) fn note_flags(matches: &ArgMatches) {
     match matches.subcommand() {
         Some(("up", up)) if up.get_flag("quic") => note("nodes now always use TCP; omit --quic"),
         Some(("init", init)) if init.get_flag("offline") => {
-            note(
-                "--offline copies taonet into the crate; use --path or --git to depend on it instead",
-            );
+            note("--offline copies taonet into the crate; use --path or --git to depend on it instead");
         }
         _ => {}
     }

@@ -47,7 +47,8 @@ use taonet_subnets::{
 const NEVER_UNSET: &str = "TAONET_API_KEY";
 
 /// An empty item is not dropped, because `$A,$B` has one if a variable is not set.
-const EMPTY_ITEM: &str = "the list has an empty item; remove the comma, or quote the list if it contains spaces";
+const EMPTY_ITEM: &str =
+    "the list has an empty item; remove the comma, or quote the list if it contains spaces";
 
 /// Rewrites a value in the form that a plain parser reads.
 type Respell = fn(&str) -> Result<String, Error>;

@@ -302,7 +302,8 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
     let is_there = |node: &NodeRecord| node.is_running() && node.api_access().0 == address;
     let found = Home::find().records().into_iter().find(|record| record.nodes.iter().any(is_there));
     let mut record = found.ok_or_else(|| {
-        let sentence = "the transaction is waiting for a block that must be mined manually on another computer";
+        let sentence =
+            "the transaction is waiting for a block that must be mined manually on another computer";
         ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
     })?;
 

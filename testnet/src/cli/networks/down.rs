@@ -159,8 +159,11 @@ fn is_old(record: &NetworkRecord) -> bool {
 fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     // This comes first, because a `taonet up` in the foreground removes an unmarked network when it ends.
     if !record.folder().kept().is_set() {
-        record.folder().kept().set().map_err(|error| output::system("failed to mark the network as \
-            persistent", &error))?;
+        record
+            .folder()
+            .kept()
+            .set()
+            .map_err(|error| output::system("failed to mark the network as persistent", &error))?;
     }
 
     let _turn = stop(record)?;

@@ -213,7 +213,10 @@ impl DrillCommand {
         }
 
         work.join().map_err(|_| {
-            CliError::new("the drill stopped with an internal error", "This is a bug: report it with the output above.")
+            CliError::new(
+                "the drill stopped with an internal error",
+                "This is a bug: report it with the output above.",
+            )
         })?;
 
         if let Some(signal) = &monitor.signal {

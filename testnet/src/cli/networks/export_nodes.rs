@@ -89,7 +89,9 @@ pub(super) fn host(text: &str) -> Result<String, &'static str> {
 /// Like [`host`], with one spelling for each host, because the nodes of one host need different ports.
 fn peer_host(text: &str) -> Result<String, &'static str> {
     if text.trim_matches(['[', ']']).parse::<Ipv6Addr>().is_ok() {
-        return Err("exported nodes listen only on IPv4; use an IPv4 address, or a hostname that resolves to one");
+        return Err(
+            "exported nodes listen only on IPv4; use an IPv4 address, or a hostname that resolves to one",
+        );
     }
 
     let host = host(text)?.to_ascii_lowercase();
@@ -151,9 +153,10 @@ impl ExportNodes {
         const HINT: &str =
             "Get genesis.toml from somebody who runs a node; `taonet query genesis` prints it.";
         if self.bootnode.len() > MAX_NODES {
-            return Err(CliError::usage(format!("at most {MAX_NODES} bootnodes are \
-                allowed"), "Pass fewer bootnodes; one is \
-                enough."));
+            return Err(CliError::usage(
+                format!("at most {MAX_NODES} bootnodes are allowed"),
+                "Pass fewer bootnodes; one is enough.",
+            ));
         }
         if !file.exists() {
             return Err(CliError::usage(format!("no such file: {}", file.display()), HINT));
@@ -181,7 +184,9 @@ impl ExportNodes {
 
         let setup = self.apply_flags(source.setup()?);
         if setup.network.preset == Preset::Localnet {
-            return Err(invalid("the localnet preset relies on publicly known keys; choose another preset".to_owned()));
+            return Err(invalid(
+                "the localnet preset relies on publicly known keys; choose another preset".to_owned(),
+            ));
         }
         let hosts = self.hosts(usize::from(setup.network.authorities))?;
 

@@ -370,10 +370,8 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
 
     if record.neurons.iter().any(|neuron| neuron.name == args.from) {
         if args.to != "all" || args.one_way || args.seed.is_some() {
-            let hint = format!(
-                "Omit the second name, --one-way and --seed: taonet net link {} --cut",
-                args.from
-            );
+            let hint =
+                format!("Omit the second name, --one-way and --seed: taonet net link {} --cut", args.from);
             return Err(CliError::new("a neuron's faults apply to all nodes and both directions", &hint));
         }
         return neuron_faults::change(record, &args.from, change, args.of_neuron, output).await;

@@ -130,7 +130,10 @@ fn set_home(
 
     if let Some(neuron) = neuron {
         let home = user_home::prepare(network, neuron);
-        command.env("HOME", home.map_err(|error| system("failed to write to the neuron's home folder", &error))?);
+        command.env(
+            "HOME",
+            home.map_err(|error| system("failed to write to the neuron's home folder", &error))?,
+        );
     }
     Ok(())
 }

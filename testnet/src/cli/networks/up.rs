@@ -545,9 +545,9 @@ mod tests {
         let up = up(&["--setup", &file]);
         let late = "[[subnet]]\nname = \"s\"\nminers = [{ name = \"m\", joins = 3 }]\n";
         let table = [
-            ("[network]\nauthorities = 0\n", "line 2, column 15: 0 authorities cannot make blocks"),
+            ("[network]\nauthorities = 0\n", "line 2, column 15: cannot produce blocks with 0 authorities"),
             ("[network]\nauthorites = 1\n", "line 2, column 1: unknown field `authorites`"),
-            (late, "m joins later, which needs a scenario"),
+            (late, "m has `joins`, which is only supported in a scenario"),
         ];
         for (text, says) in table {
             fs::write(&file, text).expect("written");

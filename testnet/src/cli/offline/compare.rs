@@ -126,8 +126,7 @@ impl Compare {
         };
 
         if before == after && self.set.is_empty() {
-            let message =
-                format!("both runs would use runtime {} with the same parameters", after.number);
+            let message = format!("both runs would use runtime {} with the same parameters", after.number);
             return Err(CliError::usage(
                 message,
                 "Pass two runtimes, as in --runtime 425,495, or add --set NAME=VALUE.",

@@ -24,8 +24,9 @@ impl Conformance {
     /// Runs every file. The exit code is 0 if all cases pass, 1 if any case fails, and 2 if the directory cannot be
     /// read.
     pub(crate) fn run(self, output: Output) -> CommandResult {
-        let unreadable =
-            |error: io::Error| CliError::usage(error, "Pass a folder that contains the test vectors as JSON files.");
+        let unreadable = |error: io::Error| {
+            CliError::usage(error, "Pass a folder that contains the test vectors as JSON files.")
+        };
 
         let failed = match &self {
             Conformance::Yuma { dir } => {

@@ -306,8 +306,10 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     sentences.extend(record.notes);
     let forked = genesis.subnets.iter().find(|subnet| subnet.netuid == record.netuid);
     for (param, value) in forked.map(GenesisSubnet::out_of_range).unwrap_or_default() {
-        sentences.push(format!("Subnet {} keeps {param} = {value}, although it is outside the \
-            allowed range.", record.netuid));
+        sentences.push(format!(
+            "Subnet {} keeps {param} = {value}, although it is outside the allowed range.",
+            record.netuid
+        ));
     }
     sentences
 }

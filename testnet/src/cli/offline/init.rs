@@ -88,7 +88,9 @@ impl Init {
         screen.done("taonet", from);
         output.note("these neurons run only on taonet; for mainnet, use --python --sdk");
         if matches!(origin, Dependency::Checkout(_)) && !self.offline {
-            output.note("the CI workflow cannot reach your local taonet checkout: use --git URL, or see README.md");
+            output.note(
+                "the CI workflow cannot reach your local taonet checkout: use --git URL, or see README.md",
+            );
         }
 
         let value =

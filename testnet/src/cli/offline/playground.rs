@@ -72,7 +72,8 @@ impl Playground {
                 CliError::new(message, "Pass --listen a local address with a free port, or port 0.")
             })?;
 
-            let address = listener.local_addr().map_err(|error| system("failed to serve the page", &error))?;
+            let address =
+                listener.local_addr().map_err(|error| system("failed to serve the page", &error))?;
             let url = format!("http://{address}/#{}", self.view);
             output.line(&json!({ "url": url }), || url.clone());
             if io::stdout().is_terminal() && !output.json {

@@ -257,8 +257,7 @@ impl Run {
         }
 
         if let Some(message) = unwritten {
-            let hint =
-                "Choose another path with --report, --junit or --bundle. Everything else was written.";
+            let hint = "Choose another path with --report, --junit or --bundle. Everything else was written.";
             return Err(CliError::usage(message, hint));
         }
 
@@ -280,8 +279,7 @@ impl Run {
 
             if self.broken {
                 let changed = broken(&checked).ok_or_else(|| {
-                    let hint =
-                        "Add [fails_if] with `path`, `to` and `about` to the file, or omit --broken.";
+                    let hint = "Add [fails_if] with `path`, `to` and `about` to the file, or omit --broken.";
                     let message = format!("{} has no `fails_if` table", source.name);
                     CliError::usage(message, hint)
                 })?;

@@ -157,7 +157,10 @@ impl Storms {
         let size = self.seeds.clone().count().div_ceil(count);
         if size > MAX_SEEDS {
             let message = format!("one process would run {size} seeds, but the limit is {MAX_SEEDS}");
-            return Err(CliError::usage(message, "Pass fewer seeds, or split them across processes with --shard."));
+            return Err(CliError::usage(
+                message,
+                "Pass fewer seeds, or split them across processes with --shard.",
+            ));
         }
 
         let seeds = self.seeds.clone().skip(index * size).take(size);

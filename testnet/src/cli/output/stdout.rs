@@ -40,7 +40,8 @@ fn is_written(result: io::Result<()>) -> bool {
 pub(super) fn fail(cause: impl Display, remedy: &str) {
     HAS_FAILED.store(true, Relaxed);
     let remedy = format!("{remedy} The command's changes were not rolled back.");
-    let _ = write!(io::stderr(), "{}", CliError::new(format!("failed to write the result: {cause}"), &remedy));
+    let _ =
+        write!(io::stderr(), "{}", CliError::new(format!("failed to write the result: {cause}"), &remedy));
 }
 
 /// Whether a result was lost.

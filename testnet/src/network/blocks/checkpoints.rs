@@ -129,7 +129,9 @@ impl NetworkRecord {
     /// Makes a checkpoint to which the owner can revert if guest nodes stop the chain. Returns a line for the user.
     pub(crate) async fn checkpoint_for_guests(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {
-            Ok(name) => format!("if they leave permanently, `taonet dev revert {name}` returns to this block"),
+            Ok(name) => {
+                format!("if they leave permanently, `taonet dev revert {name}` returns to this block")
+            }
             Err(error) => format!("there is no checkpoint to revert to if they leave: {}", error.sentence),
         }
     }

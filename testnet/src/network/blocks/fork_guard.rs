@@ -70,9 +70,10 @@ impl TimeControl {
         if let Err(error) = self.spread_mined_blocks(mode).await
             && !error.is(ErrorName::DevelopmentRestricted)
         {
-            let sentence =
-                format!("block production stays manual until the nodes have synced the mined blocks: \
-                    {}", error.sentence);
+            let sentence = format!(
+                "block production stays manual until the nodes have synced the mined blocks: {}",
+                error.sentence
+            );
             let remedy = format!("{} Then run `taonet dev blocks {}`.", error.remedy, mode_name(mode));
             return Err(ApiError::named(Code::PolicyViolation, ErrorName::StillHeld, sentence, &remedy));
         }

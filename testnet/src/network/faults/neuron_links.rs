@@ -183,7 +183,8 @@ async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiErro
                 return cannot_apply(neuron, &refusal.sentence, &refusal.remedy);
             }
 
-            let why = "per-neuron faults require a development network whose nodes listen on 127.0.0.1 without TLS";
+            let why =
+                "per-neuron faults require a development network whose nodes listen on 127.0.0.1 without TLS";
             cannot_apply(neuron, why, "Start a new network with `taonet up`.")
         }
         Ok(true) if neuron.is_idle() => {
@@ -207,7 +208,8 @@ async fn check_reach(
 ) -> Result<(), ApiError> {
     let Some(traffic) = reports.of(neuron) else { return Ok(()) };
     if change.stall && traffic.open_connections == 0 {
-        let remedy = "Wait until it connects, or use --mute, which also stalls connections that it opens later.";
+        let remedy =
+            "Wait until it connects, or use --mute, which also stalls connections that it opens later.";
         return Err(cannot_apply(neuron, "it has no open connection that could stall", remedy));
     }
 

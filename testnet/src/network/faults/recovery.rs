@@ -200,13 +200,15 @@ impl Survey {
         let lost = self.blocks_beyond(copy);
 
         let height = copy.height;
-        (lost > 0)
-            .then(|| format!("No node has the {lost} blocks that followed block {height}. Continue without them?"))
+        (lost > 0).then(|| {
+            format!("No node has the {lost} blocks that followed block {height}. Continue without them?")
+        })
     }
 
     /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
     pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Recovery, ApiError> {
-        let no_node = || ApiError::not_found("no node is responding", "Start the nodes: `taonet net restart all`.");
+        let no_node =
+            || ApiError::not_found("no node is responding", "Start the nodes: `taonet net restart all`.");
         let copy = self.furthest().ok_or_else(no_node)?;
         let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
 

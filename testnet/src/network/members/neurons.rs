@@ -156,7 +156,8 @@ impl Members<'_> {
         if !neuron.is_idle()
             && self.record.neurons.iter().filter(|other| !other.is_idle()).count() >= MAX_NEURON_PROCESSES
         {
-            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
+            let sentence =
+                format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
             return Err(ApiError::invalid(
                 sentence,
                 "Remove one, or add this one without a program: --run \"\"",
@@ -196,8 +197,7 @@ impl Members<'_> {
         if neuron.folder().opened_wallet().is_set() {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
             readiness =
-                Err(ApiError { remedy, ..failure(&new.name, "its program opened an SDK wallet") }
-                    .into());
+                Err(ApiError { remedy, ..failure(&new.name, "its program opened an SDK wallet") }.into());
         }
 
         // If the program has failed, remove the neuron again. It keeps its UID for another attempt.

@@ -260,7 +260,9 @@ fn can_validate(neuron: &GenesisNeuron) -> bool {
 /// The subnet of a network file, if it has one. Fails if it has several, or a simulated market.
 fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
     match setup.subnets.len() {
-        1 if setup.subnets[0].has_market() => Err("a fork uses the real subnet's market; remove `market`".to_owned()),
+        1 if setup.subnets[0].has_market() => {
+            Err("a fork uses the real subnet's market; remove `market`".to_owned())
+        }
         0 | 1 => Ok(setup.subnets.first()),
         count => Err(format!("a fork can have only one subnet with neurons, but the file describes {count}")),
     }

@@ -100,7 +100,9 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
     let name = &old.name;
     let is_built_in = new.program.is_none();
     if is_built_in && old.sdk == Some(true) {
-        return Err(format!("{name} is registered with SDK (sr25519) keys, which a built-in neuron cannot use"));
+        return Err(format!(
+            "{name} is registered with SDK (sr25519) keys, which a built-in neuron cannot use"
+        ));
     }
 
     // A program that uses the SDK needs sr25519 keys. One that imports it indirectly may never open its wallet, and

@@ -125,7 +125,8 @@ pub(crate) fn without_colors(line: &str) -> String {
 
 /// Adds the most specific advice that the error, the neuron and its refused transactions allow.
 fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
-    let restart = format!("if the network is still running, `taonet restart {}` starts it again", neuron.name);
+    let restart =
+        format!("if the network is still running, `taonet restart {}` starts it again", neuron.name);
 
     // Look for a transaction that was sent to the wrong subnet.
     let netuid =

@@ -147,7 +147,8 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     record.nodes[0].substrate = Some(url);
 
     let started = node::start(record, &record.nodes[0]);
-    record.nodes[0].process = Some(started.map_err(|error| system_failure("the node failed to start", &error))?);
+    record.nodes[0].process =
+        Some(started.map_err(|error| system_failure("the node failed to start", &error))?);
     record.write().map_err(unwritable)?;
     drop((unfinished, choosing));
 

@@ -107,7 +107,9 @@ pub(crate) fn check_free(
             io::ErrorKind::AddrNotAvailable => {
                 "Pass one of this computer's addresses to --listen, or 0.0.0.0 for all of them.".to_owned()
             }
-            _ => format!("Each node needs two consecutive ports. Specify another first port: --listen {ip}:PORT"),
+            _ => format!(
+                "Each node needs two consecutive ports. Specify another first port: --listen {ip}:PORT"
+            ),
         };
         return Err(ApiError::invalid(format!("failed to listen on {ip}:{port}: {error}"), &remedy));
     }

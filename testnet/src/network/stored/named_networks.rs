@@ -124,9 +124,9 @@ impl NetworkRecord {
         screen: &mut Screen,
     ) -> Result<(), ApiError> {
         let programs = Programs::of(options, &self.neurons);
-        let programs =
-            programs.map_err(|why| ApiError::invalid(why, "Check that --setup and --run match this network's \
-                neurons."))?;
+        let programs = programs.map_err(|why| {
+            ApiError::invalid(why, "Check that --setup and --run match this network's neurons.")
+        })?;
         if let Some(note) = programs.note() {
             screen.line(note);
         }
@@ -155,7 +155,8 @@ impl NetworkRecord {
         // The programs and ports of a running network cannot change.
         if self.is_running() {
             let Some(neuron) = changed.values().next() else { return Ok(()) };
-            let sentence = format!("{} is already running with a different program for {}", self.id, neuron.name);
+            let sentence =
+                format!("{} is already running with a different program for {}", self.id, neuron.name);
             return Err(ApiError::invalid(
                 sentence,
                 &format!("Stop it first: taonet down --keep {}", self.id),

@@ -23,7 +23,9 @@ pub(crate) fn dependence(set: &AuthoritySet, is_own: impl Fn(&str) -> bool) -> O
     }
 
     let percent = u128::from(own.all_power - own.power) * 100 / u128::from(own.all_power);
-    Some(format!("guest nodes have {percent} % of the voting power, so no blocks can be produced without them"))
+    Some(format!(
+        "guest nodes have {percent} % of the voting power, so no blocks can be produced without them"
+    ))
 }
 
 /// A seat with a development key and without a node.

@@ -296,7 +296,9 @@ impl StateFile {
         let Description { nodes, neurons, names, .. } = &description;
 
         if !(1..=MAX_NODES).contains(&nodes.len()) || neurons.len() > MAX_SAVED_NEURONS {
-            return Err(format!("it must have 1 to {MAX_NODES} nodes and at most {MAX_SAVED_NEURONS} neurons"));
+            return Err(format!(
+                "it must have 1 to {MAX_NODES} nodes and at most {MAX_SAVED_NEURONS} neurons"
+            ));
         }
 
         // The names become folders, and macOS ignores their case.
@@ -404,9 +406,9 @@ impl Running {
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let programs = Programs::of(options, &file.neurons);
-        let programs =
-            programs.map_err(|why| ApiError::invalid(why, "Check that --setup and --run match the saved network's \
-                neurons."))?;
+        let programs = programs.map_err(|why| {
+            ApiError::invalid(why, "Check that --setup and --run match the saved network's neurons.")
+        })?;
 
         let (id, _) = network::new_id(home, name)?;
 
@@ -431,7 +433,8 @@ impl Running {
         if file.neurons.iter().filter(|neuron| !neuron.is_idle()).count() > MAX_NEURON_PROCESSES
             && !options.bare
         {
-            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
+            let sentence =
+                format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
             return Err(ApiError::invalid(sentence, "Start only the nodes, with --bare."));
         }
 

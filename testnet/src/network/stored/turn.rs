@@ -77,7 +77,8 @@ impl Turn {
                     if let Some(holder) = Holder::read(dir).map(|holder| holder.to_string())
                         && holder != shown_holder
                     {
-                        Screen::new(false).line(format!("waiting for the network lock: another command is {holder}"));
+                        Screen::new(false)
+                            .line(format!("waiting for the network lock: another command is {holder}"));
                         shown_holder = holder;
                     }
                 }

@@ -106,7 +106,7 @@ fn a_score_that_is_rounded_to_0_is_named() {
     assert!(!net.says("weights set -u 1 -k val-a --uids m1,m2 --weights 1,0.00001", &[]).contains("rounded"));
     net.all_vote("--uids m1,m2,m3 --weights 1,0.000005,0.00002");
     net.epoch();
-    net.explains("m2", "val-a gave it the weight 0, and no validator gave it more");
+    net.explains("m2", "val-a gave it weight 0, and no validator gave it more");
     let epoch = net.says("explain epoch", &["m3 has enough stake behind it"]);
     assert!(!epoch.contains("has only"), "{epoch}");
 }
@@ -158,7 +158,7 @@ fn a_swapped_hotkey_has_taken_over_a_uid() {
     net.all_vote("--uids m1 --weights 1");
     net.epoch();
     net.run("tx swap-hotkey -k //Two --hotkey m1 --new-hotkey //next --netuid 1");
-    net.explains("//next", "took over the UID of m1 by a swap in block 21");
+    net.explains("//next", "took over the UID of m1 in a swap in block 21");
     net.says("explain weight val-a //next -u 1", &["took over the UID of m1"]);
     let old = net.says("explain neuron m1 -u 1", &["m1 was swapped for", "m1 mined"]);
     assert!(!old.contains("deregistered"), "{old}");

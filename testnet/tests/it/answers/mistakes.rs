@@ -27,7 +27,7 @@ fn a_sale_without_stake_says_so_and_costs_no_fee() {
 
 #[test]
 fn a_question_without_miners_does_not_blame_the_balance() {
-    let error = Net::new().check("ask tour", false, &["no miner runs", "--bare"]);
+    let error = Net::new().check("ask tour", false, &["no miner is running", "--bare"]);
     assert!(!error.contains("balance"), "{error}");
 }
 
@@ -84,7 +84,7 @@ fn a_number_that_may_be_a_percentage_is_confirmed_first() {
     }
 
     // A script cannot be asked, and gets the chain's integer.
-    net.says("dev set-param kappa 61 -u 1", &["is read as the chain's integer"]);
+    net.says("dev set-param kappa 61 -u 1", &["is read as a raw on-chain value"]);
 }
 
 #[test]

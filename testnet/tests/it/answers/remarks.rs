@@ -29,7 +29,10 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     };
     net.has_no_note(&buy("10", 1.1));
     net.says(&buy("0.1", 1.0002), &["With the pool's fee, one alpha went for"]);
-    net.says(&(buy("1000", 1.01) + " --allow-partial"), &["of 1,000.0000 τ fitted the limit"]);
+    net.says(
+        &(buy("1000", 1.01) + " --allow-partial"),
+        &["of 1,000.0000 τ could be traded within the limit"],
+    );
     let sell = |amount: &str, factor| {
         format!(
             "stake remove -u 1 -k //Bob -H val-b --amount {amount} --limit-price {}",
@@ -38,10 +41,10 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     };
     net.has_no_note(&sell("1", 0.9));
     net.says(&sell("0.1", 0.9998), &["With the pool's fee, one alpha went for"]);
-    net.says(&(sell("20", 0.999) + " --allow-partial"), &["of 20.0000 α fitted the limit"]);
+    net.says(&(sell("20", 0.999) + " --allow-partial"), &["of 20.0000 α could be traded within the limit"]);
     net.says(
         "stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey val-c --amount 5000",
-        &["so the call took no more", "nothing was traded"],
+        &["so the call was limited to that amount", "nothing was traded"],
     );
     net.run("wallet associate-hotkey -k //Bob -H //idle");
     net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["this stake earns nothing", "has no UID"]);
@@ -50,7 +53,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
 
     net.has_no_note("wallet transfer --to //Dave --amount 1");
     net.says("wallet transfer --to val-b --amount 1", &["val-b is a hotkey", "it is not staked"]);
-    net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on the subnets 1"]);
+    net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on subnets 1"]);
 }
 
 #[test]
@@ -60,17 +63,17 @@ fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
     net.run("wallet transfer --to val-b --amount 2");
     net.says(
         "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u 1 --keep-stake",
-        &["the old key val-b keeps", "the stake with it on the subnets", "its own balance of"],
+        &["the old key val-b keeps", "the stake delegated to it on subnets", "its own balance of"],
     );
     net.refuses("wallet swap-coldkey announce val-a -k //Bob", &["is a hotkey", "has no TAO for the fee"]);
     net.run("wallet transfer --to val-a --amount 1");
     net.says(
         "wallet swap-coldkey announce val-a -k //Bob --dry-run",
-        &["warning: as things are, the swap to val-a will fail", "signs this after the announcement"],
+        &["warning: as things stand, the swap to val-a will fail", "signs this after the announcement"],
     );
     net.run("proxy add //Eve -k //Dave --type any; dev set-param coldkey_swap_delay 1");
-    let announced =
-        net.says("wallet swap-coldkey announce //fresh -k //Dave", &["can now make no other calls"]);
+    let announced = net
+        .says("wallet swap-coldkey announce //fresh -k //Dave", &["is now blocked from making other calls"]);
     assert!(!announced.contains("warning"), "{announced}");
     net.says("wallet swap-coldkey execute //fresh -k //Dave", &["the old key //Dave keeps", "proxies (1)"]);
 }
@@ -102,10 +105,10 @@ fn a_swap_on_root_says_that_the_links_of_subnets_stay_behind() {
     net.run("dev set-param tx_rate_limit 0; dev set-param pending_childkey_cooldown 0");
     net.run("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions 0.1");
     let swap = "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u";
-    net.says(&format!("{swap} 0 --dry-run"), &["to its pending children on the subnets 1"]);
+    net.says(&format!("{swap} 0 --dry-run"), &["to its pending children on subnets 1"]);
     net.epoch();
     for more in [" --dry-run", " --dry-run --json", ""] {
-        let says = "these links stay behind with the old hotkey: to its children on the subnets 1.";
+        let says = "these links stay behind with the old hotkey: to its children on subnets 1.";
         net.says(&format!("{swap} 0{more}"), &[says]);
     }
     assert!(!net.says(&format!("{swap} 1"), &[]).contains("stay behind"));
@@ -115,7 +118,7 @@ fn a_swap_on_root_says_that_the_links_of_subnets_stay_behind() {
 fn tables_say_who_did_not_receive_its_amount() {
     let net = Net::new();
     net.run("subnets register -u 1 -k //Alice -H //own");
-    net.says("weights set -u 1 -k val-b --uids val-b,m1 --weights 1,1", &["is the signer's own"]);
+    net.says("weights set -u 1 -k val-b --uids val-b,m1 --weights 1,1", &["belongs to the signer"]);
     net.says(
         "stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions 0.1",
         &["nothing changes until"],

@@ -152,7 +152,7 @@ fn a_score_of_0_is_the_first_cause() {
         explained["neuron"]["summary"].as_str().unwrap_or_default().clone_into(&mut summary);
         let has_scores = explained["scores"].as_array().is_some_and(|all| !all.is_empty());
         has_scores
-            && summary.split(" things stand").next().is_some_and(|past| past.contains("gave it the weight 0"))
+            && summary.split(" things stand").next().is_some_and(|past| past.contains("gave it weight 0"))
     });
     assert!(
         summary.starts_with("text-1 mined nothing: its score is 0") && !summary.contains("rounded to 0"),

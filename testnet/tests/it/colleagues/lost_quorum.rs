@@ -93,7 +93,7 @@ fn exhaustive_nothing_is_signed_or_mined_while_a_guest_may_have_more_blocks() {
     assert!(text(&lost, "sentence").contains("no answer from"), "{lost}");
     assert!(!text(&lost, "remedy").contains('`'), "no script may give up blocks: {lost}");
     refused(&net.home, "dev mine 1", "lost their databases");
-    refused(&net.home, "net recover", &format!("give up any block after {short}"));
+    refused(&net.home, "net recover", &format!("discard any blocks after {short}"));
 
     signal(&late.node, Signal::CONT);
     until("the nodes have the long chain", || heights(&net.home) == json!([long, long, long, long]));

@@ -99,13 +99,13 @@ fn a_wait_for_an_epoch_reports_refused_weights() {
 #[test]
 fn a_drill_shows_results_refusals_and_limits_at_once_and_its_table_after_ctrl_c() {
     let subnet = Subnet::new("weigh()\nwhile True: weigh(7); time.sleep(1)");
-    let progress = ["this needs two miners", "Add a miner", REFUSED, " s) waits for weights"];
+    let progress = ["this check needs two miners", "Add a miner", REFUSED, " s) is waiting for weights"];
     let output =
         subnet.interrupt_after("drill --jobs 1 --only silent-miner,rate-limit,pruned-state", &progress);
 
     let table = said(&output);
     assert_eq!(output.status.code(), Some(130), "{table}");
-    assert!(table.contains("silent-miner not tried - this needs two miners"), "{table}");
+    assert!(table.contains("silent-miner not tried - this check needs two miners"), "{table}");
     assert!(table.contains("rate-limit not tried - the drill was interrupted"), "{table}");
     assert!(table.contains("pruned-state not tried - the drill was interrupted"), "{table}");
 }
@@ -124,7 +124,10 @@ for seconds in itertools.count(1000):
 
     let report = subnet.drill("refused-weights");
     assert_eq!(report["passed"], true, "{report:#}");
-    assert!(text(&report, "text").contains("at judge.py:11. It grew each time, from 1000 s"), "{report:#}");
+    assert!(
+        text(&report, "text").contains("at judge.py:11. The sleep grew each time, from 1000 s"),
+        "{report:#}"
+    );
 }
 
 #[test]

@@ -101,12 +101,12 @@ fn a_fault_that_cannot_apply_says_so() {
     for (line, words) in [
         ("net link judge --upgrade", "it uses only taonet's own API"),
         ("net link judge --keep-states 300", "it uses only taonet's own API"),
-        ("net link other --cut", "has never connected to its own address"),
+        ("net link other --cut", "has never connected to its assigned RPC address"),
         ("net link one --cut", "it has no program"),
         ("net link judge n0 --cut", "apply to all nodes"),
         ("net link n0 --fail-next 1", "apply only to neurons"),
         ("net link judge --latency 11s", "must not exceed 10s"),
-        ("net link judge --limit 1 --per 10ms", "from a second to an hour"),
+        ("net link judge --limit 1 --per 10ms", "between one second and one hour"),
         ("net link nobody --cut", "has no node or neuron nobody"),
         ("net heal nobody", "has no neuron nobody"),
     ] {
@@ -186,7 +186,7 @@ fn exhaustive_a_program_keeps_its_address_for_the_sdk_when_that_node_is_removed(
 
 #[test]
 fn a_fault_that_outlasts_a_resume_is_mentioned() {
-    const NOTE: &str = "the link of val-a has a fault";
+    const NOTE: &str = "the link of val-a has an injected fault";
     let network = Network(Home::new());
     network.0.up_in_real_time(&["--name", "a"]);
     network.run("net link val-a --cut");

@@ -50,7 +50,7 @@ fn alone_nodes_on_a_part_of_one_core_go_on_and_status_says_why_they_are_slow() {
     home.json(&["query", "block", &(height + 10).to_string(), "--wait", "--json"]);
     assert!((0..10).any(|_| status()["processor"] == "limit"));
     let text = || String::from_utf8(home.taonet(&["status"]).stdout).expect("text");
-    assert!((0..10).any(|_| text().contains("the processor is the limit: blocks are late")));
+    assert!((0..10).any(|_| text().contains("the CPU is the bottleneck: blocks are late")));
 
     // Without a quorum blocks are late too, but the nodes that are left have little to do.
     drop(neighbours);

@@ -59,7 +59,7 @@ fn down_says_that_it_deletes() {
     assert!(said(&home.taonet(&["down", "--help"])).contains("Stop a network and delete it"));
 
     run(&home, &format!("{UP} --name lab"));
-    assert_eq!(home.taonet(&["down"]).stdout, b"lab: 1 process stopped, and the network removed\n");
+    assert_eq!(home.taonet(&["down"]).stdout, b"lab: 1 process stopped, and the network was removed\n");
 
     // Nobody has asked to keep this one.
     let crashed = up_without_name(&home);

@@ -54,7 +54,7 @@ fn the_logs_of_a_failed_start_replace_none_of_the_users() {
     let home = Home::new();
     let planted = Vec::from_iter((0..25).map(|day| plant(&home, &format!("logs/day{day}/n0.log"), "mine")));
 
-    refused(&home, &format!("{FAILING_UP} --name day7"), "its program has ended");
+    refused(&home, &format!("{FAILING_UP} --name day7"), "its program exited");
     for file in planted {
         assert_eq!(fs::read_to_string(&file).ok().as_deref(), Some("mine"), "{}", file.display());
     }

@@ -69,7 +69,7 @@ fn a_query_and_a_transaction_say_that_their_node_does_not_answer() {
 
     let commands = ["query status", TRANSFER].map(|line| spawn(&home, &format!("{line} --rpc {rpc}")));
     for mut command in commands {
-        says(&mut command, &format!("waiting for an answer from the node at {rpc}"));
+        says(&mut command, &format!("waiting for a response from the node at {rpc}"));
         kill(command);
     }
     run(&home, "net resume n0");

@@ -113,7 +113,7 @@ fn a_command_says_so_when_the_names_of_a_shared_network_do_not_arrive() {
     let is_warned = || {
         let output = student.taonet(&["wallet", "balance", "m1", "--rpc", &rpc]);
         assert!(output.status.success(), "{output:?}");
-        said(&output).contains("did not send its names")
+        said(&output).contains("did not send its account names")
     };
     until("the names arrive", || !is_warned());
 

@@ -186,7 +186,7 @@ fn announced_by(stored: &Stored, words: &[&str]) -> Vec<String> {
     let talk = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{words:?}: {talk}");
 
-    let warnings = talk.lines().filter(|line| line.ends_with("which cannot open it afterwards"));
+    let warnings = talk.lines().filter(|line| line.ends_with("will no longer be able to open it"));
     warnings.filter_map(|line| line.split(' ').nth(1)).map(str::to_owned).collect()
 }
 

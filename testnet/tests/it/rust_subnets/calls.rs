@@ -174,7 +174,7 @@ fn refused_weights_fail_the_check(backend: Backend) -> Result<()> {
     let mut net = Testnet::start(backend, colours(), network().param("min_allowed_weights", 3))?;
     net.run_epochs(2)?;
     let error = net.check_rounds().expect_err("too few weights").to_string();
-    assert!(error.starts_with("old cannot set its weights"), "{error}");
+    assert!(error.starts_with("old failed to set its weights"), "{error}");
 
     net.set_param("colours", "min_allowed_weights", 1)?;
     net.run_epochs(2)?;
@@ -191,7 +191,7 @@ fn weights_that_cannot_count_get_a_warning() -> Result<()> {
     net.set_validator("new", mistaken)?;
     net.run_epochs(1)?;
 
-    for warning in ["weight for itself does not count", "the coldkey of ann has a weight"] {
+    for warning in ["weight for itself does not count", "a weight was assigned to the coldkey of ann"] {
         assert!(net.log("new")?.contains(warning), "{}", net.log("new")?);
         assert!(!net.log("old")?.contains(warning));
     }
@@ -218,7 +218,8 @@ fn new_code_gets_the_saved_state() -> Result<()> {
     net.run_epochs(1)?;
 
     let other_state = Validator::new(async |_, _: &mut String| Ok(None));
-    for (name, says) in [("ann", "the validators old, new"), ("new", "not the validator's state")] {
+    for (name, says) in [("ann", "the validators old, new"), ("new", "failed to parse the validator's state")]
+    {
         let error = net.set_validator(name, other_state.clone()).expect_err(says);
         assert!(error.to_string().contains(says), "{error}");
     }

@@ -322,7 +322,7 @@ fn a_refused_miner_can_try_again() -> Result<()> {
 
     for _ in 0..2 {
         let error = net.add_miner("ann", "one").expect_err("registration is closed");
-        assert!(error.to_string().contains("the call of ann failed"), "{error}");
+        assert!(error.to_string().contains("the call from ann failed"), "{error}");
     }
     Ok(())
 }
@@ -339,7 +339,10 @@ fn what_cannot_run_is_refused_before_a_node_starts() -> Result<()> {
     for backend in [Backend::Sim, Backend::NodesOf("no-such-taonet".into())] {
         let error =
             Testnet::start(backend, claims(), network("clams").miner("ann", "one")).expect_err("a typo");
-        assert!(error.to_string().contains("unknown name `claims`; there are the subnets clams"), "{error}");
+        assert!(
+            error.to_string().contains("unknown name `claims`; expected one of the subnets clams"),
+            "{error}"
+        );
     }
 
     let network = with_command(network("claims").miner("ann", "one"), "./validator")?;

@@ -54,7 +54,7 @@ fn a_state_that_cannot_be_created_stops_only_the_miners_that_need_it() -> Result
 
     let mut net = Testnet::start(Backend::Sim, subnet, network("s").miner("ann", "small"))?;
     let error = net.add_miner("ben", "large").expect_err("it has no model").to_string();
-    assert!(error.contains("`large` cannot start: no model"), "{error}");
+    assert!(error.contains("`large` failed to start: no model"), "{error}");
     Ok(())
 }
 

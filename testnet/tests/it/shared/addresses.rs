@@ -39,7 +39,7 @@ fn a_guest_resumes_on_free_ports_if_other_programs_have_taken_its_own() {
 
     let guest = Background::start(&home, &["start", "--join", &address]);
     let rpc = guest.after("RPC");
-    assert_eq!(guest.said().matches("another program has port").count(), 3);
+    assert_eq!(guest.said().matches("is in use, so this node is moving").count(), 3);
     run(&owner, "dev fund //Zed 1");
     level(&owner, &rpc);
     assert!(fs::read_to_string(&file).expect("settings").starts_with(COMMENT));
@@ -70,7 +70,7 @@ fn removing_the_first_node_names_the_address_that_replaces_its_own() {
 
     let printed = said(&home.taonet(&["net", "remove", "n0"]));
     let new = above(&address, 2).to_string();
-    assert!(printed.contains(&format!("{address} is closed")), "{printed}");
+    assert!(printed.contains(&format!("{address} is now closed")), "{printed}");
     assert!(printed.contains(&format!("taonet start --join {new}")), "{printed}");
     assert_eq!(status(&new)["name"], "n1");
 }

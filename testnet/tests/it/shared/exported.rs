@@ -248,7 +248,7 @@ fn a_mistake_writes_nothing_and_no_key_is_overwritten() {
         refused(&home, &format!("{export} {flags}"), says);
     }
     for (file, says) in [
-        ("network.preset = 'localnet'", "needs its public keys"),
+        ("network.preset = 'localnet'", "relies on publicly known keys"),
         ("network.consensus = 'steak'", "`stake`"),
         ("network = { preset = 'mainnet', authorities = 2, consensus = 'stake' }", "min_authorities"),
         ("[[subnet]]\nname = 's'\nminers = [{ name = 'm', command = 'true', sdk = true }]", "official SDK"),

@@ -50,7 +50,9 @@ fn a_guest_that_is_overtaken_keeps_its_history_aside_and_the_owner_is_told() {
     run(owner, "dev mine 30");
     level(owner, rpc);
     assert!(Path::new(&guest.after("Folder")).join("db.outdated").exists());
-    until("the owner is told", || run(owner, "status")["notes"].to_string().contains("had another history"));
+    until("the owner is told", || {
+        run(owner, "status")["notes"].to_string().contains("had a different history")
+    });
 }
 
 #[test]
@@ -61,7 +63,7 @@ fn exhaustive_the_owner_is_told_of_a_guest_on_another_history_and_the_advice_wor
     until("the guest is noted", || notes() != "[]");
     let note = notes();
     assert!(
-        note.contains("guest is on another history") && note.contains("move its folder db aside"),
+        note.contains("guest has a different history") && note.contains("move its db folder aside"),
         "{note}"
     );
 
@@ -138,7 +140,7 @@ fn exhaustive_a_host_that_meets_another_history_stops_and_keeps_its_own() {
     until("the new chain is longer", || hosts.height(0) > Some(old + 5));
 
     let survivor = hosts.start(3);
-    survivor.after("another history");
+    survivor.after("a different history");
     drop((nodes, survivor));
 
     let _alone = hosts.start(3);

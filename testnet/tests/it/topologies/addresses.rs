@@ -24,8 +24,8 @@ fn a_newcomer_is_told_about_a_wrong_id_and_a_wrong_port_once() {
 
     // The wrong port is reported only after many dials, and the other address has then failed as often.
     for words in [
-        format!("cannot connect to {api}: the program on that port does not answer as a peer"),
-        format!("cannot connect to {address}: the node at that address has another key"),
+        format!("cannot connect to {api}: the program on that port is not a taonet peer"),
+        format!("cannot connect to {address}: the node at that address has a different key"),
     ] {
         await_note(&net, &newcomer, &words);
         newcomer.logged_after(&words);
@@ -42,7 +42,7 @@ fn a_newcomer_with_a_wrong_genesis_is_not_told_to_reset_the_authority() {
     let newcomer = mistaken.start(2, &[&authority]);
 
     let remedy = || text(&mistaken.status(&[&newcomer])["problems"][0], "remedy").to_owned();
-    until("the genesis is named", || remedy().contains("another genesis"));
+    until("the genesis is named", || remedy().contains("a different genesis"));
     let remedy = remedy();
     assert!(remedy.contains("start n2 from the same") && remedy.matches("aside").count() == 1, "{remedy}");
     await_note(&mistaken, &newcomer, &format!("/tcp/{}: its genesis is", port(&authority)));

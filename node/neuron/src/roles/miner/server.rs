@@ -447,8 +447,9 @@ impl Server {
 
         let turn = timeout(question.timeout() / 10, self.learning.lock()).await.ok();
         if turn.is_none() {
-            tracing::warn!("the mining method is busy, so a copy answers instead; anything the copy learns is \
-                discarded");
+            tracing::warn!(
+                "the mining method is busy, so a copy answers instead; anything the copy learns is discarded"
+            );
         }
         turn
     }
@@ -537,7 +538,11 @@ fn busy(what: &str) -> ErrorReply {
 
 fn broken(what: impl ToString) -> ErrorReply {
     tracing::error!("the miner failed to answer: {}", what.to_string());
-    ErrorReply::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "this miner has a bug; see its log for details")
+    ErrorReply::new(
+        StatusCode::INTERNAL_SERVER_ERROR,
+        "broken",
+        "this miner has a bug; see its log for details",
+    )
 }
 
 impl From<taonet_subnets::Error> for ErrorReply {

@@ -219,9 +219,11 @@ impl StartedMiner {
 
         let limit = MAX_FIELDS * MAX_FIELD_BYTES;
         if data.len() > limit {
-            return Err(
-                format!("it has {} bytes, but the limit is {limit}; commit a hash instead", data.len()).into()
-            );
+            return Err(format!(
+                "it has {} bytes, but the limit is {limit}; commit a hash instead",
+                data.len()
+            )
+            .into());
         }
         let field = if data.len() <= MAX_RAW_BYTES { Field::Raw } else { Field::BigRaw };
         Ok(data.chunks(MAX_FIELD_BYTES).map(|part| field(part.to_vec())).collect())

@@ -272,8 +272,10 @@ impl Round {
         if let Some(neuron) =
             neurons.find(|neuron| has_weight(&neuron.coldkey) && !has_weight(&neuron.hotkey))
         {
-            tracing::warn!("a weight was assigned to the coldkey of {}; assign it to the hotkey \
-                instead", name(&neuron.hotkey));
+            tracing::warn!(
+                "a weight was assigned to the coldkey of {}; assign it to the hotkey instead",
+                name(&neuron.hotkey)
+            );
         }
     }
 

@@ -78,14 +78,18 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
     let has_no_break_space =
         |line: &str| !line.contains('\t') && line.split(' ').take(1).any(|word| word.contains('\u{a0}'));
     if let Some(line) = first_line(&has_no_break_space) {
-        doubts.push(format!("line {line} has a no-break space, which does not separate the answer from the input"));
+        doubts.push(format!(
+            "line {line} has a no-break space, which does not separate the answer from the input"
+        ));
     }
 
     let untabbed = first_line(&|line| !line.contains('\t'));
     if let Some(line) = untabbed
         && text.lines().any(|line| line.trim().contains('\t'))
     {
-        doubts.push(format!("line {line} has no tab, unlike other lines, so its first word is read as its answer"));
+        doubts.push(format!(
+            "line {line} has no tab, unlike other lines, so its first word is read as its answer"
+        ));
     }
 
     // Answer and input may be swapped: most answers end in a question mark, or are far longer than their inputs.
@@ -104,7 +108,8 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
         && most(|_, input| input.rsplit_once(' ').is_some_and(|(most, _)| most.ends_with('?')))
     {
         doubts.push(
-            "the first word is read as the answer, but the answer seems to come last; put it first".to_owned(),
+            "the first word is read as the answer, but the answer seems to come last; put it first"
+                .to_owned(),
         );
     }
 

@@ -224,8 +224,9 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
         if index == 0 && header.is_none() && row.is_like_header() {
             let answers = ANSWERS.join(", ");
             let inputs = INPUTS.join(", ");
-            return Err(format!("line {line}: a header needs an answer column ({answers}) and an input column \
-                ({inputs})"));
+            return Err(format!(
+                "line {line}: a header needs an answer column ({answers}) and an input column ({inputs})"
+            ));
         }
 
         if header.is_none() && separator == '\t' && width != 2 {

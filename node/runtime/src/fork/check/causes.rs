@@ -77,7 +77,8 @@ pub(super) fn all(
 
     let mut last = rule_left_out(source, record);
     if !causes.is_empty() && !unexplained.is_empty() {
-        last = format!("The causes above do not explain all differences in: {}. {last}", unexplained.join(", "));
+        last =
+            format!("The causes above do not explain all differences in: {}. {last}", unexplained.join(", "));
     }
     causes.into_iter().map(|cause| cause.sentence).chain([last]).collect()
 }

@@ -154,9 +154,7 @@ fn kept_uids(source: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<
     let (new, kept): (Vec<u16>, Vec<u16>) = (0..theirs).partition(is_new);
     if !new.is_empty() {
         let new = listed("UID", &new);
-        check
-            .not_compared
-            .push(format!("The results of {new}: a registration in that block reset them."));
+        check.not_compared.push(format!("The results of {new}: a registration in that block reset them."));
     }
 
     Ok(kept)

@@ -263,7 +263,8 @@ impl Causes<'_> {
         }
         if epoch.is_null() {
             return Some(
-                self.why_little_stake(neuron).unwrap_or("it has no stake, or too little to earn one base unit".into()),
+                self.why_little_stake(neuron)
+                    .unwrap_or("it has no stake, or too little to earn one base unit".into()),
             );
         }
         if let Some(cause) = self.why_silent(neuron) {
@@ -350,8 +351,7 @@ impl Causes<'_> {
             .iter()
             .find(|weight| weight.uid == miner.uid)
             .map(|weight| weight.because.clone());
-        let zero =
-            || self.has_given_zero(largest, miner).then(|| format!("it gave weight 0. {ROUNDING}"));
+        let zero = || self.has_given_zero(largest, miner).then(|| format!("it gave weight 0. {ROUNDING}"));
         let cause = ignored.or_else(|| self.why_silent(largest)).or_else(zero)?;
         Some(format!(". The vote of {} is missing: {cause}", largest.name))
     }

@@ -203,8 +203,7 @@ impl FailedCall<'_> {
                 "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
             }
             (CallError::SlippageTooHigh, _) if moves_with_minimum(call) => {
-                "Use a lower --limit-price or --min-received. To see the current result, use --dry-run \
-                 without them."
+                "Use a lower --limit-price or --min-received. To see the current result, use --dry-run without them."
                     .into()
             }
             (CallError::PriceLimitExceeded | CallError::SlippageTooHigh, _)
@@ -441,7 +440,9 @@ impl FailedCall<'_> {
     fn related_limits(&self, param: ParamId, value: i128) -> Option<String> {
         let count = neurons::count(self.state, self.netuid?);
         Some(match param {
-            ParamId::epoch_consensus => "Wait until all timelocked commits of the subnet are revealed.".into(),
+            ParamId::epoch_consensus => {
+                "Wait until all timelocked commits of the subnet are revealed.".into()
+            }
             ParamId::registration_allowed | ParamId::pow_registration_allowed => {
                 "One of registration_allowed and pow_registration_allowed must stay on.".into()
             }

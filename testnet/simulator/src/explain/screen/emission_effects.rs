@@ -54,7 +54,12 @@ pub(super) fn split(page: &mut Page, split: &SplitEffect) {
     page.list(" split", &parts.map(|(name, part)| format!("{name} {}", percent(part))));
 
     let rest = if root_baseline >= validator { ", which leaves validators nothing" } else { "" };
-    step!(page, "", "root gets up to {} of the total, out of the validators' part{rest}", percent(root_baseline));
+    step!(
+        page,
+        "",
+        "root gets up to {} of the total, out of the validators' part{rest}",
+        percent(root_baseline)
+    );
     page.formula("root = min(41 % × root proportion, validators' part), whatever the split is");
 }
 

@@ -104,9 +104,9 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
     let allows_partial = flow.and_then(|flow| flow.limit).is_some_and(|limit| limit.allow_partial);
 
     let is_less = |part: u64, whole: u64| part.saturating_add(ROUNDING) < whole;
-    let partly =
-        |part, whole, unit| format!("only {} of {} {unit} could be traded within the \
-            limit", rounded(part), rounded(whole));
+    let partly = |part, whole, unit| {
+        format!("only {} of {} {unit} could be traded within the limit", rounded(part), rounded(whole))
+    };
 
     match &done.call {
         AddStakeLimit { amount, .. } if is_less(tao_spent, amount.units()) => {
@@ -153,11 +153,12 @@ pub(super) fn before(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> 
 
     // A stake of zero means that an earlier transaction of the same block added it. `u64::MAX` asks for everything.
     let is_short = stake > 0 && stake.saturating_add(ROUNDING) < asked && asked != u64::MAX;
-    Vec::from_iter(
-        is_short.then(|| {
-            format!("the stake was only {}, so the call was limited to that amount", figures::stake(netuid, stake))
-        }),
-    )
+    Vec::from_iter(is_short.then(|| {
+        format!(
+            "the stake was only {}, so the call was limited to that amount",
+            figures::stake(netuid, stake)
+        )
+    }))
 }
 
 /// Explains why stake with a hotkey earns nothing. Finding that out means simulating the next epoch, which is slow on a

@@ -221,10 +221,7 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
             similar.map(|name| format!("Did you mean `taonet explain {name}`? ")).unwrap_or_default();
         let hint =
             format!("{similar}`taonet explain --help` lists the topics, and `taonet status` the neurons.");
-        return Err(CliError::usage(
-            format!("`{term}` is not a known topic, term or name"),
-            &hint,
-        ));
+        return Err(CliError::usage(format!("`{term}` is not a known topic, term or name"), &hint));
     }
 
     let text = |meaning: &Meaning| {

@@ -139,8 +139,9 @@ fn field(payload: Vec<u8>, reveal_at: Option<u64>) -> Result<Field, ApiError> {
     let Some(round) = reveal_at else { return Ok(Field::Raw(payload)) };
 
     let sealed = drand::seal(&[0; 32], &payload.encode());
-    let encrypted =
-        sealed.ok_or_else(|| ApiError::invalid("failed to encrypt the commitment", "Try again with different data."))?;
+    let encrypted = sealed.ok_or_else(|| {
+        ApiError::invalid("failed to encrypt the commitment", "Try again with different data.")
+    })?;
     Ok(Field::Timelocked { encrypted, round })
 }
 

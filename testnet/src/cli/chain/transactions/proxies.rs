@@ -245,7 +245,8 @@ async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Plan {
 
     // A pure account's address is derived from the values of its creation, so they can be checked here.
     if (proxies::Pure { spawner, height, ext_index, proxy_type, index }).account() != pure {
-        let remedy = "Specify the pure account with --proxy-for, and pass the values from its PureCreated event.";
+        let remedy =
+            "Specify the pure account with --proxy-for, and pass the values from its PureCreated event.";
         return Err(ApiError { remedy: remedy.into(), ..CallError::NoPermission.into() });
     }
 

@@ -53,7 +53,8 @@ impl Monitor {
                 self.set_status(check, "is starting its network".into());
             }
             Event::Progress(check, Progress::Waiting { what, elapsed, limit }) => {
-                let status = format!("({} of {} s) is waiting for {what}", elapsed.as_secs(), limit.as_secs());
+                let status =
+                    format!("({} of {} s) is waiting for {what}", elapsed.as_secs(), limit.as_secs());
                 self.set_status(check, status);
             }
             Event::Progress(check, Progress::Refused(sentence)) => self.note(check, &sentence),

@@ -231,8 +231,7 @@ impl Reader {
         let compared = offset.min(self.last_bytes.len() as u64);
         let reread = bytes_at(&self.file, offset - compared, compared)?;
         if self.file.metadata()?.len() < offset || !self.last_bytes.ends_with(&reread) {
-            let note =
-                "the log was truncated, so lines may be missing here; this happens when a program uses `> /dev/stderr`";
+            let note = "the log was truncated, so lines may be missing here; this happens when a program uses `> /dev/stderr`";
             self.skip_gap(self.start, note.to_owned(), notes);
             return bytes_at(&self.file, 0, CHUNK_BYTES);
         }
@@ -321,7 +320,10 @@ mod tests {
         log.write(b"\x84 \xff\n");
         log.write(format!("{long}\nwaiting").as_bytes());
         assert_eq!(read(&mut reader), ["split τ \\xff", &long]);
-        assert_eq!(Vec::from_iter((0..3 * PATIENCE).flat_map(|_| read(&mut reader))), ["[waiting for the end]"]);
+        assert_eq!(
+            Vec::from_iter((0..3 * PATIENCE).flat_map(|_| read(&mut reader))),
+            ["[waiting for the end]"]
+        );
         assert_eq!(reader.unfinished_line(), Some(Item::Line("waiting".into())));
     }
 

@@ -65,7 +65,7 @@ fn a_named_node_that_does_not_run_is_an_error_before_anything_happens() {
     record.nodes[1].process = Some(Process::this());
     let error =
         Action::Pause.choose(&record, &words("n1 n2"), Scope::Nodes).expect_err("n2 does not run").error;
-    assert_eq!(error.sentence, "n2: it does not run");
+    assert_eq!(error.sentence, "n2: it is not running");
     assert_eq!(
         Action::Pause.choose(&record, &words("n1"), Scope::Nodes).expect("n1 is running"),
         (nodes(&[1]), nodes(&[]))

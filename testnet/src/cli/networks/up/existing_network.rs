@@ -68,7 +68,10 @@ impl Up {
 
         let network = if self.has("network") { global.network.clone() } else { None };
         if self.name.is_some() && network.is_some() && self.name != network {
-            return Err(CliError::usage("--name and --network refer to different networks", "Pass only one of them."));
+            return Err(CliError::usage(
+                "--name and --network refer to different networks",
+                "Pass only one of them.",
+            ));
         }
         self.name = self.name.or(network);
         self.apply_preset();
@@ -187,8 +190,7 @@ impl Up {
         let id = &record.id;
         let is_running = record.is_running();
         let refuse = |why: String| {
-            let hint =
-                format!("Omit the option, choose another name, or start over: taonet down {id}");
+            let hint = format!("Omit the option, choose another name, or start over: taonet down {id}");
             Err(CliError::usage(format!("{id} exists already, {why}"), &hint))
         };
 
@@ -376,10 +378,7 @@ impl Up {
         }
 
         if self.bare && (self.setup.is_some() || !self.run.is_empty()) {
-            return Err(CliError::usage(
-                "--bare starts no programs",
-                "Omit --bare, or --setup and --run.",
-            ));
+            return Err(CliError::usage("--bare starts no programs", "Omit --bare, or --setup and --run."));
         }
 
         let options = self.programs()?;

@@ -21,7 +21,10 @@ impl<'a> Inputs<'a> {
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             let (name, text) = pair.split_once('=').unwrap_or((pair, ""));
             if unread.insert(name, text).is_some() {
-                return Err(ApiError::invalid(format!("the URL contains {} twice", quoted(name)), "Remove one."));
+                return Err(ApiError::invalid(
+                    format!("the URL contains {} twice", quoted(name)),
+                    "Remove one.",
+                ));
             }
         }
         Ok(Inputs { unread, read: Map::new() })

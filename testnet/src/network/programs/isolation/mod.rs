@@ -76,7 +76,8 @@ pub(crate) fn check_unchanged(record: &NetworkRecord, setup: Option<&NetworkSpec
         return Ok(());
     }
 
-    let sentence = format!("{} was created with `isolate = {was_isolated}`, which cannot be changed", record.id);
+    let sentence =
+        format!("{} was created with `isolate = {was_isolated}`, which cannot be changed", record.id);
     let remedy = "Change the file back, or start a new network. To carry the chain over, use `taonet save` and `taonet \
         up --state`.";
     Err(ApiError::invalid(sentence, remedy))
@@ -112,7 +113,8 @@ fn prepare_locked(record: &NetworkRecord, dir: &IsolationDir, settings: Settings
         HomeKind::Empty => common_home::link_tools(dir).map(|()| Vec::new()),
         HomeKind::Copy => home_copy::make(dir),
     };
-    let mut large = made.map_err(|error| system_failure("failed to write to the programs' home folder", &error))?;
+    let mut large =
+        made.map_err(|error| system_failure("failed to write to the programs' home folder", &error))?;
 
     let programs = Vec::from_iter(record.neurons.iter().filter(|neuron| runs_program(neuron)));
     let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));

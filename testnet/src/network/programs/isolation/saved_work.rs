@@ -106,7 +106,11 @@ impl Place {
     }
 
     fn sentence(&self, folder: &Path) -> String {
-        format!("The files saved by the programs ({}) are now in:\n  {}", listed(&self.files), folder.display())
+        format!(
+            "The files saved by the programs ({}) are now in:\n  {}",
+            listed(&self.files),
+            folder.display()
+        )
     }
 }
 

@@ -45,8 +45,9 @@ pub(super) struct Keyring(BTreeMap<AccountId, NewKey>);
 
 pub(super) fn new_key() -> io::Result<Keypair> {
     let mut seed = [0; 32];
-    getrandom::fill(&mut seed)
-        .map_err(|error| io::Error::other(format!("failed to get random numbers from the system: {error}")))?;
+    getrandom::fill(&mut seed).map_err(|error| {
+        io::Error::other(format!("failed to get random numbers from the system: {error}"))
+    })?;
     Ok(Keypair::from_seed(seed))
 }
 

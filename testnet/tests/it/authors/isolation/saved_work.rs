@@ -133,12 +133,15 @@ fn exhaustive_a_linked_checkpoint_is_named_at_each_start_and_once_it_has_changed
         fs::File::create(user.original(name)).and_then(|file| file.set_len(2 << 30)).expect("a sparse file");
     }
     user.run(&format!("{UP} lab"));
-    assert!(!user.run("down --keep lab").contains("have changed"));
+    assert!(!user.run("down --keep lab").contains("files changed"));
 
     user.write("miner.sh", &format!("printf new > last.pt{MINER}"));
     assert!(user.run("up -d --no-sync --name lab").contains("too large to copy"));
 
     let said = user.run("down lab --quiet");
-    assert!(said.contains("have changed") && said.contains("last.pt") && !said.contains("base.pt"), "{said}");
-    assert!(said.contains("What the programs have saved"), "{said}");
+    assert!(
+        said.contains("files changed") && said.contains("last.pt") && !said.contains("base.pt"),
+        "{said}"
+    );
+    assert!(said.contains("The files saved by the programs"), "{said}");
 }

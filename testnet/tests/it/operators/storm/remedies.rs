@@ -63,9 +63,9 @@ impl Storm<'_> {
     fn follow_words(&mut self, part: &str) -> Verdict {
         if let Some(name) = between(part, "restart ", " on its computer") {
             self.restart(name, false)?;
-        } else if let Some(name) = between(part, "stop ", " on its computer, move its folder db aside") {
+        } else if let Some(name) = between(part, "stop ", " on its computer, move its db folder aside") {
             self.restart(name, true)?;
-        } else if let Some(words) = between(part, "run taonet ", " on the computer of the network") {
+        } else if let Some(words) = between(part, "run taonet ", " on the computer that runs the network") {
             self.run(words, Fate::Awaited)?;
         } else if part.contains("compare their clocks, and restart them") {
             for her in 0..self.colleagues.len() {
@@ -80,7 +80,7 @@ impl Storm<'_> {
             if part.contains("check the addresses") && host(&her.joins) != host(&address) {
                 her.joins = address;
                 self.start_colleague(index);
-            } else if part.contains("start each node that does not run")
+            } else if part.contains("start each node that is not running")
                 && (her.is_suspended || !her.has_process())
             {
                 self.start_colleague(index);

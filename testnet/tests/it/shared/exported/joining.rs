@@ -129,12 +129,12 @@ fn a_newcomers_mistake_writes_nothing() {
     refuses(bootnode, "--genesis");
     refuses(&format!("{bootnode} --nodes 2"), "cannot be used with");
     refuses(&format!("{genesis} {bootnode} --blocks 1s"), "cannot be used with");
-    refuses(&format!("{genesis} {bootnode}{}", ",b.example:1".repeat(64)), "the limit is 64");
+    refuses(&format!("{genesis} {bootnode}{}", ",b.example:1".repeat(64)), "at most 64 bootnodes");
     for file in ["missing.toml", &write_file(&home, NETWORK)] {
         refuses(&format!("--genesis {file} {bootnode}"), "query genesis");
     }
     for address in ["a.example", "a.example:0", "http://a.example:9850", "/ip4/0.0.0.0/tcp/1", "[::]:1"] {
-        refuses(&format!("{genesis} --bootnode {address}"), "its port for peers");
+        refuses(&format!("{genesis} --bootnode {address}"), "host and P2P port");
     }
     assert!(!dir.exists());
 }

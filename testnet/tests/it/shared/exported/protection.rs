@@ -104,7 +104,7 @@ fn copied_folders_resume_the_chain_but_a_copy_stops_beside_its_original() {
     let moved = [start("moved0"), start("moved1")];
     until("the node answers", || !status(export.node(0, "rpc")).is_null());
     export.wait_for_more_blocks(5);
-    assert!(moved.iter().all(|node| !node.said().contains("does not vote")));
+    assert!(moved.iter().all(|node| !node.said().contains("is not voting")));
 
     let file = export.dir.join("spare/node.toml");
     let settings = fs::read_to_string(&file).expect("the settings");

@@ -108,7 +108,7 @@ fn exhaustive_a_restored_node_brings_the_chain_back_while_another_is_off() {
 
     hosts.restore(&[2]);
     hosts.wait_for_blocks();
-    hosts.process(2).after("seems to be a backup");
+    hosts.process(2).after("looks like a backup");
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn exhaustive_a_restored_node_with_a_single_peer_votes_again() {
     hosts.start(&[2]);
 
     hosts.restore(&[3]);
-    hosts.process(3).after("this one takes part again");
+    hosts.process(3).after("this one is rejoining consensus");
 
     hosts.stop(&[2]);
     hosts.wait_for_blocks();
