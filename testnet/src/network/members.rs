@@ -81,7 +81,8 @@ impl Members<'_> {
         }
 
         if self.record.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
-            let remedy = "Add another first with `taonet net add --authority`, or delete the network with `taonet down`.";
+            let remedy = "Add another first with `taonet net add --authority`, or delete the network \
+                with `taonet down`.";
             return Err(ApiError::invalid("a network needs at least one node", remedy));
         }
 

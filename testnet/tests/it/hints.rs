@@ -135,6 +135,9 @@ fn a_hint_has_no_secret_and_no_command_that_would_fail() {
 
     for (task, cause) in [
         ("dev set-param max_weights_limit 10% -u 1", "is a constant"),
+        ("hparams set tao_weight 10% --dry-run", "fixed in the genesis"),
+        ("hparams set kappa 60% -u 1 -yk //Bob", "Try again with `-k //Alice`"),
+        ("stake add -H val-a --amount 1 000", "unexpected argument"),
         ("hparams set runtime 495", "runtime cannot be changed"),
         ("subnets start -u 1 -k //Bob", "already been started"),
     ] {

@@ -314,7 +314,7 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
         }
         Some(me) => {
             let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
-            tracing::info!("block {height}: {name} earns {percent:.1} % of the miners' emissions");
+            tracing::info!("block {height}: {name} earns {percent:.2} % of the miners' emissions");
         }
         // A test registers its miners itself.
         None if server.is_under_test => tracing::info!("block {height}: {name} has no UID"),

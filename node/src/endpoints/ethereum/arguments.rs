@@ -137,7 +137,8 @@ pub(super) enum Block {
 impl Block {
     /// Reads a number or a tag.
     fn numbered(value: &Value) -> Answer<Block> {
-        let text = "a block must be 0x followed by at most 16 hex digits, or earliest, latest, safe, finalized or pending";
+        let text = "a block must be 0x followed by at most 16 hex digits, or earliest, latest, safe, \
+            finalized or pending";
         match value.as_str() {
             Some("earliest") => Ok(Block::Earliest),
             Some("latest" | "safe" | "finalized") => Ok(Block::Latest),

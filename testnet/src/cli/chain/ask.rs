@@ -480,7 +480,7 @@ impl Report {
             lines.push(format!(
                 "deposited  {} τ in payment channels{}",
                 rounded(deposits),
-                legend(", which also pay for later questions")
+                legend("; for a refund, see `taonet channel close --help`")
             ));
         }
 

@@ -362,7 +362,9 @@ impl Node {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
             return Err(CliError::new(
                 message,
-                &stopped.unwrap_or_else(|| self.client.ask(|client| next_epoch_hint(client, &subnet))),
+                &stopped.unwrap_or_else(|| {
+                    self.client.ask(|client| next_epoch_hint(client, &subnet, &self.names))
+                }),
             ));
         }
 

@@ -143,6 +143,11 @@ impl Writer<'_> {
         }
 
         let Some(call) = replacement else { return Some(line.retry_after(&first)) };
+
+        // The other command would not be a dry run.
+        if line.has(&["--dry-run"]) {
+            return None;
+        }
         first.push(self.transaction(&signer, call)?);
         Some(command_line::run(&first) + ".")
     }

@@ -24,7 +24,7 @@ use super::{
 use crate::cli::{
     input::{keys, names::Names},
     networks::{dev, stall_reports},
-    output::{Output, ask, for_stderr},
+    output::{Output, ask, figures, for_stderr},
 };
 use clap::Args;
 use std::fs;
@@ -395,9 +395,10 @@ impl Session {
         let loses_much = lost > whole * NOTABLE_LOSS;
         if loses_much {
             let text = format!(
-                "this trade moves the price, and therefore loses {:.2} % ({lost:.4} τ) compared with the \
+                "this trade moves the price, and therefore loses {} ({} τ) compared with the \
                  current price. A smaller trade loses less.",
-                lost / whole * 100.0
+                figures::percent(lost / whole),
+                figures::rounded_whole(lost)
             );
             self.output.warn(for_stderr("warning: ", &text).trim_end());
         }

@@ -85,7 +85,7 @@ impl CommandLine {
     /// The sentence that asks the user to run the commands `first`, and then this command again.
     pub(crate) fn retry_after(&self, first: &[String]) -> String {
         // The Python package sends its commands through `taonet pipe`, so they are not among the arguments.
-        let is_hidden = |word: &String| word == "pipe" || may_be_secret(word);
+        let is_hidden = |word: &String| word == "pipe" || may_be_secret(word) || joins_flags(word);
         let can_repeat = !self.words.is_empty() && !self.has(TOKEN) && !self.words.iter().any(is_hidden);
 
         if can_repeat && !self.corrections.is_empty() {
@@ -102,6 +102,11 @@ impl CommandLine {
     pub(crate) fn retry(&self) -> String {
         self.retry_after(&[])
     }
+}
+
+/// Whether a word such as `-yk` hides an option from [`CommandLine::find`].
+fn joins_flags(word: &str) -> bool {
+    word.len() > 2 && (word.starts_with("-y") || word.starts_with("-q"))
 }
 
 /// "Run `a`, then `b`", without a full stop.

@@ -25,13 +25,26 @@ pub(crate) fn rewrite(
         Vec::from_iter(for_ask(words, &unexpected))
     } else {
         // The same word may also be the value of another argument.
-        let places = (1..words.len()).rev().filter(|at| words[*at] == *unexpected);
+        let places =
+            (1..words.len()).rev().filter(|at| words[*at] == *unexpected && !continues_number(words, *at));
         places.map(|at| [&words[..at], &[NETUID[0].into()], &words[at..]].concat()).collect()
     };
 
     candidates.into_iter().find(|words| {
         grammar.try_get_matches_from_mut(words).is_ok_and(|matches| !has_positional_subnet(&matches))
     })
+}
+
+/// Whether a number follows another, as in `--amount 1 000` or `--weights 2, 1`. That is a typo, not a subnet.
+fn continues_number(words: &[OsString], at: usize) -> bool {
+    let is_number = |word: &OsString| {
+        let word = word.to_string_lossy();
+        word.rsplit('=')
+            .next()
+            .is_some_and(|value| value.starts_with(|c: char| c.is_ascii_digit() || c == '.'))
+    };
+
+    is_number(&words[at - 1]) && is_number(&words[at])
 }
 
 /// `taonet ask` has its subnets as the first positional argument.

@@ -28,7 +28,8 @@ impl Save {
         // The file does not contain the guest nodes, so a network that needs them as authorities cannot run from it
         // alone.
         if let Some(sentence) = &written.dependence {
-            let remedy = "To make the file self-contained, remove those authorities with `taonet authorities set` first.";
+            let remedy = "To make the file self-contained, remove those authorities with `taonet \
+                authorities set` first.";
             Output::from(global)
                 .warn(for_stderr("warning: ", &format!("in this file, {sentence}. {remedy}")).trim_end());
         }

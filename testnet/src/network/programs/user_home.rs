@@ -21,7 +21,7 @@ use crate::{
         layout::{HomeDir, NetworkDir, NeuronDir},
         record::{NetworkRecord, NeuronRecord},
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     env, fs, io,
@@ -96,7 +96,7 @@ fn is_our_link(entry: &Path) -> bool {
 }
 
 fn warn(text: &str) {
-    print_stderr(&format!("warning: {}", printable(text)));
+    print_even_if_quiet(&format!("warning: {}", printable(text)));
 }
 
 /// Removes the links that [`prepare`] has made.

@@ -26,7 +26,7 @@ use crate::{
             trash,
         },
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     fs, io,
@@ -113,7 +113,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         last => {
             if let Some(last) = last {
                 let advice = trash::discard(&last.folder()).map_err(unwritable)?.advice_after_replacement();
-                print_stderr(&format!(
+                print_even_if_quiet(&format!(
                     "Replacing the previous chain with a new one; pass --no-purge to keep it next time.\n{advice}"
                 ));
             }

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     network::process::{OwnerLock, Writers},
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     fs::{self, File},
@@ -25,7 +25,7 @@ impl Home {
     pub(crate) fn create_locked(&self, id: &str) -> io::Result<(PathBuf, File)> {
         if let Some(trashed) = self.discard_leftover(id)? {
             let advice = trashed.advice_after_replacement();
-            print_stderr(&format!(
+            print_even_if_quiet(&format!(
                 "warning: the folder {id} had no network.json, so a new network replaces it.\n{advice}"
             ));
         }

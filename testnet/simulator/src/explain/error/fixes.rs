@@ -47,7 +47,13 @@ impl Context<'_> {
                 self.other_hotkey()
             }
             AmountTooLow | NotEnoughStakeToWithdraw if self.failed.has_no_stake() => {
-                self.staked_hotkey().or_else(|| self.staking_owner())
+                // The typed hotkey says more about the user's intent than a key that they have not chosen.
+                let has_typed_hotkey = self.omitted_hotkey().is_none();
+                if has_typed_hotkey && self.attempt.has_default_key {
+                    self.staking_owner()
+                } else {
+                    self.staked_hotkey().or_else(|| self.staking_owner())
+                }
             }
             LockHotkeyMismatch => self.hotkey_of_lock(),
             BadOrigin | NotSubnetOwner | NotGuardian | GovernanceNotOffered => self.authorized_signer(),

@@ -73,9 +73,15 @@ fn narrow(text: &str) {
     }
 }
 
+/// In a pipe, a table keeps all its columns.
+fn narrow_outside_metagraph(text: &str) {
+    text.split("\n\n").filter(|part| !part.starts_with("UID")).for_each(narrow);
+}
+
 #[test]
 fn a_subnet_with_its_metagraph() {
     let text = subnet(&(example(), RULES), &names());
+    narrow_outside_metagraph(&text);
     insta::assert_snapshot!(text, @r"
     subnet        1 tour α
     owner         5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
@@ -109,6 +115,7 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
     let one = example.subnet.as_mut().expect("a subnet");
     (one.started, one.emits, one.emission_enabled) = (false, false, false);
     let text = subnet(&(example, RULES), &names());
+    narrow_outside_metagraph(&text);
     assert!(text.contains("not started: its owner can run `taonet subnets start -u 1`"), "{text}");
     assert!(text.contains("taonet hparams set emission_enabled true --netuid 1"), "{text}");
 }

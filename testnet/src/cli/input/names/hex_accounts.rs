@@ -65,7 +65,8 @@ impl Names {
             "" if self.exists(public) => ("public key", public),
             "" if self.0.only_reads.load(Ordering::Relaxed) => ("secret seed", of_seed),
             "" => {
-                let sentence = "64 hex digits are ambiguous here: they could be the public key of an account, or its secret seed";
+                let sentence = "64 hex digits are ambiguous here: they could be the public key of an \
+                    account, or its secret seed";
                 let remedy = "Pass `public:0x…` or `seed:0x…`, or use the account's address.";
                 return Some(Err(ApiError::named(
                     Code::InvalidArgument,

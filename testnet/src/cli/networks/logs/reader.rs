@@ -231,7 +231,8 @@ impl Reader {
         let compared = offset.min(self.last_bytes.len() as u64);
         let reread = bytes_at(&self.file, offset - compared, compared)?;
         if self.file.metadata()?.len() < offset || !self.last_bytes.ends_with(&reread) {
-            let note = "the log was truncated, so lines may be missing here; this happens when a program uses `> /dev/stderr`";
+            let note = "the log was truncated, so lines may be missing here; this happens when a program \
+                uses `> /dev/stderr`";
             self.skip_gap(self.start, note.to_owned(), notes);
             return bytes_at(&self.file, 0, CHUNK_BYTES);
         }

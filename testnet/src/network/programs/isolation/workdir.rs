@@ -29,7 +29,7 @@ use crate::{
             record::{NetworkRecord, NeuronRecord},
         },
     },
-    screen::wrapping::print_stderr,
+    screen::wrapping::print_even_if_quiet,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -194,7 +194,7 @@ fn apply(
             Some(Stamp::Folder) if is_installed(&place) => continue,
             Some(_) => {
                 let place = printable(&place.to_string_lossy()).into_owned();
-                print_stderr(&format!(
+                print_even_if_quiet(&format!(
                     "warning: a program has changed {place}, so your version does not replace it. To use yours, \
                      delete that copy and restart the program."
                 ));
