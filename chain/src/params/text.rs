@@ -103,7 +103,9 @@ impl Unit {
             (Some(_), _) if is_bare && number.is_whole() && !number.has_point() => {
                 let text = text.trim();
                 let whole = if self == Unit::Rao { "TAO" } else { "alpha" };
-                Err(Error::Parse(format!("`{text}` is ambiguous; use `{text} {whole}` or `{text} RAO`")))
+                Err(Error::Parse(format!(
+                    "`{text}` is ambiguous; use `\"{text} {whole}\"` or `\"{text} RAO\"`"
+                )))
             }
             (Some(currency), _) => values::amount(text, currency).map(i128::from),
 
@@ -215,7 +217,9 @@ impl Param {
 
         let alternative = self.with_unit(raw)?;
         let hint = if self.accepts(&alternative) {
-            format!("; if you meant more, use `{alternative}`")
+            // Double quotes work in a shell, in a file and in Python.
+            let quote = if alternative.contains(' ') { "\"" } else { "" };
+            format!("; if you meant more, use `{quote}{alternative}{quote}`")
         } else {
             String::new()
         };

@@ -288,7 +288,10 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
     };
 
     let broken = |error| {
-        ApiError::invalid(format!("failed to start the fork of subnet {netuid}: {error}"), "Fix that field.")
+        ApiError::invalid(
+            format!("failed to start the fork of subnet {netuid}: {error}"),
+            "Fork a different block or subnet.",
+        )
     };
     let Err(error) = checked.and_then(|()| genesis.build().map_err(broken)) else {
         return Ok(Attempt::Complete(Box::new(genesis)));

@@ -101,7 +101,7 @@ fn a_parameter_is_read_as_people_think_of_it() {
         texts.split('|').for_each(|text| assert_eq!(param(name).read(text), Ok(value), "{name} {text}"));
         assert_eq!(param(name).display(value), shown);
     }
-    assert_refused(param("max_burn").read("1e9"), "use `1e9 TAO` or `1e9 RAO`");
+    assert_refused(param("max_burn").read("1e9"), "use `\"1e9 TAO\"` or `\"1e9 RAO\"`");
     assert_refused(param("fee_rate").read("0.0001%"), "rounded to 0");
     assert_refused(param("tempo").read("12s"), "a whole number of blocks");
     assert_eq!(param("collateral_drain_ratio").read("20"), Ok(20 << 64), "out of range, but not raw bits");
@@ -140,7 +140,7 @@ fn no_small_integer_of_a_genesis_means_base_units_without_a_remark() {
         ("[[subnets.stakes]]\nalpha = 700000", Some("use \"700000\"")),
         ("[limits]\nfee_per_cost = 1", Some("use \"1\"")),
         ("[limits]\njail_burn = 100", Some("use \"100\"")),
-        ("[params]\nstake_threshold = \"1000\"", Some("use `1000 alpha`")),
+        ("[params]\nstake_threshold = \"1000\"", Some("use `\"1000 alpha\"`")),
         ("[params]\nstake_threshold = \"1000000000000\"", None),
         ("[subnets.params]\ntao_reservoir = 5", Some("use \"5000000000\"")),
         ("[subnets.params]\ntao_reservoir = \"5\"", Some("use \"5000000000\"")),

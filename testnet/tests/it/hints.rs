@@ -133,11 +133,20 @@ fn a_hint_has_no_secret_and_no_command_that_would_fail() {
     let (_, printed) = error.split_once("error:").expect("an error");
     assert!(printed.contains("with `--amount 0.0021`") && !printed.contains(&seed), "{printed}");
 
+    let error = shell
+        .succeed("dev fund //poor 1")
+        .and_then(|_| shell.succeed("subnets create -H //h -k //poor"))
+        .unwrap_err();
+    assert!(error.contains("The price is") && !error.contains("existential"), "{error}");
+
     for (task, cause) in [
         ("dev set-param max_weights_limit 10% -u 1", "is a constant"),
         ("hparams set tao_weight 10% --dry-run", "fixed in the genesis"),
         ("hparams set kappa 60% -u 1 -yk //Bob", "Try again with `-k //Alice`"),
         ("stake add -H val-a --amount 1 000", "unexpected argument"),
+        ("hparams set max_weight_limit 0.5 -u 1 -k //Bob", "try: `max_weight_limit` is a constant"),
+        ("hparams set tempo 400 -k //Bob", "Choose the subnet with -u"),
+        ("stake add -u 1 --amount 1 -k val-b -H //Ferdie", "is a coldkey"),
         ("hparams set runtime 495", "runtime cannot be changed"),
         ("subnets start -u 1 -k //Bob", "already been started"),
     ] {

@@ -29,7 +29,7 @@ fn a_subnet_is_a_name_or_a_number_with_or_without_its_flag() {
     let home = Home::new();
     home.up(&["--bare", "--subnets", "text,hear"]);
     run(&home, "dev set-param tempo 25 hear");
-    run(&home, "dev warp --epochs 2 2");
+    run(&home, "dev warp 2 --epochs 2");
 
     for command in [
         "subnets show",
@@ -45,10 +45,16 @@ fn a_subnet_is_a_name_or_a_number_with_or_without_its_flag() {
         let expected = output(&home, &format!("{command} -u 2"));
         assert_ne!(output(&home, &format!("{command} -u 1")), expected, "{command}");
         for subnet in ["2", "hear", "--netuid=hear"] {
+            // A number that follows a number is taken for a typo.
+            if subnet == "2" && command.ends_with(" 2") {
+                refused(&home, &format!("{command} 2"), "unexpected argument");
+                continue;
+            }
             assert_eq!(output(&home, &format!("{command} {subnet}")), expected, "{command} {subnet}");
         }
     }
 
+    refused(&home, "stake add hear -H val-a", "required arguments");
     refused(&home, "ask -u hear", "no miner is running");
     refused(&home, "explain price haer", "did you mean `hear`");
     refused(&home, "explain scores hear", "`-u hear`");

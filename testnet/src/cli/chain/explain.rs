@@ -355,8 +355,9 @@ impl Node {
         }
 
         let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
-        let stopped =
-            pay::why_no_alpha(netuid, subnet.started, subnet.emits).map(|cause| stopped(netuid, &cause));
+        let owner_key = || Some(self.names.key_of(&subnet.owner.parse::<AccountId>().ok()?));
+        let stopped = pay::why_no_alpha(netuid, subnet.started, subnet.emits, owner_key)
+            .map(|cause| stopped(netuid, &cause));
 
         if subnet.last_epoch_block <= subnet.registered_at {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
@@ -641,7 +642,9 @@ impl Node {
         }
         self.output.result(&json, || {
             let gap = if shares.is_empty() { "" } else { "\n" };
-            let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));
+            let shares = screen::shares_with(&shares, &|hotkey| names.of(hotkey), &|hotkey| {
+                self.names.claim_command(hotkey, &coldkey)
+            });
             let locked = screen::collateral(&locked);
             let stake =
                 screen::with_causes(&screen::stake(&explained, (first, self.height)), &missing.sentences);
@@ -672,7 +675,8 @@ impl Node {
         }
 
         let idle = Vec::from_iter(query::subnets(&before).into_iter().filter_map(|subnet| {
-            let cause = pay::why_no_alpha(subnet.netuid, subnet.started, subnet.emits)?;
+            let owner_key = || subnet.owner.map(|owner| self.names.key_of(&owner));
+            let cause = pay::why_no_alpha(subnet.netuid, subnet.started, subnet.emits, owner_key)?;
             Some(stopped(subnet.netuid, &cause))
         }));
         before.finish()?;

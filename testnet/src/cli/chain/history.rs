@@ -73,10 +73,10 @@ DIVIDENDS     the neuron's share of the validators' emissions
 EMISSION      its recorded rewards as miner and validator; the lowest earner is deregistered first";
 
 const SUBNET_LEGEND: &str = "\
-PRICE         the price of one alpha in the pool; POOL_TAO and POOL_ALPHA are the pool's reserves
-MOVING_PRICE  a moving average of the price; the subnet with the lowest is deregistered first
-MINED         what all miners earned in the epoch
-REGISTRATION  the cost of registering a neuron";
+PRICE     the price of one alpha in the pool; POOL(τ) and POOL(α) are the pool's reserves
+MOVING    a moving average of the price; the subnet with the lowest is deregistered first
+MINED     what all miners earned in the epoch
+REGISTER  the cost of registering a neuron";
 
 /// Prints the history as a table, as CSV or as JSON.
 pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
@@ -265,8 +265,7 @@ fn csv(rows: &[Row]) -> String {
 }
 
 fn table(rows: &[Row]) -> Table<'_, Row> {
-    let details =
-        ["BLOCK", "UID", "NEURONS", "REGISTRATION(τ)", "POOL_ALPHA(α)", "CONSENSUS", "VTRUST", "EMISSION(α)"];
+    let details = ["BLOCK", "UID", "NEURONS", "REGISTER(τ)", "POOL(α)", "CONSENSUS", "VTRUST", "EMISSION(α)"];
     let mut table = Table::new(rows).uncut().drop_first(&details);
     let Some(first) = rows.first() else { return table };
 
@@ -274,7 +273,13 @@ fn table(rows: &[Row]) -> Table<'_, Row> {
     for (column, (name, cell)) in
         first.iter().enumerate().filter(|(_, (name, _))| !NOT_IN_TABLE.contains(name))
     {
-        let name = name.to_uppercase();
+        // The titles are those of `subnets list`.
+        let name = match *name {
+            "moving_price" => "MOVING".to_owned(),
+            "pool_tao" | "pool_alpha" => "POOL".to_owned(),
+            "registration" => "REGISTER".to_owned(),
+            other => other.to_uppercase(),
+        };
         let title = match cell {
             Cell::Count(_) | Cell::Share(_) => name,
             Cell::Amount(_, symbol) => format!("{name}({symbol})"),

@@ -396,7 +396,7 @@ impl Session {
         if loses_much {
             let text = format!(
                 "this trade moves the price, and therefore loses {} ({} τ) compared with the \
-                 current price. A smaller trade loses less.",
+                 current price, including the pool's fee. A smaller trade loses less.",
                 figures::percent(lost / whole),
                 figures::rounded_whole(lost)
             );
@@ -448,9 +448,10 @@ impl Session {
         netuids.dedup();
 
         if !netuids.is_empty() {
+            let claim = self.names.signed_command("root claim", signer);
             self.output.note(format!(
                 "warning: unclaimed root dividends are lost when stake leaves root. Claim them on these subnets \
-                 first (`taonet root claim`): {}",
+                 first (`{claim}`): {}",
                 netuids.join(", ")
             ));
         }

@@ -448,7 +448,8 @@ impl Names {
             format!("{name} is a miner from `taonet up --subnets tour` and is not running on this network")
         } else {
             format!(
-                "Register it, or check whether it was deregistered: `taonet explain deregistration {name}`"
+                "Register it, or check whether it was deregistered: `taonet explain deregistration {} -u {netuid}`",
+                taonet_chain::text::quoted(name)
             )
         };
         let remedy = format!("{cause}. `taonet subnets show -u {netuid}` lists the subnet's neurons.");
@@ -491,7 +492,8 @@ impl Names {
             return error;
         }
 
-        let remedy = format!("This argument is a neuron. To choose the subnet, pass `-u {text}`.");
+        let subnet = taonet_chain::text::quoted(text);
+        let remedy = format!("This argument is a neuron. To choose the subnet, pass `-u {subnet}`.");
         ApiError { remedy, ..error }
     }
 

@@ -1,9 +1,10 @@
 //! Finds the parameter that a command names.
 
 use super::{
-    command_line::NETUID,
+    command_line::{KEY, NETUID},
     names::{Names, parameter_hint},
 };
+use std::env;
 use taonet_chain::params::{Param, Scope, names};
 use taonet_node::ApiError;
 
@@ -28,11 +29,13 @@ pub(crate) fn find(name: &str, netuid: Option<u16>, names: &Names) -> Result<&'s
             ))
         }
         (Scope::Subnet | Scope::UserSubnet, None) => {
-            let netuid = names.netuid(None).to_string();
-            let hint = format!(
-                "Choose one with -u, such as subnet {netuid}. {}",
-                line.with(NETUID, &netuid).retry()
-            );
+            // The default subnet may not belong to a key that the user has chosen.
+            let hint = if line.has(KEY) || env::var_os("TAONET_KEY").is_some() {
+                "Choose the subnet with -u.".to_owned()
+            } else {
+                let netuid = names.netuid(None).to_string();
+                format!("Choose one with -u, such as subnet {netuid}. {}", line.with(NETUID, &netuid).retry())
+            };
             Err(ApiError::invalid(format!("`{name}` is a per-subnet parameter"), &hint))
         }
         _ => Ok(param),

@@ -30,8 +30,10 @@ pub(crate) fn rewrite(
         places.map(|at| [&words[..at], &[NETUID[0].into()], &words[at..]].concat()).collect()
     };
 
-    candidates.into_iter().find(|words| {
-        grammar.try_get_matches_from_mut(words).is_ok_and(|matches| !has_positional_subnet(&matches))
+    candidates.into_iter().find(|words| match grammar.try_get_matches_from_mut(words) {
+        Ok(matches) => !has_positional_subnet(&matches),
+        // The subnet is accepted, so the user needs to hear about the missing argument.
+        Err(error) => error.kind() == ErrorKind::MissingRequiredArgument,
     })
 }
 

@@ -9,7 +9,7 @@ const CASES: [[&str; 3]; 16] = [
     ["subnets show -u 2", "registration", "To speed that up"],
     ["subnets metagraph -u 0", "STAKE(τ)", "no epochs"],
     ["subnets list", "little TAO", "To speed that up"],
-    ["history", "POOL_TAO(τ)", "moving average"],
+    ["history", "POOL(τ)", "moving average"],
     ["history m1", "MINED(α)", "lowest earner"],
     ["weights show -u 2", "no weights", "weights commits"],
     ["stake list val-a", "owns no stake", "explain stakers"],

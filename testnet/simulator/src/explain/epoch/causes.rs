@@ -367,7 +367,8 @@ impl<'e> Causes<'e> {
     /// The cause, if the subnet emits no alpha at all.
     fn stopped(&self) -> Option<String> {
         let subnet = query::subnet(self.before, self.epoch.netuid)?;
-        let cause = why_no_alpha(subnet.netuid, subnet.started, subnet.emits)?;
+        let owner_key = || self.names.0.get(&subnet.owner?).cloned();
+        let cause = why_no_alpha(subnet.netuid, subnet.started, subnet.emits, owner_key)?;
         Some(format!("the subnet emits no alpha, because {cause}"))
     }
 

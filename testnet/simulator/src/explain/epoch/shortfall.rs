@@ -131,8 +131,14 @@ impl Shortfall {
     }
 }
 
-/// Why a subnet emits no alpha, and what to do about it; `None` if it emits.
-pub fn why_no_alpha(netuid: u16, is_started: bool, emits: bool) -> Option<String> {
+/// Why a subnet emits no alpha, and what to do about it; `None` if it emits. `owner_key` gives the value of `-k`
+/// that signs as its owner.
+pub fn why_no_alpha(
+    netuid: u16,
+    is_started: bool,
+    emits: bool,
+    owner_key: impl FnOnce() -> Option<String>,
+) -> Option<String> {
     if emits || netuid == ROOT {
         return None;
     }
@@ -142,6 +148,7 @@ pub fn why_no_alpha(netuid: u16, is_started: bool, emits: bool) -> Option<String
             "registration is off: sudo can run `taonet hparams set registration_allowed true --netuid {netuid}`"
         )
     } else {
-        format!("it is not started: its owner can run `taonet subnets start -u {netuid}`")
+        let key = owner_key().map_or_else(|| "COLDKEY".to_owned(), |key| taonet_chain::text::quoted(&key));
+        format!("it is not started: its owner can run `taonet subnets start -u {netuid} -k {key}`")
     })
 }

@@ -4,6 +4,7 @@
 //! a text for this call and error, or the error's general hint. Finally, `with_value` appends the current value to each
 //! word that is the name of a parameter. So a text must spell such a name exactly, and without backticks.
 
+use super::fix::hotkey_of;
 use crate::explain::{amount, collateral, grouped, threshold};
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
@@ -228,6 +229,11 @@ impl FailedCall<'_> {
                 format!("Use UIDs below {}.", self.netuid.map_or(0, |netuid| neurons::count(state, netuid)))
             }
             (CallError::NonAssociatedColdKey, Call::SetOwnerHotkey { .. }) => "Use another hotkey.".into(),
+            (CallError::HotKeyAccountNotExists, _) if self.has_coldkey_as_hotkey() => {
+                "The account passed as the hotkey is a coldkey. Pass one of its hotkeys instead, and sign with a \
+                 coldkey.".into()
+            }
+            (CallError::CannotAffordLockCost | CallError::NotEnoughBalanceToStake, _) => self.with_price(error.remedy()),
             (CallError::StakeUnavailable, _) => {
                 collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
             }
@@ -430,6 +436,37 @@ impl FailedCall<'_> {
         let Some((hotkey, netuid)) = self.call.stake_flow().and_then(|flow| flow.from) else { return false };
 
         stakes::stake(self.state, netuid, hotkey, self.origin).is_zero()
+    }
+
+    /// The account that the call names as a hotkey, although it has no owner.
+    pub(super) fn unowned_hotkey(&self) -> Option<AccountId> {
+        let receiver = self.call.stake_flow().and_then(|flow| flow.to).map(|(hotkey, _)| *hotkey);
+        hotkey_of(self.call)
+            .into_iter()
+            .chain(receiver)
+            .find(|hotkey| stakes::owner(self.state, hotkey).is_none())
+    }
+
+    pub(super) fn has_coldkey_as_hotkey(&self) -> bool {
+        self.unowned_hotkey().is_some_and(|account| !stakes::owned_hotkeys(self.state, &account).is_empty())
+    }
+
+    /// Puts the price before `advice`, if the call creates a subnet or registers a neuron.
+    pub(super) fn with_price(&self, advice: &str) -> String {
+        let price = match self.call {
+            Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. } => {
+                Some(query::lock_cost(self.state, self.next))
+            }
+            Call::BurnedRegister { .. } | Call::RegisterLimit { .. } | Call::RootRegister { .. } => {
+                self.netuid.and_then(|netuid| query::subnet(self.state, netuid)).map(|subnet| subnet.burn)
+            }
+            _ => None,
+        };
+
+        match price {
+            Some(price) => format!("The price is {} τ now. {advice}", amount(price.units())),
+            None => advice.to_owned(),
+        }
     }
 
     fn is_null(&self) -> bool {

@@ -15,7 +15,7 @@ use super::{
 };
 use taonet_chain::{
     AccountId, Call, CallError, NetworkKind,
-    ledger::epochs,
+    ledger::{accounts::balance, epochs},
     query,
     state::{Overlay, StateRead},
     stricter,
@@ -43,6 +43,13 @@ pub fn find(
 ) -> Hint {
     let search = Search { state, height, attempt, name };
     let mut hint = search.run();
+
+    // Subtensor also refuses a signer who lacks more than the existential deposit.
+    if attempt.error == Some(CallError::CannotAffordLockCost)
+        && balance(state, &attempt.origin) < query::lock_cost(state, height.saturating_add(1))
+    {
+        return hint;
+    }
 
     if let Some(note) = attempt.error.and_then(|error| stricter::note_for_call(&attempt.call, error)) {
         hint.text += &format!(" {note}");
@@ -120,7 +127,9 @@ impl Search<'_> {
     }
 
     fn without_solution(&self, fixes: &[Fix], last: &FailedCall<'_>) -> Hint {
-        if self.attempt.error == Some(last.error) {
+        // If nobody can set a parameter, the other obstacles do not matter.
+        let is_fixed = matches!((last.error, last.call), (CallError::CallDisabled, Call::SetParam { .. }));
+        if is_fixed || self.attempt.error == Some(last.error) {
             return Hint { text: last.describe(), ..Hint::default() };
         }
 

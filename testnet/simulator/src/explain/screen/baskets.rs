@@ -29,13 +29,22 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
 
 /// The shares of a coldkey. Without any, the text is empty.
 pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
+    shares_with(all, name, &|hotkey| format!("taonet root claim --hotkey {} -k COLDKEY", name(hotkey)))
+}
+
+/// Like [`shares`]. `claim_command` gives the command that claims from the basket of a hotkey.
+pub fn shares_with(
+    all: &[Shares],
+    name: &dyn Fn(&AccountId) -> String,
+    claim_command: &dyn Fn(&AccountId) -> String,
+) -> String {
     let mut page = Page::new(false);
     for held in all {
         contents(&mut page, &held.basket, name);
         let part = percent(held.shares as f64 / held.basket.shares.max(1) as f64);
         step!(page, " own part", "{part} of the shares, worth {} τ", rounded(held.value));
 
-        let command = format!("taonet root claim --hotkey {}", name(&held.basket.hotkey));
+        let command = claim_command(&held.basket.hotkey);
         match held.claim {
             0 => {
                 step!(page, " a claim", "pays nothing until the part is worth {} τ", rounded(held.threshold));
@@ -49,13 +58,18 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
                 step!(
                     page,
                     " a claim",
-                    "sells that part{waiting} for {} τ of root stake: {command}",
+                    "sells that part{waiting} for {} τ of root stake: `{command}`",
                     rounded(claim)
                 );
             }
         }
         if held.claim > 0 && held.forfeited > 0 {
-            step!(page, "", "it leaves {} τ in tiny holdings to the other holders", rounded(held.forfeited));
+            step!(
+                page,
+                "",
+                "it gives up {} τ in tiny holdings, which stay in the basket",
+                rounded(held.forfeited)
+            );
         }
     }
     page.finish()

@@ -35,6 +35,8 @@ mod epoch;
 mod part;
 mod risks;
 
+#[doc(hidden)]
+pub use baskets::shares_with;
 pub use baskets::{baskets, shares};
 #[doc(hidden)]
 pub use causes::{told, with_causes};

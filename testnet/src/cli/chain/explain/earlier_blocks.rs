@@ -119,7 +119,7 @@ impl Node {
             self.output.note(format!("note: {swap}, after this epoch: {command}"));
         } else if current_uid.is_err() {
             self.output.note(format!(
-                "the neuron has been deregistered since this epoch: taonet explain deregistration {name}"
+                "the neuron has been deregistered since this epoch: taonet explain deregistration {name} -u {netuid}"
             ));
         }
 

@@ -16,11 +16,6 @@ const COUNTED: &[(&str, &[ParamId])] = &[
             ParamId::min_allowed_uids,
             ParamId::min_non_immune_uids,
             ParamId::immune_owner_uids_limit,
-        ],
-    ),
-    (
-        "neurons",
-        &[
             ParamId::max_allowed_validators,
             ParamId::max_registrations_per_block,
             ParamId::target_registrations,

@@ -15,7 +15,7 @@ use crate::cli::{
         wrap,
     },
 };
-use taonet_chain::params::ParamId;
+use taonet_chain::{AccountId, params::ParamId};
 use taonet_node::{ApiError, Client, proto, roles::MinerScore};
 use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
 use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
@@ -115,7 +115,7 @@ pub(crate) fn subnet(answer: &(proto::Metagraph, RootRules), names: &Names) -> S
         .add("registration", format_args!("{} τ", rounded(rules.registration_cost(subnet))))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
 
-    for reason in why_no_emission(subnet) {
+    for reason in why_no_emission(subnet, names) {
         lines = lines.add("no emission", reason);
     }
     if moving_price_lags(subnet) {
@@ -165,9 +165,10 @@ fn epochs(subnet: &proto::Subnet) -> String {
 }
 
 /// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
-pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
+pub(crate) fn why_no_emission(subnet: &proto::Subnet, names: &Names) -> Vec<String> {
     let netuid = u16::try_from(subnet.netuid).unwrap_or_default();
-    let mut reasons = Vec::from_iter(why_no_alpha(netuid, subnet.started, subnet.emits));
+    let owner_key = || Some(names.key_of(&subnet.owner.parse::<AccountId>().ok()?));
+    let mut reasons = Vec::from_iter(why_no_alpha(netuid, subnet.started, subnet.emits, owner_key));
     if !subnet.emission_enabled && netuid != 0 {
         reasons.push(format!(
             "no share of TAO: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`"

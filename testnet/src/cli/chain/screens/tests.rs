@@ -116,7 +116,7 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
     (one.started, one.emits, one.emission_enabled) = (false, false, false);
     let text = subnet(&(example, RULES), &names());
     narrow_outside_metagraph(&text);
-    assert!(text.contains("not started: its owner can run `taonet subnets start -u 1`"), "{text}");
+    assert!(text.contains("not started: its owner can run `taonet subnets start -u 1 -k "), "{text}");
     assert!(text.contains("taonet hparams set emission_enabled true --netuid 1"), "{text}");
 }
 

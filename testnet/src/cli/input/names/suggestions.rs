@@ -61,6 +61,12 @@ impl Names {
         line.other(&format!("{own} -k {}{wrapped}", quoted(&self.key_of(signer))))
     }
 
+    /// The command with which `coldkey` claims from the basket of `hotkey`.
+    pub(crate) fn claim_command(&self, hotkey: &AccountId, coldkey: &AccountId) -> String {
+        let key = quoted(&self.key_of(coldkey));
+        self.command_line().other(&format!("root claim --hotkey {} -k {key}", self.argument(hotkey)))
+    }
+
     /// Finds an account among the typed addresses and those that have names.
     pub(crate) fn account_where(&self, is_wanted: impl Fn(&AccountId) -> bool) -> Option<AccountId> {
         let wanted = |key: &str| config::hex_bytes(key).map(AccountId).filter(&is_wanted);

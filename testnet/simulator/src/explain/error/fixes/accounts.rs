@@ -130,6 +130,22 @@ impl Context<'_> {
         self.each_hotkey(&format!("Choose a hotkey with {flag}"), hotkeys, Change::Hotkey)
     }
 
+    /// For a call that names `coldkey` where it needs a hotkey. Hotkeys on the call's subnet come first.
+    pub(super) fn hotkey_of_coldkey(&self, coldkey: AccountId) -> Option<Vec<Fix>> {
+        let FailedCall { state, origin, call, .. } = self.failed;
+        let mut hotkeys = stakes::owned_hotkeys(state, &coldkey);
+
+        // `Change::Hotkey` corrects neither swapped keys nor the destination of a move.
+        if hotkeys.contains(origin) || hotkey_of(call) != Some(coldkey) {
+            return None;
+        }
+
+        hotkeys
+            .sort_by_key(|hotkey| self.netuids().all(|netuid| neurons::uid(state, netuid, hotkey).is_none()));
+        let advice = format!("{} is a coldkey. Choose one of its hotkeys", self.name(&coldkey));
+        self.each_hotkey(&advice, hotkeys, Change::Hotkey)
+    }
+
     pub(super) fn staked_hotkey(&self) -> Option<Vec<Fix>> {
         let FailedCall { state, origin, call, .. } = self.failed;
         let (_, netuid) = call.stake_flow()?.from?;

@@ -59,7 +59,7 @@ impl Context<'_> {
             self.name(origin),
             amount(balance(state, origin).units())
         );
-        vec![Fix::first(&reason, funding(state, next, *origin, call))]
+        vec![Fix::first(&self.failed.with_price(&reason), funding(state, next, *origin, call))]
     }
 
     pub(super) fn start_subnet(&self) -> Option<Vec<Fix>> {
@@ -78,12 +78,11 @@ impl Context<'_> {
     }
 
     pub(super) fn claim_hotkey(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, origin, call, .. } = self.failed;
-        let receiver = call.stake_flow().and_then(|flow| flow.to).map(|(hotkey, _)| *hotkey);
-        let hotkey = hotkey_of(call)
-            .into_iter()
-            .chain(receiver)
-            .find(|hotkey| stakes::owner(state, hotkey).is_none())?;
+        let origin = self.failed.origin;
+        let hotkey = self.failed.unowned_hotkey()?;
+        if self.failed.has_coldkey_as_hotkey() {
+            return self.hotkey_of_coldkey(hotkey);
+        }
 
         let reason = format!(
             "Check the spelling of {}. If it is right, the hotkey needs an owner.",

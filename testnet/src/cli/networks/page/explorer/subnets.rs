@@ -88,7 +88,7 @@ impl Explorer<'_> {
             "How this epoch’s emissions were distributed",
             format!("explain epoch --netuid {netuid} --block {now}"),
         );
-        let stopped = screens::why_no_emission(&subnet).join("; ");
+        let stopped = screens::why_no_emission(&subnet, &self.names).join("; ");
 
         let fields = Section::fields([
             ("Owner", self.owner(&subnet)),
