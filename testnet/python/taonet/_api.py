@@ -14,7 +14,6 @@ import os
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
@@ -25,7 +24,7 @@ from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
 from ._units import Amount, Duration, Value, amount, from_chain, seconds, to_chain
-from ._warnings import warn_user
+from ._warnings import advise, warn_user
 
 __tracebackhide__ = True
 
@@ -33,6 +32,16 @@ T = TypeVar("T")
 
 # The timeout of `until` in seconds, if the test names none.
 UNTIL_SECONDS = 120
+
+# The errors of a network that is stopped or not responding. A broken connection is `UNEXPECTED`.
+OUTAGES = {
+    ErrorName.NETWORK_DOWN,
+    ErrorName.NETWORK_PAUSED,
+    ErrorName.STOPPING,
+    ErrorName.TIMEOUT,
+    ErrorName.UNEXPECTED,
+    ErrorName.UNREACHABLE,
+}
 
 
 def positive(count: int) -> int:
@@ -89,6 +98,8 @@ class AnyNetwork(ABC):
         self._checked_netuids = set(self._netuids)
         self._checked_height = 0
         self._warned: set[str] = set()
+        # By the key of a warning: the block in which its cause was excused.
+        self._excused: dict[str, int] = {}
 
     @abstractmethod
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
@@ -383,15 +394,23 @@ class AnyNetwork(ABC):
 
     def _check_weights(self, occasion: Literal["blocks", "warp", "end"]) -> None:
         """Warns about weights that have not counted since the last check. `cli/pipe/uncounted.rs` has the rules."""
-        # A test may have stopped the nodes on purpose. The next check then covers these blocks too.
-        with suppress(TaonetError):
-            netuids = sorted(self._checked_netuids)
+        netuids = sorted(self._checked_netuids)
+        try:
             found = self._pipe.ask("uncounted", after=self._checked_height, occasion=occasion, netuids=netuids)
-            self._checked_height = found["height"]
-            for warning in found["warnings"]:
-                self._warn_once(**warning)
+        except TaonetError as error:
+            # A test may have stopped the nodes on purpose. The next check then covers these blocks too.
+            if error.name not in OUTAGES:
+                advise(f"failed to check whether the weights took effect: {error}")
+            return
 
-    def _warn_once(self, key: str, text: str) -> None:
+        self._checked_height = found["height"]
+        for warning in found["warnings"]:
+            self._warn_once(**warning)
+
+    def _warn_once(self, key: str, text: str, excused_at: int | None = None) -> None:
+        if excused_at is not None and self._excused.setdefault(key, excused_at) == excused_at:
+            return
+
         if key not in self._warned:
             self._warned.add(key)
             warn_user(text)

@@ -32,6 +32,8 @@ TOO_EARLY = {
     ErrorName.COMMITTING_WEIGHTS_TOO_FAST,
     ErrorName.TOO_MANY_UNREVEALED_COMMITS,
 }
+# The errors of weights that a warp has overtaken on their way into a block.
+TOO_LATE = {ErrorName.EXPIRED, ErrorName.INVALID_REVEAL_ROUND, ErrorName.NOT_EXECUTED}
 # The errors of weights for a UID that does not exist.
 NO_SUCH_UID = {ErrorName.UID_VEC_CONTAIN_INVALID_ONE, ErrorName.UIDS_LENGTH_EXCEED_UIDS_IN_SUB_NET}
 
@@ -183,7 +185,8 @@ class Chain(GovernanceQueries):
         """Sets this validator's weights from scores by UID, with the subnet's version key, and waits for the block.
 
         Returns `False` if the subnet's rate limit applies, or if a new validator must wait an epoch for its permit.
-        Also returns `False` if there are no scores, or if a revert has removed a UID since the last metagraph.
+        Also returns `False` if there are no scores, if a warp overtook the transaction, or if a revert has removed a
+        UID since the last metagraph.
         """
         scores = {uid: checked_score(uid, score) for uid, score in scores.items()}
         if not scores:
@@ -195,7 +198,7 @@ class Chain(GovernanceQueries):
         except TaonetError as error:
             is_outdated = error.name in NO_SUCH_UID and self._last and all(uid in self._last for uid in scores)
             is_new = error.name == ErrorName.NEURON_NO_VALIDATOR_PERMIT and self._is_new()
-            if not (error.name in TOO_EARLY or is_outdated or is_new):
+            if not (error.name in TOO_EARLY | TOO_LATE or is_outdated or is_new):
                 raise
             return False
         return True

@@ -10,7 +10,10 @@ class ErrorName:
     # Errors of the program.
     COMMAND_FAILED = "CommandFailed"
     DROPPED = "Dropped"
+    EXPIRED = "Expired"
     NETWORK_DOWN = "NetworkDown"
+    NETWORK_PAUSED = "NetworkPaused"
+    NOT_EXECUTED = "NotExecuted"
     NOT_FOUND = "NotFound"
     REVERTED = "Reverted"
     STOPPING = "Stopping"
@@ -20,6 +23,7 @@ class ErrorName:
 
     # Errors of calls.
     COMMITTING_WEIGHTS_TOO_FAST = "CommittingWeightsTooFast"
+    INVALID_REVEAL_ROUND = "InvalidRevealRound"
     NEURON_NO_VALIDATOR_PERMIT = "NeuronNoValidatorPermit"
     SETTING_WEIGHTS_TOO_FAST = "SettingWeightsTooFast"
     SUBNET_NOT_EXISTS = "SubnetNotExists"

@@ -468,6 +468,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         saved.files.restore(programs - continuing, with_common_home=not continuing)
         self.revert(SHARED)
         self._warned.clear()
+        self._excused.clear()
         if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
             self.heal(*faulty)
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()

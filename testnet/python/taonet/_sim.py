@@ -17,7 +17,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from inspect import iscoroutinefunction
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from ._api import AnyNetwork, by_uid, positive, uids_of
 from ._chain import Neuron, commit_command, from_rows
@@ -317,6 +317,20 @@ class Sim(AnyNetwork):
 
     def crashed(self) -> list[str]:
         return list(self._now.crashed)
+
+    def _check_weights(self, occasion: Literal["blocks", "warp", "end"]) -> None:
+        """Also warns if a function's latest scores are empty, which leaves no trace on the chain."""
+        super()._check_weights(occasion)
+        if occasion != "blocks":
+            return
+
+        for (netuid, name), (_, scores) in self._now.scores.items():
+            if not scores and name not in self._now.stopped:
+                self._warn_once(
+                    f"{netuid} {name} empty",
+                    f"on subnet {netuid}, the scoring function of {name} returned no scores, so it set no new weights."
+                    " To skip a round on purpose, return None.",
+                )
 
     def _coldkey(self, name: str) -> str:
         """As on a network of processes, a key such as `//zoe` has a name once it is used."""

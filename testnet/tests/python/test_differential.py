@@ -11,7 +11,9 @@ import json
 import os
 import random
 import re
+import shlex
 import socket
+import sys
 import warnings
 from pathlib import Path
 
@@ -22,6 +24,8 @@ from taonet import Metagraph, Network, Sim, TaonetError
 DIFFERENCES = {
     "the first block": "no program runs during the start",
     "when validators act": "the test sets all weights",
+    "a warp at the start": "the test sets all weights",
+    "`weights_set_rate_limit` above the tempo": "the limit is below the tempo",
     "addresses": "all neurons have `sdk = false`, and axons are compared only for their presence",
     "`add_miner`, `add_validator`": "the coldkey gets its TAO beforehand",
     "`revert`": "the same neurons run at a checkpoint and at its revert",
@@ -29,7 +33,7 @@ DIFFERENCES = {
     "`send`": "only commands that need no node are sent",
     "a neuron named like a coldkey": "`send` calls the hotkey of a newcomer `NAME.hot`",
     "a neuron called `bob` in the file": "`bob` only joins later",
-    "a call that cannot succeed": "the Sim skips what the network has not sent",
+    "a call that cannot succeed": "the Sim must fail too, and is then reverted",
     "sales in a market": "a market has no warps or reverts, and no transactions near an epoch",
     "transactions in one block": "the events of a block are sorted, and only one hotkey sets children",
     "built-in validators": "none runs",
@@ -178,6 +182,8 @@ class Pair:
         self.used.add(method)
         with warnings.catch_warnings(record=True) as caught:
             warnings.simplefilter("always")
+            # A restart reads the network file again, and repeats the notes from the start.
+            warnings.filterwarnings("ignore", r".*network\.toml[:,] line")
             try:
                 member = getattr(backend, method)
                 return Outcome(view(member(*arguments, **named) if callable(member) else member))
@@ -193,6 +199,9 @@ class Pair:
     def read(self, method, *arguments, **named):
         on_network = self.call(self.net, method, *arguments, **named)
         if on_network.is_unsent:
+            self.sim.checkpoint("unsent")
+            assert self.call(self.sim, method, *arguments, **named).error, "only the network refuses this call"
+            self.sim.revert("unsent")
             return on_network
 
         on_sim = self.call(self.sim, method, *arguments, **named)
@@ -423,6 +432,44 @@ def test_a_sim_and_a_network_agree(taonet, tmp_path, seed):
         pair.run()
 
     assert shared_methods() - pair.used == set(), "add a step that uses these methods"
+
+
+VALIDATOR = """
+from taonet import Chain
+
+chain = Chain()
+for metagraph in chain.blocks():
+    chain.set_weights({1: 3, 2: 2, 3: 1})
+"""
+
+
+@pytest.mark.parametrize("commit_reveal", [False, True])
+def test_a_function_and_a_program_pay_the_same_across_a_long_warp(taonet, tmp_path, commit_reveal):
+    program = tmp_path / "validator.py"
+    program.write_text(VALIDATOR)
+    validator = {"name": "ref", "stake": 5000, "command": shlex.join([sys.executable, str(program)])}
+    validator["function"] = lambda _: {1: 3, 2: 2, 3: 1}
+
+    miners = [{"name": name, "command": False} for name in ("m3", "Alice", "rig")]
+    subnet = {"name": "warped", "tempo": 10, "validators": [validator], "miners": miners}
+    description = {"network": {"authorities": 1}, "subnet": [subnet]}
+
+    params = {"commit_reveal_enabled": commit_reveal}
+    net = taonet.up(description, params=params)
+    sim = taonet.sim(description, params=params)
+
+    # Epochs may pass while the program starts.
+    net.epochs(3)
+    sim.epochs(net.subnet().epochs)
+
+    def payments(backend):
+        backend.epochs(30, wait=False)
+        backend.epochs(1)
+        return [row for row in backend.payments(epochs=31) if row.kind == "incentive"]
+
+    on_sim = payments(sim)
+    assert payments(net) == on_sim
+    assert [row.neuron for row in on_sim] == ["Alice", "m3", "rig"] * 31
 
 
 def test_the_manual_lists_the_same_differences():

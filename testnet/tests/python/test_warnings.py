@@ -2,6 +2,8 @@
 
 import itertools
 import re
+import shlex
+import sys
 import warnings
 
 import pytest
@@ -78,6 +80,22 @@ def winner_is_deregistered(sim):
     assert "a" not in sim
 
 
+def miners_keep_joining(sim):
+    for number in range(6):
+        sim.add_miner(f"new-{number}", function=lambda: 0)
+        sim.epochs(1)
+
+
+def new_version_key(sim):
+    sim.epochs(3)
+    sim.set_param("weights_version_key", sim.height)
+    sim.epochs(3)
+
+
+def failed_check(sim):
+    sim._check_weights("no such occasion")
+
+
 FULL = {"max_allowed_uids": 3, "min_allowed_uids": 2, "min_non_immune_uids": 0, "immunity_period": 0}
 CASES = {
     "dropped": (network(only_a, HIDDEN | {"min_allowed_weights": 2}), epochs, "ref were dropped.*WeightVecLengthIsLow"),
@@ -93,7 +111,21 @@ CASES = {
     "no permit": (network(both, stake=0), epochs, "ref sets no weights.*permit"),
     "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late sets no weights.*rate limit"),
     "unscored": (network(both, TWO_MECHANISMS), epochs, "no validator scores mechanism 1"),
-    "expired": (network(both), short_warps, "ref have expired"),
+    "expired": (network(both), short_warps, "ref have expired.*Omit wait=False"),
+    "empty": (network(then({"a": 1}, {})), epochs, "ref returned no scores"),
+    "zeros for newcomers": (
+        network(lambda miners: {miner.uid: 0 for miner in miners}, HIDDEN),
+        miners_keep_joining,
+        "ref are all zero",
+    ),
+    "overtaken twice": (
+        network(both, HIDDEN, sdk_reveal_timing=True),
+        lambda sim: (new_version_key(sim), new_version_key(sim)),
+        "ref were dropped.*IncorrectWeightVersionKey",
+    ),
+    "failed check": (network(both), failed_check, "failed to check"),
+    "overtaken once": (network(both, HIDDEN, sdk_reveal_timing=True), new_version_key, None),
+    "empty at first": (network(then({}, {"a": 1})), epochs, None),
     "zeros at first": (network(then({"a": 0}, {"a": 1})), epochs, None),
     "a loser": (network(lambda _: {"a": 1, "b": 0}), epochs, None),
     "abstains": (network(lambda _: None), epochs, None),
@@ -132,6 +164,17 @@ def test_a_network_warns_of_the_weights_of_its_programs(taonet):
     net.add_validator("poor", tao=0, command="exec sleep 3600")
     with pytest.warns(UserWarning, match="poor sets no weights"):
         net.epochs(2)
+
+
+def test_a_program_without_the_shim_warns(taonet):
+    code = "import os, signal; os.system('taonet axon commit -u 5 --data x'); signal.pause()"
+    description = network()
+    description["subnet"][0]["miners"][0]["command"] = shlex.join([sys.executable, "-E", "-c", code])
+
+    net = taonet.up(description, max_sleep="1s")
+    with pytest.warns(UserWarning, match="a runs without taonet's shim"):
+        net.check()
+    net.kill("a")
 
 
 @pytest.mark.parametrize("start", [Taonet.up, Taonet.sim])

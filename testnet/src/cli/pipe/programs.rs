@@ -10,6 +10,7 @@ use crate::{
             crashes,
             failure::keep_logs,
             isolation::{self, file_kinds::CACHE},
+            missing_shim,
         },
         record::NetworkRecord,
         stored::accounts,
@@ -114,6 +115,6 @@ fn troubles(record: &NetworkRecord) -> Value {
         let sentence = crashes::death(neuron)?.to_detail().sentence;
         Some(json!({ "name": neuron.name, "sentence": sentence }))
     });
-    let warnings = record.neurons.iter().filter_map(crashes::warning);
+    let warnings = record.neurons.iter().filter_map(crashes::warning).chain(missing_shim::warning(record));
     json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
 }

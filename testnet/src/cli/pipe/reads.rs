@@ -372,6 +372,9 @@ fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<answers::P
             });
         }
     }
+
+    // The payout is ordered by address, and a neuron's address may differ between a Sim and a network.
+    rows.sort_by(|first, second| first.neuron.cmp(&second.neuron));
     rows
 }
 

@@ -71,6 +71,8 @@ pub(super) struct Warning {
     /// Warnings with the same key have the same cause, and only the first is shown.
     key: String,
     text: String,
+    /// The block of a cause that is harmless once. The warning is shown only if it recurs in another block.
+    excused_at: Option<u64>,
 }
 
 /// A validator on one subnet.
@@ -86,7 +88,11 @@ impl Voter {
 
     fn warning(&self, cause: &str, sentence: &str) -> Warning {
         let Voter { name, netuid } = self;
-        Warning { key: format!("{netuid} {name} {cause}"), text: format!("on subnet {netuid}, {sentence}") }
+        Warning {
+            key: format!("{netuid} {name} {cause}"),
+            text: format!("on subnet {netuid}, {sentence}"),
+            excused_at: None,
+        }
     }
 
     /// `fate` says what the chain does with the weights.
@@ -107,8 +113,8 @@ impl Voter {
 
         if positive == 0 {
             let sentence = format!(
-                "the weights of {name} are all zero, so they reward no miner. SDK 11 refuses to send such weights, \
-                 and the previous ones would keep paying. To pay nobody, give the weight to the subnet's owner."
+                "the weights of {name} are all zero and reward no miner. SDK 11 refuses to send such weights, \
+                 so any earlier ones would stay in effect. To pay nobody, give the weight to the subnet's owner."
             );
             return Some(self.warning("all zero", &sentence));
         }
@@ -165,11 +171,15 @@ impl Check {
     pub(super) fn run(&self, facts: &Facts<'_>, names: &Names) -> Findings {
         let mut warnings = Vec::new();
 
-        for (_, event) in &facts.events {
+        for (block, event) in &facts.events {
             if let Event::TimelockedWeightsDropped { netuid, hotkey, error, .. } = event
                 && let Some(voter) = known_voter(hotkey, *netuid, names)
             {
-                warnings.push(voter.refused("were dropped at their reveal", &(*error).into()));
+                // A new version key overtakes the pending commit of a sound validator, which then commits again.
+                let may_recover = *error == CallError::IncorrectWeightVersionKey
+                    && facts.working.contains(&(*netuid, *hotkey));
+                let warning = voter.refused("were dropped at their reveal", &(*error).into());
+                warnings.push(Warning { excused_at: may_recover.then_some(*block), ..warning });
             }
         }
 
@@ -229,8 +239,8 @@ impl Check {
         if last_update > registered_at && !has_lost_first_permit {
             let has_expired = self.occasion == Occasion::Warp && has_permit && !*vectors.active.get(uid)?;
             let sentence = format!(
-                "the weights of {name} have expired, and no longer count. Short warps do not renew them. Warp in \
-                 one call, or omit wait=False."
+                "the weights of {name} have expired, and no longer count. A warp cannot always renew them in \
+                 time. Omit wait=False, so that the validator can set new weights."
             );
             return has_expired.then(|| voter.warning("expired", &sentence));
         }
@@ -265,6 +275,7 @@ fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Warnin
     // A commit updates `last_update` while older weights are still stored.
     let tempo = u64::from(params::subnet(state, netuid).tempo);
     let lag = Rules::read(state, netuid).reveal_period.map_or(0, |period| (period + 1) * tempo);
+    let is_full = all.len() >= usize::from(params::subnet(state, netuid).max_allowed_uids);
 
     for index in epochs::indices(state, netuid) {
         for ((uid, neuron), last_update) in (0..).zip(&all).zip(epochs::last_update(state, index)) {
@@ -273,10 +284,12 @@ fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Warnin
             }
             let Some(voter) = known_voter(&neuron.hotkey, netuid, names) else { continue };
 
-            // The chain itself sets a weight to 0 when a newcomer takes that UID.
+            // On a full subnet, the chain itself sets a weight to 0 when a newcomer takes that UID.
             let weights = epochs::weights(state, index, uid);
             let mut scored = weights.iter().filter_map(|(miner, _)| all.get(usize::from(*miner)));
-            if scored.all(|miner| miner.registered_at == 0 || miner.registered_at + lag < last_update) {
+            if !is_full
+                || scored.all(|miner| miner.registered_at == 0 || miner.registered_at + lag < last_update)
+            {
                 warnings.extend(voter.zeros(state, &weights));
             }
         }
@@ -289,5 +302,5 @@ fn unscored(netuid: u16, mechanism: u8) -> Warning {
         "on subnet {netuid}, no validator scores mechanism {mechanism}, so no miner gets its share of the emission. \
          Call set_weights with mechanism={mechanism}, or lower mechanism_count."
     );
-    Warning { key: text.clone(), text }
+    Warning { key: text.clone(), text, excused_at: None }
 }
