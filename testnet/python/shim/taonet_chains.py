@@ -86,7 +86,7 @@ class Chains:
 
         if height is None:
             raise ShimError(
-                "taonet's shim finds no running network for this timelock. "
+                "taonet's shim found no running network for this timelock. "
                 "Connect to one first, or start the program with `taonet run -- COMMAND`."
             )
         return height
@@ -115,7 +115,7 @@ def refusal(url: str, reason: str) -> ShimError:
     return ShimError(
         f"taonet's shim refuses this timelock: the program talks to the chain at {host}, which is not taonet "
         f"({reason}). The shim encrypts with a public key, so anybody could read the data there at once. "
-        "Name the local network and close the other connection, or run the program without the shim."
+        "Use the local network and close the other connection, or run the program without the shim."
     )
 
 
@@ -140,12 +140,12 @@ def height_of(url: str) -> int | None:
     token = _IS_ASKING.set(True)
     try:
         if (name := ask("system_name")) != "taonet":
-            raise refusal(url, f"it calls itself {name!r:.60}")
+            raise refusal(url, f"its name is {name!r:.60}")
         return int(ask("chain_getHeader")["number"], 16)
     except ConnectionRefusedError:
         return None
     except (OSError, http.client.HTTPException, ValueError, LookupError, TypeError) as error:
-        raise refusal(url, f"asking for its name over HTTP gave {type(error).__name__}") from error
+        raise refusal(url, f"requesting its name over HTTP raised {type(error).__name__}") from error
     finally:
         _IS_ASKING.reset(token)
 

@@ -40,7 +40,7 @@ class LeakGuard:
 
         try:
             if height_of(url) is None:
-                raise refusal(url, "it takes no connection over HTTP")
+                raise refusal(url, "it does not accept HTTP connections")
         except ShimError as error:
             # Clients send from a task of their own, and may not show its error.
             print(error, file=sys.stderr)

@@ -79,7 +79,7 @@ class Timelocks:
         # A time before the beacon's start gives round 1.
         sealed, used = call(-1e12)
         if used != 1:
-            raise ShimError(f"taonet's shim does not know this release of {name}. Update taonet.")
+            raise ShimError(f"taonet's shim does not support this release of {name}. Update taonet.")
 
         return self.guard.remember(sealed), arguments["current_block"] + blocks
 
@@ -131,7 +131,7 @@ class Timelocks:
         height = CHAINS.height()
         is_time = reveal_round >= RECENT_ROUND and reveal_round - height > LONGEST_WAIT
         if time.time() < START + (reveal_round - 1) * PERIOD if is_time else height < reveal_round:
-            raise ValueError(f"round {reveal_round} has not come yet; the height is {height}")
+            raise ValueError(f"round {reveal_round} has not been reached; the height is {height}")
 
         return SIGNATURE
 

@@ -46,7 +46,7 @@ OUTAGES = {
 
 def positive(count: int) -> int:
     if count < 1:
-        raise invalid(f"cannot make {count} blocks or epochs", "Use 1 or more.")
+        raise invalid(f"cannot advance by {count} blocks or epochs", "Use 1 or more.")
     return count
 
 
@@ -301,7 +301,7 @@ class AnyNetwork(ABC):
                 return row
 
         names = ", ".join(row.name for row in rows)
-        raise TaonetError("NotFound", f"{who} never had a neuron or stake on this subnet", f"There are {names:.500}.")
+        raise TaonetError("NotFound", f"{who} never had a neuron or stake on this subnet", f"Use one of: {names:.500}.")
 
     def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
         """Writes an HTML page that plots and explains a `Sim`'s last 500 epochs, or a node's last 1,000 blocks."""
@@ -457,7 +457,7 @@ class AnyNetwork(ABC):
 
     def _known(self, name: str) -> str:
         if name not in self._neurons:
-            raise TaonetError("NotFound", f"no neuron {name}", f"There are {', '.join(self._neurons):.500}.")
+            raise TaonetError("NotFound", f"no neuron {name}", f"Known names: {', '.join(self._neurons):.500}.")
         return name
 
     def _trade(self, verb: str, who: str, netuid: int, size: Amount, *more: str) -> None:

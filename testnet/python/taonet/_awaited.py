@@ -79,7 +79,7 @@ class NetworkWait(Wait):
         try:
             known = self._ask("timeout")
         except TaonetError as error:
-            known = {"awaited": f"something that taonet cannot find out: {error.sentence}"}
+            known = {"awaited": f"an unknown reason ({error.sentence})"}
 
         lines = [self._sentence(timeout, known["awaited"]), known.get("diagnosis"), known.get("logs")]
         remedy = f"{RAISE_TIMEOUT} Or: {known['remedy']}." if known.get("remedy") else RAISE_TIMEOUT
@@ -87,7 +87,7 @@ class NetworkWait(Wait):
 
     def _sentence(self, seconds: float, lacking: str | None) -> str:
         awaited = ", and lacks ".join(filter(None, [self.what, lacking])) or "its next block"
-        return f"after {seconds:g} s, the network still waits for {awaited}"
+        return f"after {seconds:g} s, the network is still waiting for {awaited}"
 
     def _height(self) -> int:
         with closing(Pipe(self._env)) as pipe:

@@ -28,7 +28,7 @@ Function = Callable[..., Any]
 Market = Union[bool, Mapping[str, Any]]
 
 
-def invalid(sentence: str, remedy: str) -> TaonetError:
+def invalid(sentence: str, remedy: str = "") -> TaonetError:
     return TaonetError("InvalidArgument", sentence, remedy)
 
 
@@ -147,16 +147,16 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
                 place.append({"name": word, **value})
             else:
                 known = ", ".join(filter(None, names)) or "none"
-                raise invalid(f"the override {path} names `{word}`, but the entries are: {known}", "Correct it.")
+                raise invalid(f"the override {path} refers to `{word}`, but the entries are: {known}")
         elif not isinstance(place, dict):
-            raise invalid(f"the override {path} goes below a single value", "Shorten its path.")
+            raise invalid(f"the override {path} treats a single value as a table", "Shorten its path.")
         elif not is_last:
             # A missing step is created: as a list for these four keys of a network file, and as a table otherwise.
             place = place.setdefault(key, [] if key in ("subnet", "account", "validators", "miners") else {})
         elif value is not None:
             place[key] = value
         elif place.pop(key, None) is None:
-            raise invalid(f"the override {path} removes a key that is not there", "Correct it.")
+            raise invalid(f"the override {path} removes a key that does not exist")
 
 
 def entries(subnet: Any) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -178,4 +178,4 @@ def drop_functions(description: Mapping[str, Any]) -> None:
         for _, entry in entries(subnet):
             if entry.pop("function", None) and "command" not in entry:
                 sentence = f"{entry.get('name')} has only a function, which a network of processes cannot run"
-                raise invalid(sentence, "Give it a `command` too, or use `taonet.sim`.")
+                raise invalid(sentence, "Set its `command` too, or use `taonet.sim`.")

@@ -115,4 +115,4 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
                 errors += str(error)
 
             if errors:
-                warnings.warn(f"processes or files of the network in {folder} may be left: {errors}", stacklevel=1)
+                warnings.warn(f"processes or files of the network in {folder} may remain: {errors}", stacklevel=1)

@@ -213,7 +213,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """Restarts nodes or neurons, and waits until miners serve. Edits to code apply; edits to `command` do not."""
         names = self._processes(names)
         self._killed -= self._killed if "all" in names else set(names)
-        self._wait(["restart", *names], timeout, f"{', '.join(names)} to work again")
+        self._wait(["restart", *names], timeout, f"{', '.join(names)} to restart")
 
     def add_miner(
         self,
@@ -311,7 +311,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         Its hotkey is called `default`, and its keys have no password.
         """
         if self._neurons[self._known(name)].get("program") is None:
-            hint = f'Give it `command = false` in the network file, or use add_miner("{name}", command="", sdk=True).'
+            hint = f'Set `command = false` in the network file, or use add_miner("{name}", command="", sdk=True).'
             raise invalid(f"{name} has no wallet, because it has no `command`", hint)
         if not (self._dir / name / "coldkey").exists():
             raise invalid(f"the wallet of {name} was removed with the neuron", "Use `kill` instead of `remove`.")
@@ -335,7 +335,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         for name in crashed:
             if name not in self._may_crash | self._killed:
                 death = next((one for one in troubles["dead"] if one["name"] == name), None)
-                sentence = death["sentence"] if death else f"{name}: its program has ended\n{self.logs(name)}"
+                sentence = death["sentence"] if death else f"{name}: its program exited\n{self.logs(name)}"
                 remedy = f'Fix the program. If the test expects this, call may_crash("{name}") first.'
                 raise TaonetError("CommandFailed", sentence, remedy)
         for warning in troubles["warnings"]:
@@ -393,7 +393,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
         if command is None and function is not None:
             sentence = f"{name} has only a function, which a network of processes cannot run"
-            raise invalid(sentence, "Give it a `command` too, or use `taonet.sim`.")
+            raise invalid(sentence, "Set its `command` too, or use `taonet.sim`.")
         return ([] if command is None else ["--run", command, "--workdir", str(self._folder)]) + ["--sdk"] * bool(sdk)
 
     def _add(self, name: str, netuid: int, options: list[str], timeout: Duration | None) -> str:

@@ -87,7 +87,7 @@ class Pipe:
 
         if not reply.endswith(b"\n"):
             remedy = "Read its error above. The package and the program `taonet` must have the same version."
-            raise TaonetError("CommandFailed", f"`{program()} pipe` has ended", remedy)
+            raise TaonetError("CommandFailed", f"`{program()} pipe` exited", remedy)
 
         answer = json.loads(reply.decode())
         if error := answer.get("error"):
@@ -118,7 +118,7 @@ class Pipe:
 
     def _start(self) -> subprocess.Popen[bytes]:
         if self._is_sim and self._has_ended:
-            raise TaonetError("NetworkDown", "this Sim has ended, or a call to it was interrupted", "Start a new one.")
+            raise TaonetError("NetworkDown", "this Sim is closed, or a call to it was interrupted", "Start a new one.")
 
         line = [program(), "--json", "--quiet", "pipe"]
         self._child = child = subprocess.Popen(line, env=self._env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)

@@ -66,9 +66,9 @@ class Finished(NamedTuple):
             answer: Any = json.loads(self.stdout) if self.code else {}
             error = answer["error"] if check and self.code else answer.get("error")
         except (ValueError, LookupError, TypeError, AttributeError):
-            sentence = (self.stdout + self.stderr).strip() or f"{program()} has ended with the code {self.code}"
+            sentence = (self.stdout + self.stderr).strip() or f"{program()} exited with code {self.code}"
             if sentence.startswith(("{", "[")):
-                sentence = f"the command has ended with the code {self.code}, and with this result:\n{sentence}"
+                sentence = f"the command exited with code {self.code} and printed:\n{sentence}"
             raise TaonetError("CommandFailed", sentence) from None
         print(self.stderr, end="", file=sys.stderr)
         # Beside a text for people, such as a log, the notes are only about that text.
@@ -100,7 +100,7 @@ class Wait:
         """Tells the user what the wait is for."""
 
     def timed_out(self, timeout: float) -> TaonetError:
-        sentence = f"after {timeout:g} s, the test still waits for {self.what or 'its command'}"
+        sentence = f"after {timeout:g} s, the test is still waiting for {self.what or 'its command'}"
         return TaonetError("Timeout", sentence, RAISE_TIMEOUT)
 
 

@@ -62,7 +62,7 @@ def reporting_changes(network: Path, env: Mapping[str, str]) -> Iterator[None]:
         with closing(Pipe(env)) as pipe:
             messages = pipe.ask("programs", dir=str(network), ask="finish")
     except TaonetError as error:
-        messages = [f"cannot tell whether the programs have changed your files: {error.sentence}"]
+        messages = [f"failed to check whether the programs changed your files: {error.sentence}"]
 
     for message in messages:
         advise(message)

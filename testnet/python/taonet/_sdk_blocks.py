@@ -163,7 +163,7 @@ class SdkBlocks:
                     if self._commands == 0 and self._wishes:
                         self._serve_wishes()
                 except TaonetError as error:
-                    print(f"taonet cannot make the block that the SDK waits for: {error}", file=sys.stderr)
+                    print(f"taonet failed to produce the block that the SDK is waiting for: {error}", file=sys.stderr)
 
     def _note(self, process: str, kind: str, key: str, port: str = "", height: str = "") -> None:
         """Records one line of the shim. The parameters are its words, in order."""

@@ -375,11 +375,11 @@ class Sim(AnyNetwork):
         # A validator needs no function if its policy uses no scores.
         needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
         if function and not needs_function:
-            raise invalid(f"with the policy {policy}, {name} never calls its function", "Leave out one of the two.")
+            raise invalid(f"with the policy {policy}, {name} never calls its function", "Omit one of the two.")
         if needs_function:
             function = function or self._judges[netuid]
             if not function:
-                raise invalid(f"{name} needs a function that scores the miners", "Give it one in `functions`.")
+                raise invalid(f"{name} needs a function that scores the miners", "Pass one in `functions`.")
             (self._now.validators if policy else self._now.miners)[netuid, name] = function
 
     def _follow(self, timeout: Duration | None = None) -> None:
@@ -399,7 +399,7 @@ class Sim(AnyNetwork):
 
     def _check_not_asking(self) -> None:
         if self._is_asking:
-            raise invalid("a neuron's function cannot make blocks", "Send transactions from the test.")
+            raise invalid("a neuron's function cannot produce blocks", "Send transactions from the test.")
 
     def _advance(self, until: dict[str, Any], ask: bool, timeout: Duration | None) -> None:
         """Makes blocks up to a height or an epoch. With `ask`, miners commit and validators score when they are due."""
@@ -622,5 +622,5 @@ def take_functions(
             entry["command"] = False
 
     if unused:
-        raise invalid(f"there is no neuron for the function of {', '.join(sorted(unused))}", "Correct the name.")
+        raise invalid(f"`functions` has unknown neurons: {', '.join(sorted(unused))}")
     return enlisted

@@ -201,13 +201,13 @@ class Taonet(Auditor, Driller):
 def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]) -> None:
     """Refuses or points out the arguments that would change the genesis of a saved network."""
     if params:
-        raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
+        raise invalid("cannot override the parameters of a saved network", "Call `set_param` after it has started.")
 
     for path in overrides:
         if rules := re.fullmatch(r"(?:network\.(?:params\.)?)?(runtime|revision)", path):
-            raise invalid(f"a saved network has its {rules[1]} already", "Leave it out, or start without `state`.")
+            raise invalid(f"cannot override a saved network's {rules[1]}", "Omit it, or start without `state`.")
         if OF_GENESIS.match(path):
-            note = f"the override {path} has no effect, because a saved network has its chain"
+            note = f"the override {path} has no effect on a saved network"
             print(f"note: {note}", file=sys.stderr)
             advise(note)
 

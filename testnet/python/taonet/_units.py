@@ -83,7 +83,7 @@ def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
         return str(value), of_network
 
     if unit.startswith("part") and not 0 <= float(value) <= 1:
-        remedy = f'Use a fraction, or write the chain\'s integer as a string: "{value} raw".'
+        remedy = f'Use a fraction, or pass the chain\'s integer as a string: "{value} raw".'
         raise TaonetError("InvalidArgument", f"{name} is a fraction from 0 to 1, not {value}", remedy)
 
     text = amount(value) if unit in ("rao", "alpha") else f"{decimal(value):f}"

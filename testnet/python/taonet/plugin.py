@@ -31,7 +31,7 @@ if _HAS_STASH:
 @contextmanager
 def _starter(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     if not _HAS_STASH:
-        cause = f"taonet needs pytest 7 or newer, and this is {pytest.__version__}"
+        cause = f"taonet needs pytest 7 or newer, but found {pytest.__version__}"
         pytest.fail(f"{cause}; try: pip install --upgrade pytest", pytrace=False)
     capture = request.config.pluginmanager.getplugin("capturemanager")
 
@@ -91,7 +91,7 @@ def _logs(network: Network) -> str:
     try:
         return network.logs()
     except TaonetError as error:
-        return f"the logs cannot be read: {error}"
+        return f"failed to read the logs: {error}"
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -139,7 +139,7 @@ pub(super) fn run(names: &Names) -> CommandResult {
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
             let remedy =
-                "Check the types of the arguments, and that the package and the program have one version.";
+                "Check the types of the arguments, and that the package and the program have the same version.";
             ApiError::invalid(format!("invalid request: {error}"), remedy)
         });
 
@@ -166,7 +166,7 @@ pub(super) fn run(names: &Names) -> CommandResult {
 fn read_line() -> Result<Option<Vec<u8>>, ApiError> {
     let mut line = Vec::new();
     let read = io::stdin().lock().take(MAX_LINE_BYTES).read_until(b'\n', &mut line);
-    read.map(|bytes| (bytes > 0).then_some(line)).map_err(|error| system("cannot read a request", &error))
+    read.map(|bytes| (bytes > 0).then_some(line)).map_err(|error| system("failed to read a request", &error))
 }
 
 impl Pipe {
@@ -197,7 +197,10 @@ impl Pipe {
                 Ok(encode(Participant { coldkey, is_development }))
             }
             (Request::Millis { text }, _) => values::millis(&text, None).map(encode).map_err(|error| {
-                ApiError::invalid(format!("invalid timeout: {error}"), "Or use a number of seconds.")
+                ApiError::invalid(
+                    format!("invalid timeout: {error}"),
+                    "You can also pass a number of seconds.",
+                )
             }),
             (Request::Signer { key }, _) => Ok(encode(self.names.signing_key(&key)?.account())),
             (Request::Name { name, uri }, sim) => {
@@ -231,7 +234,7 @@ impl Pipe {
             (Request::Report { about }, None) => self.node.report(about),
             (Request::Sim(control), Some(sim)) => sim.control(control),
             (Request::Sim(_), None) => {
-                Err(ApiError::invalid("the simulated network has ended", "Start a new one."))
+                Err(ApiError::invalid("the simulated network is not running", "Start a new one."))
             }
         }
     }
@@ -298,7 +301,7 @@ fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
     let signing = Signing::augment_args(Command::new(""));
     let mut others = signing.get_arguments().filter(|option| option.get_id() != "key");
     match others.find(|option| is_given(option.get_id().as_str())).and_then(clap::Arg::get_long) {
-        Some(option) => Err(ApiError::invalid(format!("--{option} has no effect here"), "Leave it out.")),
+        Some(option) => Err(ApiError::invalid(format!("--{option} has no effect here"), "Omit it.")),
         None => Ok(key),
     }
 }

@@ -179,7 +179,7 @@ def test_a_sim_that_ends_during_the_search_ends_the_audit(audit, monkeypatch, ca
         return ask(pipe, request, **arguments)
 
     monkeypatch.setattr(Pipe, "ask", ends)
-    with pytest.raises(TaonetError, match="pipe` has ended"):
+    with pytest.raises(TaonetError, match="pipe` exited"):
         audit(planted.consolation(), only="search", budget=3, workers=1)
 
 

@@ -77,6 +77,6 @@ def test_a_waiting_call_holds_up_no_other(net):
 
 def test_after_a_timeout_blocks_are_made_as_before(taonet):
     net = taonet.up(IDLE, blocks="instant", sync=True)
-    with pytest.raises(TaonetError, match="still waits"):
+    with pytest.raises(TaonetError, match="is still waiting"):
         net.blocks(100_000, timeout=0.3)
     assert [node["blocks"] for node in net.run("dev", "blocks")] == ["instant"]

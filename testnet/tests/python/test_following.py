@@ -279,7 +279,7 @@ def test_a_long_wait_speaks_although_pytest_captures_the_output(pytester):
     """)
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(passed=1)
-    result.stderr.fnmatch_lines(["taonet: after * s, the network still waits for the weights of judge · judge: *"])
+    result.stderr.fnmatch_lines(["taonet: after * s, the network is still waiting for the weights of judge · judge: *"])
 
 
 def test_only_the_long_sleeps_of_the_program_itself_are_shortened(taonet):
@@ -344,7 +344,7 @@ def test_the_keys_of_a_miner_do_not_depend_on_when_it_opens_its_wallet(taonet):
 def test_status_is_a_result_and_a_saved_network_keeps_its_runtime(taonet):
     net = taonet.up(network())
     net.save("saved")
-    with pytest.raises(TaonetError, match="has its runtime already"):
+    with pytest.raises(TaonetError, match="saved network's runtime"):
         taonet.up(state="saved", runtime=495)
     net.kill("n0")
     assert net.run("status")["well"] is False

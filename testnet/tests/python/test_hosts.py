@@ -41,4 +41,4 @@ def test_pytest_6_runs_other_tests_and_is_told_to_upgrade(pytester, monkeypatch,
     """)
     result = pytester.runpytest_subprocess("-p", plugin, "--assert=plain")
     result.assert_outcomes(passed=1, failed=1, errors=2)
-    result.stdout.fnmatch_lines(["*taonet needs pytest 7 or newer, and this is 6.2.5*"] * 2)
+    result.stdout.fnmatch_lines(["*taonet needs pytest 7 or newer, but found 6.2.5*"] * 2)

@@ -29,11 +29,11 @@ def test_a_saved_network_ignores_no_argument(taonet, tmp_path, capsys):
     description = {"network": {"authorities": 1}, "subnet": [{"name": "s"}]}
     file = taonet.up(description).save(tmp_path / "s.taonet")
     for source, options, arguments, says in [
-        (description, [], {"state": file, "runtime": 495}, "has its runtime already"),
-        (None, [], {"state": file, "runtime": 495}, "has its runtime already"),
-        (description, ["--state", str(file)], {"runtime": 495}, "has its runtime already"),
-        (description, [f"--state={file}"], {"params": {"kappa": 0.3}}, "has its parameters already"),
-        (description, [], {"state": file, "overrides": {"network.revision": 1}}, "has its revision already"),
+        (description, [], {"state": file, "runtime": 495}, "saved network's runtime"),
+        (None, [], {"state": file, "runtime": 495}, "saved network's runtime"),
+        (description, ["--state", str(file)], {"runtime": 495}, "saved network's runtime"),
+        (description, [f"--state={file}"], {"params": {"kappa": 0.3}}, "parameters of a saved network"),
+        (description, [], {"state": file, "overrides": {"network.revision": 1}}, "saved network's revision"),
     ]:
         with pytest.raises(TaonetError, match=says):
             taonet.up(source, *options, **arguments)

@@ -133,7 +133,7 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
         assert without_routine(pruned.events()) == without_routine(archive.events())
     with pytest.warns(UserWarning, match="the events begin with block"):
         pruned.events("RootClaimed")
-    with pytest.raises(TaonetError, match="or name an event"):
+    with pytest.raises(TaonetError, match="or specify an event"):
         pruned.events(since=1)
     assert pruned.events(since=200) == archive.events(since=200)
     assert net.events() == archive.events()

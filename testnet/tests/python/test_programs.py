@@ -65,7 +65,7 @@ def test_a_timeout_says_what_it_waits_for(taonet, subnet):
     net.blocks(2)
     net.epochs(1, wait=False)
     net.blocks(8, wait=False)
-    with pytest.raises(TaonetError, match="waits for the weights of judge") as failed:
+    with pytest.raises(TaonetError, match="waiting for the weights of judge") as failed:
         net.epochs(1, timeout=1)
     assert failed.value.name == "Timeout"
     assert net.run("dev", "blocks")[0]["blocks"] == "manual"
@@ -86,7 +86,7 @@ def test_a_start_that_times_out_names_the_neuron(taonet, subnet):
         assert failed.value.name == "Timeout"
         if "and 2 more" in failed.value.sentence:
             break
-    assert "waits for the axon of slow-1, the axon of slow-2" in failed.value.sentence
+    assert "waiting for the axon of slow-1, the axon of slow-2" in failed.value.sentence
 
 
 def test_a_neuron_may_crash_during_the_start(taonet, subnet):

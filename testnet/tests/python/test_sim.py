@@ -127,7 +127,7 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ({"functions": {"god": judge}}, "no neuron for the function of god"),
+        ({"functions": {"god": judge}}, "unknown neurons: god"),
         ({"functions": {"good": 3}}, "the function of good is 3"),
         ({"overrides": {"subnet.s.miners.m": {"command": "true"}}}, "m needs a function"),
         ({"overrides": {"subnet.s.miners.god.uid": 7}}, "the entries are: good, fair"),

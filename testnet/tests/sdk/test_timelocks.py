@@ -357,7 +357,7 @@ def test_the_shim_encrypts_nothing_while_the_program_talks_to_another_chain(net)
 
 def test_the_shim_believes_only_a_node_that_calls_itself_taonet(net):
     with other_chain(answers_http=True) as (url, _), sys.modules["taonet_shim"].installed(url):
-        with pytest.raises(RuntimeError, match="it calls itself 'Subtensor Node'"):
+        with pytest.raises(RuntimeError, match="its name is 'Subtensor Node'"):
             library.encrypt(b"secret", 5)
 
 

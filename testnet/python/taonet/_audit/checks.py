@@ -248,7 +248,7 @@ class Checks:
             run.epochs(2)
         except Crash as crash:
             who = "all miners are" if run.epoch < 2 else "a newcomer is"
-            advice = "Give None the score 0, and handle a round in which all scores are 0."
+            advice = "Score None as 0, and handle a round in which all scores are 0."
             detail = f"When {who} silent, the scoring function raises {crash}"
             return CheckResult("found", 1, detail, Flaw.CRASH, advice=advice)
 

@@ -203,7 +203,7 @@ class Design:
 
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
             hint = "Pass the TAO that one answer costs, 0 or more, or a list with one number for each miner."
-            raise invalid(f"the costs {self.costs!r:.80} do not fit {len(self.miners)} miners", hint)
+            raise invalid(f"the costs {self.costs!r:.80} do not match {len(self.miners)} miners", hint)
 
         if not isinstance(self.epochs, int) or not 8 <= self.epochs <= MOST_EPOCHS:
             raise invalid(f"an attack cannot last {self.epochs!r} epochs", f"Use 8 to {MOST_EPOCHS}.")
@@ -230,7 +230,7 @@ class Design:
 
         if not callable(function):
             hint = "Return a function of the miners, or give the class `__call__(self, miners)`."
-            raise invalid(f"`scoring()` gives {function!r:.80}, which cannot be called", hint)
+            raise invalid(f"`scoring()` returned {function!r:.80}, which cannot be called", hint)
         return function
 
     def new_miner(self, level: int) -> Any:

@@ -135,9 +135,9 @@ class Flaw(Enum):
 
     CRASH = (
         "One miner stops the validator",
-        "Check the type and the range of each answer. Give a bad one the score 0.",
+        "Check the type and the range of each answer. Score a bad one as 0.",
     )
-    FREEZE = "One miner freezes the scores", "Catch exceptions per miner, and give that miner the score 0."
+    FREEZE = "One miner freezes the scores", "Catch exceptions per miner, and score that miner as 0."
     HARM = (
         "One miner can take the pay of others away",
         "Do not scale all scores by one miner's answer, and never punish the earlier of two equal answers.",
@@ -154,7 +154,7 @@ class Flaw(Enum):
     )
     UNASKED = (
         "A miner that is not asked keeps its score",
-        "Give the score 0 to every UID that you do not ask, whether it has no axon or looks like a validator.",
+        "Give a score of 0 to every UID that you do not ask, whether it has no axon or looks like a validator.",
     )
     STAKE = "Stake buys a miner's pay", "Leave a miner's stake out of its score."
     HISTORY = (
@@ -163,7 +163,7 @@ class Flaw(Enum):
     )
     SWAPPED_FILE = (
         "A file can be swapped after its commitment",
-        "Compare every download with the committed hash, and give the score 0 if they differ.",
+        "Compare every download with the committed hash, and score it as 0 if they differ.",
     )
     SENIORITY = (
         "An older miner can win with a copy",
@@ -202,7 +202,7 @@ class Flaw(Enum):
     )
     NOTHING = (
         "A UID is paid for nothing",
-        "Give a miner without a valid answer the score 0, with no floor and no rank.",
+        "Give a miner without a valid answer a score of 0, with no floor and no rank.",
     )
     CERTAINTY = (
         "Misstated beliefs earn more",

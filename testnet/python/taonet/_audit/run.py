@@ -213,7 +213,7 @@ class Run:
         for name, commit in self.commits.items():
             data = commit()
             if data is not None and not isinstance(data, (str, bytes)):
-                raise invalid(f"a miner wants to commit {data!r:.80}", "Return a str, bytes or None from `commit`.")
+                raise invalid(f"a miner tried to commit {data!r:.80}", "Return a str, bytes or None from `commit`.")
 
             if data and data != self._committed.get(name):
                 self._committed[name] = data
@@ -304,14 +304,14 @@ class Run:
     def _checked(self, result: Any) -> Scores:
         """The scores by UID. One that is no valid weight, such as NaN, is noted in `bad_score` and counts as 0."""
         if result is not None and not isinstance(result, Mapping):
-            raise invalid(f"the scoring function returns {result!r:.80}", "Return a dict of scores by UID, or None.")
+            raise invalid(f"the scoring function returned {result!r:.80}", "Return a dict of scores by UID, or None.")
 
         scores = {}
         uids = self._keys
         for key, score in (result or {}).items():
             if key not in uids:
                 hint = "Score only the miners of the round."
-                raise invalid(f"the scoring function scores {key!r}, which has no UID", hint)
+                raise invalid(f"the scoring function scored {key!r}, which has no UID", hint)
 
             try:
                 number = float(score)

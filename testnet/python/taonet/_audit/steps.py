@@ -62,7 +62,7 @@ def audit(design: Design, request: Request) -> Audit:
         plan = context.plan
         budget = request.budget if plan.searches else 0
         if not (plan.checks or plan.entries or budget):
-            raise invalid("the audit has nothing to run", "Leave out `only` and `skip`, or pass `attacks`.")
+            raise invalid("the audit has nothing to run", "Omit `only` and `skip`, or pass `attacks`.")
 
         with closing(Workers(context.do)) as workers, closing(Progress(workers)) as progress:
             jobs = context.jobs()
@@ -216,7 +216,7 @@ class Progress:
 
         if forgone := self._workers.forgone:
             hint = f"If your scoring function and your miners do not need them, pass workers={forgone}."
-            print_fitted(f"audit: it uses one process because this program has threads. {hint}", sys.stderr)
+            print_fitted(f"audit: using one process because this program has threads. {hint}", sys.stderr)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:
         results = self._workers.map(jobs, partial(self._show, what, jobs))

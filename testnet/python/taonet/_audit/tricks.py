@@ -617,7 +617,7 @@ def validators() -> Iterator[Trick]:
     yield Trick(cabal, Kind.ROW, None, "gives all its weight to its own miner")
 
     pusher = Attack("pushes a rival out", uids=0, weights=drops_the_rival, advice=Flaw.SPREAD.advice)
-    yield Trick(pusher, Kind.ROW, None, "gives the best miner the weight 0")
+    yield Trick(pusher, Kind.ROW, None, "gives the best miner weight 0")
 
 
 class Forger:

@@ -125,7 +125,7 @@ def audited(description: dict[str, Any], netuid: int | None) -> dict[str, Any]:
 
     matching: list[dict[str, Any]] = [subnet for subnet in subnets if netuid in (None, subnet.get("netuid"))]
     if not matching:
-        raise invalid(f"no subnet of the network names the netuid {netuid}", "Give your subnet the key `netuid`.")
+        raise invalid(f"the network has no subnet with netuid {netuid}", "Set `netuid` in your subnet.")
     chosen = matching[0]
 
     for subnet in subnets:

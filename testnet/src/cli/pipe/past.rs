@@ -16,7 +16,7 @@ use taonet_simulator::explain::{Record, payout::Payout};
 /// The number of blocks between two reports of the progress.
 const BLOCKS_PER_REPORT: u64 = 1_000;
 
-const KEEP_ALL: &str = "A network that is started with --archive keeps everything.";
+const KEEP_ALL: &str = "Start the network with --archive to keep all history.";
 
 pub(super) fn record(client: &BlockingClient, height: u64) -> Result<Record, ApiError> {
     let raw = client.raw_block(height)?;
@@ -91,14 +91,14 @@ pub(super) fn events(
     if since.is_none() {
         return Ok(Span { items, missing: Some(format!("{sentence}. {KEEP_ALL}")) });
     }
-    let or_name = if others_from <= first { ", or name an event" } else { "" };
+    let or_name = if others_from <= first { ", or specify an event" } else { "" };
     Err(ApiError::not_found(sentence, &format!("Ask for later blocks{or_name}. {KEEP_ALL}")))
 }
 
 /// What each coldkey has paid and earned from the genesis up to the block `last`.
 pub(super) fn results(client: &BlockingClient, netuid: u16, last: u64) -> Result<Results, ApiError> {
     let incomplete = || {
-        let sentence = "results need all blocks, and the node has dropped the first";
+        let sentence = "results need all blocks, but the node has pruned the oldest";
         ApiError::not_found(sentence, "Start the network with --archive.")
     };
 

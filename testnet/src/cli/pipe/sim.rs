@@ -363,7 +363,12 @@ impl Simulation {
                 encode(())
             }
             Control::Revert { name } => {
-                let unknown = || ApiError::not_found(format!("no checkpoint `{name}`"), "Make it first.");
+                let unknown = || {
+                    ApiError::not_found(
+                        format!("no checkpoint `{name}`"),
+                        "Create it with `checkpoint` first.",
+                    )
+                };
                 *now = self.checkpoints.get(&name).ok_or_else(unknown)?.clone();
                 encode(())
             }
@@ -394,7 +399,7 @@ impl Simulation {
 
         let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
         if policy.pays > 0 {
-            return Err(ApiError::invalid("functions do not pay each other", "Leave out the policy `pays`."));
+            return Err(ApiError::invalid("functions cannot pay each other", "Remove the `pays` policy."));
         }
         let policy =
             policy.try_map(|name| self.names.account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;
@@ -524,7 +529,7 @@ impl Simulation {
 
         if sim.root() != self.now.sim.root() {
             return Err(HarnessError::backend(
-                "the network gave another result when it ran again; this is a bug",
+                "replaying the network gave a different result; this is a bug",
             ));
         }
 
@@ -574,7 +579,7 @@ impl World {
     fn make_block(&mut self) -> Result<(), ApiError> {
         if self.sim.height() == MAX_HEIGHT {
             return Err(ApiError::invalid(
-                format!("a Sim ends at block {MAX_HEIGHT}"),
+                format!("a Sim cannot go past block {MAX_HEIGHT}"),
                 "Use a shorter tempo.",
             ));
         }
