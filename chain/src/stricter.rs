@@ -33,7 +33,7 @@ pub const fn note(error: CallError) -> Option<&'static str> {
              cost above the supply, and a subnet without UIDs."
         }
         CannotUseSystemAccount | SupplyExhausted => "In force_set_balance, subtensor would accept this.",
-        TooMuchForABlock => "This limit is specific to taonet; subtensor would accept a larger batch.",
+        TooMuchForABlock => "This limit is taonet's own; subtensor would accept a larger batch.",
         _ => return None,
     })
 }

@@ -164,7 +164,7 @@ mod tests {
         let table = [
             ("", "expected an amount"),
             (".", "expected an amount"),
-            ("-1", "expected an amount"),
+            ("-1", "non-negative"),
             ("1.2.3", "expected an amount"),
             ("1e", "expected an amount"),
             ("0.0000000001", "too many decimals"),

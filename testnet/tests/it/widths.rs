@@ -105,6 +105,7 @@ fn exhaustive_the_commands_that_change_a_network_fit() {
             "net link all --latency 1ms",
             "net partition n0 / n1",
             "net heal",
+            "net recover",
             "net kill n1",
             "net restart n1",
             "net remove n1",

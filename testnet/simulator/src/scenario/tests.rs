@@ -225,7 +225,7 @@ fn errors_in_a_description_have_a_position() {
     assert_eq!(read_setup(GOOD), read(GOOD).map(|checked| checked.scenario.setup()));
     let table = [
         ("tempo", "tmepo", "line 5, column 1: unknown field", "`tempo`?"),
-        ("authorities = 1", "authorities = 0", "line 2, column 15: 0 authorities", "1 to 128"),
+        ("authorities = 1", "authorities = 0", "line 2, column 15: cannot produce blocks with 0", "1 to 128"),
         ("authorities = 1", "authorities = 70", "line 2, column 15: at most 64 nodes", ""),
         ("authorities = 1", "slot_ms = 0", "line 2, column 11: invalid slot of 0 ms", ""),
         ("authorities = 1", "params = { era_lenght = 5 }", "line 2, column 12: there is no parameter", ""),

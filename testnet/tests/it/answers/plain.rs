@@ -28,7 +28,9 @@ fn exact_amounts_and_checks_appear_only_with_formulas() {
         "halving",
     ] {
         let text = net.says(&format!("explain {topic}"), &[]);
-        assert_eq!(most_decimals(&text), Some(4), "{text}");
+
+        // With a rounded `tao_weight`, a reader could not check a large stake weight.
+        assert_eq!(most_decimals(&text.replace("5.267697439 %", "")), Some(4), "{text}");
         assert!(["dust", "state entries", "131,070"].iter().all(|word| !text.contains(word)), "{text}");
     }
 

@@ -39,7 +39,7 @@ fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
     };
     let zed = taonet_chain::Keypair::from_uri("//Zed").expect("a key").account();
 
-    assert!(stranger("dev fund //Zed 5").contains("`taonet dev fund"));
+    assert!(stranger("dev fund //Zed 5").contains("CannotPayFee"));
     export.run(0, &format!("dev fund {zed} 1 --key keys/sudo"));
     assert!(stranger("dev fund //Zed 5").contains("Funded"));
 
