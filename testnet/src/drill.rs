@@ -135,7 +135,7 @@ impl<F: Fn(Event) + Sync> Drill<F> {
 
         // Only a control run that repeats the crash overrules the evidence that the fault has reached the program.
         match self.block_on(self.crashes_without_fault(check, &finding, lifetime)) {
-            Ok(true) => Ok(finding.into_crash("it crashed, and crashes in the same way without the fault")),
+            Ok(true) => Ok(finding.into_crash("it crashed in the same way without the fault")),
             Ok(false) | Err(_) => Ok(finding),
         }
     }

@@ -342,7 +342,7 @@ class Sim(AnyNetwork):
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
         """Registers a neuron, unless it has a UID and does not run."""
         if netuid not in self._judges:
-            raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Give its neurons functions.")
+            raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Pass `functions` at startup.")
         now = self._now
         has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
         if has_function and name not in now.stopped or name not in self.metagraph(netuid):
@@ -509,7 +509,7 @@ class Sim(AnyNetwork):
                 if (scores := self._validate(name, validator.netuid, validator.round)) is not None:
                     votes[validator.number] = scores
                 if limit is not None and time.monotonic() - started > limit:
-                    sentence = f"after {limit:g} s, the Sim is at block {self.height}, and has just waited for {name}"
+                    sentence = f"timed out after {limit:g} s at block {self.height}, while running {name}"
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
     def _validate(self, name: str, netuid: int, round: Round) -> list[tuple[int, float]] | None:
@@ -612,7 +612,7 @@ def take_functions(
                 remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'
                 raise invalid(f"{name} needs a function, because a Sim runs no programs", remedy)
             if function and role == "miner" and policy:
-                raise invalid(f"the miner {name} has a function and a policy", "Put the behavior into the function.")
+                raise invalid(f"the miner {name} has a function and a policy", "Omit one of the two.")
 
             is_enlisted = has_functions and (function or command is None)
             enlisted.append((function, (policy or "honest") if role == "validator" else None) if is_enlisted else None)

@@ -210,7 +210,7 @@ pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Sto
     trial.recovery(height).await?;
 
     if trial.traffic().await?.hits.announced == 0 {
-        let why = "it sends its weights without the SDK's endpoint, so it never saw the new version";
+        let why = "it does not send weights through the SDK's endpoint, so it never saw the new version";
         return Err(ApiError::invalid(why, "Exclude this check with --skip.").into());
     }
     Ok("it signed for the new runtime version".into())

@@ -85,7 +85,7 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
 pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     trial.require_sdk_endpoint().await?;
     if env::var_os(sleeps::VARIABLE).is_some_and(|limit| !limit.is_empty()) {
-        let why = format!("this check needs the real sleeps, and {} shortens them", sleeps::VARIABLE);
+        let why = format!("this check needs full-length sleeps, but {} shortens them", sleeps::VARIABLE);
         return Err(ApiError::invalid(why, "Unset it, and set `max_sleep` in the network file.").into());
     }
 

@@ -73,7 +73,7 @@ impl FakeMiner {
     pub(super) async fn listen(address: SocketAddr, behavior: Behavior) -> Result<FakeMiner, ApiError> {
         let taken = |error: io::Error| {
             let remedy = "Make the miner listen on BT_AXON_IP and BT_AXON_PORT, and publish that address.";
-            ApiError::invalid(format!("failed to take a miner's place at {address}: {error}"), remedy)
+            ApiError::invalid(format!("failed to start a fake miner at {address}: {error}"), remedy)
         };
 
         let listener = TcpListener::bind(address).await.map_err(taken)?;

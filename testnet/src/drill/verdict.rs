@@ -144,7 +144,7 @@ async fn unexplained(trial: &Trial<'_>, sentence: String, hint: &str) -> ApiErro
 async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result<Finding, ApiError> {
     if trial.fault_began.is_none() {
         let hint =
-            "It must keep setting weights. Check that with `taonet up --setup FILE`, or raise --timeout.";
+            "The validator must keep setting weights. Check that with `taonet up --setup FILE`, or raise --timeout.";
         return Err(unexplained(trial, format!("even before the fault, {sentence}"), hint).await);
     }
 
@@ -163,7 +163,7 @@ async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result
 
     if !trial.has_permit().await? {
         let why = format!("{sentence}; but it has lost its validator permit");
-        return Err(ApiError::invalid(why, "Give it much more stake than any miner has."));
+        return Err(ApiError::invalid(why, "Give the validator much more stake than any miner."));
     }
 
     let (sentence, is_doubtful) = match check.reach(trial).await? {

@@ -135,7 +135,7 @@ impl Load {
             clients.push(access.connect(address).await?);
         }
 
-        let first = clients.first().ok_or("there is no node to send to")?;
+        let first = clients.first().ok_or("there is no node to send transactions to")?;
         let status = first.status().await?;
         let genesis = Hash::from_hex(&status.genesis).ok_or("invalid genesis hash from the node")?;
 

@@ -524,9 +524,9 @@ fn a_paused_network_says_how_to_make_a_block() {
     let sentence = |all: &[Production]| say(all).sentence();
     assert_eq!(sentence(&[]), None);
     assert_eq!(sentence(&[Production::Interval; 2]), None);
-    let by_hand = "blocks: manual (taonet dev mine, taonet dev blocks interval)";
+    let by_hand = "blocks: manual; use `taonet dev mine` or `taonet dev blocks interval`";
     assert_eq!(sentence(&[Production::Manual; 2]).as_deref(), Some(by_hand));
-    let each = "blocks: one per transaction (taonet dev blocks interval)";
+    let each = "blocks: one per transaction; reset with `taonet dev blocks interval`";
     assert_eq!(sentence(&[Production::Instant]).as_deref(), Some(each));
 }
 
@@ -535,7 +535,7 @@ fn a_node_that_differs_is_named() {
     let all = say(&[Production::Interval, Production::Manual]);
     assert!(all.is_held() && all.common().is_none());
     let sentence = all.sentence().expect("a sentence");
-    assert!(sentence.contains("not the same on all nodes: n0 interval, n1 manual"), "{sentence}");
+    assert!(sentence.contains("mode differs between nodes: n0 interval, n1 manual"), "{sentence}");
 }
 
 #[test]

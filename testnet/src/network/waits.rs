@@ -73,7 +73,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(50);
 const HINDRANCE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What helps if a validator is sound, but does not set weights while the chain stands still.
-pub(crate) const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between its weights, produce blocks \
+pub(crate) const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between weight updates, produce blocks \
     without waiting for it (in Python, until(…) or wait=False; on the command line, omit --with-neurons), or shorten \
     its sleeps with TAONET_MAX_SLEEP=1s (in Python, max_sleep=1)";
 

@@ -410,7 +410,7 @@ class Plan:
         # Each built-in name can be taken once. A second attack of the author with that name is an error.
         others = [one for one in self.entries if one.name != entry.name]
         if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
-            hint = 'Name yours: Attack("name", [function]).'
+            hint = 'Give your attack a unique name: Attack("name", [function]).'
             raise invalid(f"two checks or attacks would be called {entry.name!r}", hint)
         self._built_in.discard(entry.name)
         self.entries = [*others, entry]

@@ -115,7 +115,7 @@ class Checks:
 
         verdict, seeds = self._test_both_signs(difference, thresholds.INHERITANCE)
         share = abs(fmean(map(difference, range(seeds))))
-        detail = f"A newcomer's first rewards differ by {share:.0%} of the average miner's,"
+        detail = f"A newcomer's first rewards vary by {share:.0%} of the average miner's rewards,"
         detail += " depending on whether a good or a bad miner had its UID before."
         return CheckResult(verdict, seeds, detail, Flaw.INHERITANCE)
 

@@ -143,7 +143,7 @@ class Attack:
 
         for need, is_met in needs.items():
             if not is_met:
-                raise invalid(f"the attack {self.name!r} needs {need}", 'Write Attack("name", [function], uids=2).')
+                raise invalid(f"the attack {self.name!r} needs {need}", 'Example: Attack("name", [function], uids=2).')
 
     def __add__(self, other: Attack) -> Attack:
         return replace(
@@ -229,7 +229,7 @@ class Design:
             raise failed("creating the scoring function", error) from error
 
         if not callable(function):
-            hint = "Return a function of the miners, or give the class `__call__(self, miners)`."
+            hint = "Return a function that takes the miners, or give the class `__call__(self, miners)`."
             raise invalid(f"`scoring()` returned {function!r:.80}, which cannot be called", hint)
         return function
 

@@ -135,7 +135,7 @@ class Referee:
         if needed > epochs:
             attack = replace(entry.attack, works_first=max(entry.attack.works_first, needed))
             row = self._row(replace(entry, attack=attack, epochs=needed), setting)
-            note = f"Honest scores settle slowly, so it ran for {needed} epochs, after as many of honest work."
+            note = f"Honest scores settle slowly, so it ran for {needed} epochs, after an equal period of honest work."
             return replace(row, detail=f"{row.detail} {note}")
 
         return self._row_of_decision(entry, setting, decision)

@@ -144,9 +144,9 @@ class Flaw(Enum):
     )
     BAD_SCORES = "Scores are no weights", "Turn negative and NaN rewards into 0 before they are averaged."
     QUALITY = "Better miners do not earn more", "Look for a bonus, a cap or a penalty that outweighs quality."
-    UID = "The UID decides", "Shuffle the miners, and share a tie or give it to the earlier work."
+    UID = "The UID decides", "Shuffle the miners, and split ties or favor the earlier submission."
     INHERITANCE = "State is kept by UID", "Key all state by hotkey, or reset it when a UID gets a new hotkey."
-    CLOSED = "Newcomers have no chance", "Query new hotkeys at once, and limit the advantage of age."
+    CLOSED = "Newcomers have no chance", "Query new hotkeys at once, and limit the advantage of older miners."
     IMMUNITY = "Newcomers are replaced too early", "Let scores rise before the immunity period ends."
     SPREAD = (
         "A small validator can push the best miner out",
@@ -416,7 +416,7 @@ def side_notes(rows: Sequence[AuditRow]) -> list[str]:
             smallest.setdefault(row.name.removesuffix(COMMIT_REVEAL_SUFFIX), row.smallest_stake)
     if smallest:
         wins = "; ".join(f"“{name}” wins with {share:.0%}" for name, share in smallest.items())
-        lines.append(f"What stake can do on every subnet: {wins}.")
+        lines.append(f"Attacks that work on any subnet, given enough stake: {wins}.")
 
     for row in rows:
         if row.found and row.cause == "network":

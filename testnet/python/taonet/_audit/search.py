@@ -407,7 +407,7 @@ class Search:
 
     def not_tried(self) -> list[str]:
         failures = [one.failure for one in self.trials.values() if one.failure]
-        lines = [f"{len(failures)} searched attacks could not run. The first: {failures[0]}"] if failures else []
+        lines = [f"{len(failures)} generated attacks could not run. First error: {failures[0]}"] if failures else []
         return lines + self.refused
 
 

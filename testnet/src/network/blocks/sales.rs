@@ -140,7 +140,7 @@ fn sold_by(call: &Call) -> Option<(AccountId, u64)> {
 }
 
 fn failed(error: io::Error) -> ApiError {
-    system_failure("failed to access the folder of the market's sellers", &error)
+    system_failure("failed to access the market simulation's folder", &error)
 }
 
 /// Starts the process, if the network or its description has sellers.

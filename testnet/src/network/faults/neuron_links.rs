@@ -188,7 +188,7 @@ async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiErro
             cannot_apply(neuron, why, "Start a new network with `taonet up`.")
         }
         Ok(true) if neuron.is_idle() => {
-            let remedy = format!("Start one for it: taonet run --neuron {name} -- COMMAND");
+            let remedy = format!("Start its program: taonet run --neuron {name} -- COMMAND");
             cannot_apply(neuron, "it has no program", &remedy)
         }
         Ok(true) => cannot_apply(
@@ -226,8 +226,8 @@ async fn check_reach(
     let may_bypass = traffic.connections == 0 && neuron.program.is_some() && neuron.is_running();
     if may_bypass && neuron.next_nonce(client).await.map_err(request_failure)? > 0 {
         let why = "it has sent transactions, but has never connected to its assigned RPC address";
-        let remedy = "Have the program read its address from BT_CHAIN_ENDPOINT or TAONET_RPC. Its command can pass it \
-                      on: --subtensor.network $BT_CHAIN_ENDPOINT";
+        let remedy = "Have the program read its address from BT_CHAIN_ENDPOINT or TAONET_RPC. Or pass it as an \
+                      argument: --subtensor.network $BT_CHAIN_ENDPOINT";
         return Err(cannot_apply(neuron, why, remedy));
     }
     Ok(())

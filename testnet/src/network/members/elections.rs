@@ -59,7 +59,7 @@ impl Members<'_> {
                 return Err(seat_unchanged(node, "the change was undone before the election"));
             }
             if now.era >= *first_era.get_or_insert(now.era) + 2 {
-                return Err(seat_unchanged(node, "its seat is unchanged after two elections"));
+                return Err(seat_unchanged(node, "its authority status is unchanged after two elections"));
             }
 
             let block = election_block(&now, candidate_since);

@@ -33,7 +33,7 @@ const KEPT_IN: &str = "the logs are kept in";
 const KEPT_VARIABLE: &str = "TAONET_KEPT_LOGS";
 
 /// Tools such as Poetry find a project's environment by the project's path.
-const RAN_IN_COPY: &str = "it ran in a copy of your project, with its own home; if it cannot find a package, \
+const RAN_IN_COPY: &str = "it ran in a copy of your project, with its own home folder; if it cannot find a package, \
     activate its environment before you run taonet";
 
 /// How many lines from the end of a log are searched.

@@ -101,7 +101,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         Some(last) if choices.continues && last.slot_ms != slot_ms => {
             return refuse(
                 "the stored chain has a different block time",
-                "Swap True and False, or omit --no-purge.",
+                "Pass the same True/False argument as last time, or omit --no-purge.",
             );
         }
         Some(last)

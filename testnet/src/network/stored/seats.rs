@@ -38,7 +38,7 @@ pub(crate) struct Vacancy {
 
 impl Vacancy {
     pub(crate) fn remedy(&self) -> String {
-        format!("{0} has an authority seat, but no node: `taonet net add {0}`", self.name)
+        format!("{0} has an authority seat, but no node; run `taonet net add {0}`", self.name)
     }
 }
 

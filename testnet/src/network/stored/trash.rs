@@ -125,7 +125,7 @@ pub(crate) fn remedy(network: &NetworkDir) -> String {
     if work.is_empty() {
         return "Remove it yourself.".into();
     }
-    format!("Take the programs' files out before you remove it yourself.\n{}", work.sentences().join("\n"))
+    format!("Copy out any files that your programs saved before you delete it.\n{}", work.sentences().join("\n"))
 }
 
 /// Moves the folder of a stopped network to the trash.

@@ -52,7 +52,7 @@ fn removed_storage(neuron: &NeuronRecord) -> Option<String> {
     let items = Vec::from_iter(BTreeSet::from_iter(text.lines())).join(", ");
 
     Some(format!(
-        "{} reads {items:.300}, which mainnet has removed; upgrade the SDK, or read something else",
+        "{} reads {items:.300}, which mainnet has removed; upgrade the SDK, or stop relying on that data",
         neuron.name
     ))
 }
@@ -83,8 +83,8 @@ pub(crate) fn dropped_weight(validator: &str, uid: u16) -> String {
     let mut warning =
         format!("{validator} gives weight to its own UID {uid}, and the chain drops that weight");
     if uid == 0 {
-        warning += ". On mainnet, UID 0 is the owner's. To burn to it, add this miner to the network file: \
-                    { name = \"owner\", uid = 0, command = false }";
+        warning += ". On mainnet, UID 0 belongs to the subnet owner. To burn emissions, add this miner to \
+                    the network file: { name = \"owner\", uid = 0, command = false }";
     }
     warning
 }

@@ -116,7 +116,7 @@ pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<
         let tempo = client.subnet(netuid).await?.tempo;
         let limit: u64 = client.parameter(Some(netuid), ParamId::weights_set_rate_limit).await?;
         let too_short = format!(
-            "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between their weights, \
+            "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between weight updates, \
              so epochs will run without new weights; to change that, set weights_set_rate_limit = 0"
         );
         if u64::from(tempo) < limit && !all.contains(&too_short) {

@@ -195,8 +195,8 @@ fn apply(
             Some(_) => {
                 let place = printable(&place.to_string_lossy()).into_owned();
                 print_even_if_quiet(&format!(
-                    "warning: a program has changed {place}, so your version does not replace it. To use yours, \
-                     delete that copy and restart the program."
+                    "warning: a program has changed {place}, so it was not overwritten with your version. \
+                     To use yours, delete that copy and restart the program."
                 ));
                 continue;
             }
