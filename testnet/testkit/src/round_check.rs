@@ -55,7 +55,7 @@ impl Dropped {
     fn sentence(&self) -> String {
         let Dropped { last_block, error, .. } = self;
         format!(
-            "the chain dropped its weights at their reveal in block {last_block}: {}: {} {}",
+            "the chain dropped its weights when they were revealed in block {last_block}: {}: {} {}",
             error.name(),
             error.sentence(),
             error.remedy()

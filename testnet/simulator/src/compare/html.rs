@@ -45,7 +45,7 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
 
     // One table of coldkeys, and two for each subnet.
     let hint = "What each coldkey gained during a run, in τ. Alpha is valued at its final price; \
-                selling it brings less.";
+                selling it would yield less.";
     page += &table("Who gains, who loses", hint, "Coldkey", coldkeys);
     for subnet in subnets {
         let title = subnet.title();

@@ -24,17 +24,17 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
     let on_root = ((u128::from(missing) + 1) << 64).checked_div(network.tao_weight.into());
     let on_root = on_root.and_then(|tao| u64::try_from(tao).ok()).map(|tao| {
         let all = at_least(tao.saturating_add(root.units()));
-        format!(", or {} τ more on root, which makes {all} τ there", at_least(tao))
+        format!(", or {} τ more on root, for a total of {all} τ", at_least(tao))
     });
 
     let lends = if children::counted_children(state, netuid, hotkey).is_empty() {
         ""
     } else {
-        " The part that the hotkey lends to its child keys does not count, and that goes for new stake too."
+        " Stake that the hotkey lends to its child keys does not count, including their share of new stake."
     };
 
     format!(
-        "The hotkey has a stake weight of {} α, and needs stake_threshold. Its stake weight is its {} α on subnet \
+        "The hotkey has a stake weight of {} α, which is below stake_threshold. Its stake weight is its {} α on subnet \
          {netuid}, plus tao_weight of its {} τ on root. Stake {} α more on the subnet{}.{lends}",
         amount(weight),
         amount(alpha.units()),

@@ -457,7 +457,7 @@ fn check_param(
     // The value is invalid. Show the range in the parameter's unit, and as the chain's integers if those differ.
     let [shown, raw] = [Param::display, Param::show]
         .map(|show| format!("{} to {}", show(param, param.min), show(param, param.max)));
-    let range = if shown == raw { shown } else { format!("{shown} (as the chain's integer, {raw})") };
+    let range = if shown == raw { shown } else { format!("{shown} (raw value: {raw})") };
     Err(Invalid(value_at, format!("invalid value `{value}` for the parameter `{name}`{reason}; use {range}")))
 }
 

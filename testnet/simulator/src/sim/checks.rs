@@ -269,7 +269,7 @@ impl Validity {
             (parent.authorities.power(&header.proposer) > 0, "its author is not an authority"),
             (
                 header.beacon == round_secret(&self.network.genesis, header.height),
-                "its beacon is wrong for its height",
+                "its beacon does not match its height",
             ),
             (is_due, "its timestamp is before its slot"),
             (header.transactions_root == list_root(&ids), "its transactions root does not match"),

@@ -74,7 +74,7 @@ pub fn halved_note(state: &dyn StateRead, netuid: u16) -> Option<String> {
     (count > 0 && netuid != ROOT).then(|| {
         format!(
             "note: subnet {netuid} emits {} α a block instead of 1 α, because its alpha has halved at an issuance \
-             of {} α (taonet explain halving)",
+             of {} α (see `taonet explain halving`)",
             amount(alpha_per_block(state, netuid)),
             amount(threshold(count))
         )

@@ -65,7 +65,7 @@ impl Causes<'_> {
         Some(vec![
             Loss::new(by_weights, "the validators give it less weight").on_part(part_here),
             Loss::new(by_clipping, clipped).on_part(part_here),
-            Loss::new(by_other_mechanisms, "it earns less in other mechanisms (--mechanism)"),
+            Loss::new(by_other_mechanisms, "it earns less in other mechanisms (see --mechanism)"),
         ])
     }
 
@@ -101,7 +101,7 @@ impl Causes<'_> {
         }
 
         // A hotkey can validate as well as the average one, while those with much of this kind of stake do better.
-        let others = "other stake is with hotkeys whose dividends are above average";
+        let others = "other stakers use hotkeys whose dividends are above average";
         losses.push(Loss::new(self.average_validator(overall_yield) / stake.of_hotkeys, others));
         Some(losses)
     }
@@ -169,7 +169,7 @@ impl Causes<'_> {
         let burn = ratio(params::network(self.before).ck_burn, u64::MAX);
         vec![
             Loss::new(1.0 - take, format!("{name} keeps a childkey take of {}", percent(take))),
-            Loss::new(1.0 - burn, format!("ck_burn recycles {} of what that earns", percent(burn))),
+            Loss::new(1.0 - burn, format!("ck_burn recycles {} of the dividends on that stake", percent(burn))),
         ]
     }
 
@@ -196,11 +196,11 @@ impl Causes<'_> {
             let yield_here = |other: &Neuron| other.dividends / other.stake as f64;
             left = yield_here(neuron) / self.average_validator(yield_here);
             let elsewhere = overall / if left > 0.0 { left } else { 1.0 };
-            losses.push(Loss::new(elsewhere, format!("{name} earns less in other mechanisms (--mechanism)")));
+            losses.push(Loss::new(elsewhere, format!("{name} earns less in other mechanisms (see --mechanism)")));
         }
 
         if let Some(cause) = self.why_silent(neuron) {
-            losses.push(Loss::new(left, format!("no weight of {name} counts, because {cause}")));
+            losses.push(Loss::new(left, format!("none of {name}'s weights count, because {cause}")));
             return losses;
         }
 
@@ -208,7 +208,7 @@ impl Causes<'_> {
         let relative_trust = neuron.validator_trust / self.average_validator(|other| other.validator_trust);
         let by_clipping = relative_trust.max(left).min(1.0);
         let trust = percent(neuron.validator_trust);
-        losses.push(Loss::new(by_clipping, format!("clipping leaves {trust} of the weights of {name}")));
+        losses.push(Loss::new(by_clipping, format!("clipping leaves {trust} of {name}'s weights")));
         losses.push(Loss::new(
             left / by_clipping,
             format!("{name} has smaller bonds with the miners that earned"),

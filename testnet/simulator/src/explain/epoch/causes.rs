@@ -350,10 +350,10 @@ impl<'e> Causes<'e> {
             causes.push(format!("the subnet's split gives {whom} no alpha"));
         }
         if is_displaced {
-            causes.push("root's part takes all that the subnet's split gives validators".into());
+            causes.push("root takes the validators' entire share of the subnet's split".into());
         }
         if is_weightless {
-            causes.push("tao_weight is 0, so root has no part".into());
+            causes.push("tao_weight is 0, so root gets no dividends".into());
         }
         if is_root {
             causes.extend(self.low_prices());
@@ -384,7 +384,7 @@ impl<'e> Causes<'e> {
     pub(super) fn off_root(&self, hotkey: AccountId) -> Option<String> {
         let is_off =
             added_params::runtime(self.before).baskets && neurons::uid(self.before, ROOT, &hotkey).is_none();
-        is_off.then(|| format!("{} has no UID on root, which root dividends need", self.names.of(&hotkey)))
+        is_off.then(|| format!("{} has no UID on root, so it cannot earn root dividends", self.names.of(&hotkey)))
     }
 
     /// What a hotkey's take leaves to its stakers, compared with a take that leaves the fraction `left_by_other`.

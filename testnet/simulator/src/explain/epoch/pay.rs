@@ -124,7 +124,7 @@ impl<'s> Pay<'s> {
 
         found.since = match self.next() {
             Ok(next) => next.map(|next| self.changes(who, &found, &next)).unwrap_or_default(),
-            Err(error) => vec![format!("Whether that still holds is unknown: {error}.")],
+            Err(error) => vec![format!("Failed to check whether this still applies: {error}.")],
         };
         Some(found)
     }

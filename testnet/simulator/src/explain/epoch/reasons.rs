@@ -176,7 +176,10 @@ impl Causes<'_> {
         let counted = children::counted_parents(state, netuid, &hotkey);
         let (_, parent) =
             children::parents(state, netuid, &hotkey).into_iter().find(|link| !counted.contains(link))?;
-        Some(format!("its parent {} fell below stake_threshold and lends nothing", self.names.of(&parent)))
+        Some(format!(
+            "its parent {} fell below stake_threshold, so the parent's stake no longer counts",
+            self.names.of(&parent)
+        ))
     }
 
     /// The first cause for which a neuron does not vote; `None` if it votes.

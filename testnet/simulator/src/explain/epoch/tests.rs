@@ -472,7 +472,7 @@ fn a_single_change_is_the_largest_cause() {
         (change_after(false, 3, |net| net.all_vote([1, 3])), "val-a gives m1 0.2500 instead of 0.5000"),
         (
             change_after(false, 3, by_alice(set("tempo", "12"))),
-            "pays for 12 blocks, and the one before for 6",
+            "covers 12 blocks, while the previous one covered 6",
         ),
         (change_after(false, 0, by_alice(set("tao_weight", "100%"))), "tao_weight is 100 % instead of"),
         (

@@ -424,7 +424,7 @@ impl FailedCall<'_> {
         let range = |min, max| format!("from {} to {}", param.display(min), param.display(max));
         match param.who {
             WhoMaySet::Owner(min, max) if is_owner && !param.allows_owner(value) => {
-                Some(format!("Use a value {}, the range for a subnet's owner.", range(min, max)))
+                Some(format!("Use a value {}, the range allowed for a subnet's owner.", range(min, max)))
             }
             _ if !param.allows(value) => Some(format!("Use a value {}.", range(param.min, param.max))),
             _ => self.related_limits(param.id, value),
@@ -489,7 +489,7 @@ impl FailedCall<'_> {
                 "Use at most max_mechanism_count.".into()
             }
             ParamId::max_allowed_validators if self.is_null() => {
-                "Null consensus has one validator: use 1.".into()
+                "Null consensus allows only one validator; use 1.".into()
             }
             ParamId::mechanism_count if self.is_null() => "Wait until all commits are revealed.".into(),
             ParamId::max_allowed_uids if self.is_null() => {
@@ -511,8 +511,8 @@ impl FailedCall<'_> {
             ParamId::max_allowed_validators => "Use at most max_allowed_uids.".into(),
             ParamId::alpha_low => "Use at most alpha_high; liquid_alpha_enabled must be true.".into(),
             ParamId::alpha_high => "Use at least alpha_low; liquid_alpha_enabled must be true.".into(),
-            ParamId::min_burn => "Use less than max_burn.".into(),
-            ParamId::max_burn => "Use more than min_burn.".into(),
+            ParamId::min_burn => "Use a value below max_burn.".into(),
+            ParamId::max_burn => "Use a value above min_burn.".into(),
             ParamId::min_childkey_take => "Use a value from childkey_take_min to childkey_take_max.".into(),
             _ => return None,
         })

@@ -11,7 +11,7 @@ use taonet_chain::{AccountId, ledger::subnets::ROOT};
 pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
     let mut page = Page::new(false);
     if all.is_empty() {
-        page.line("No root dividend has entered a basket yet. Only hotkeys with a UID on root get any.");
+        page.line("No root dividend has entered a basket yet. Only hotkeys with a UID on root earn them.");
     }
 
     for basket in all {
@@ -47,7 +47,7 @@ pub fn shares_with(
         let command = claim_command(&held.basket.hotkey);
         match held.claim {
             0 => {
-                step!(page, " a claim", "pays nothing until the part is worth {} τ", rounded(held.threshold));
+                step!(page, " a claim", "pays nothing until these shares are worth {} τ", rounded(held.threshold));
             }
             claim => {
                 let waiting = if held.basket.waiting.is_empty() {
@@ -67,7 +67,7 @@ pub fn shares_with(
             step!(
                 page,
                 "",
-                "it gives up {} τ in tiny holdings, which stay in the basket",
+                "the claim forfeits {} τ in tiny holdings, which stay in the basket",
                 rounded(held.forfeited)
             );
         }

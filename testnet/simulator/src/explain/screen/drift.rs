@@ -42,7 +42,7 @@ pub fn drift(drift: &Drift) -> String {
     };
     match drift.accounts {
         Some(accounts) => {
-            step!(page, " 2 accounts", "{}, on balance; a registration is a purchase too", net(accounts));
+            step!(page, " 2 accounts", "{} net; registrations count as purchases", net(accounts));
             step!(page, " 3 root", "the chain {} for the stakers on root", net(drift.root_dividends));
         }
         None => step!(page, " 2 trades", "accounts and root's stakers {}", net(drift.root_dividends)),

@@ -68,5 +68,5 @@ pub(super) fn reservoir(page: &mut Page, waiting: &Waiting) {
     let tokens = page.amounts();
     let tao = tokens(waiting.tao);
     let alpha = tokens(waiting.alpha);
-    step!(page, "", "← {tao} τ and {alpha} α wait in the reservoir: the pool's weights cannot take more");
+    step!(page, "", "← {tao} τ and {alpha} α are held in the reservoir: the pool's weights are at their limit");
 }

@@ -345,7 +345,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
         step!(
             page,
             "",
-            "← miners got {beyond} α more than their part: where no bond earns, they get all the alpha"
+            "← miners got {beyond} α more than their share: if no bond earns dividends, miners get all the alpha"
         );
     }
     if recycled > 0 {

@@ -259,7 +259,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     // A moving price can start above 1. It then counts in full, until it has sunk.
     let is_capped = emission.subnets.iter().all(|subnet| subnet.moving_price < 1.001);
     if follows_price && is_capped && emission.subnets.iter().any(|subnet| subnet.price > 1.0) {
-        page.step("", "← for the moving price, a price above 1 counts as 1, and so brings no more TAO");
+        page.step("", "← for the moving price, a price above 1 counts as 1, so it attracts no extra TAO");
     }
 
     if let Some(gate) = &rules.gate {

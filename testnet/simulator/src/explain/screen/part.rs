@@ -49,8 +49,8 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         sum: |sums| sums.miners,
         reasons: &[paid_as::INCENTIVE],
         role: Some(Role::Miner),
-        rule: "miners get their part of the alpha in proportion to their incentives; by default, that part is half of \
-               what the owner's cut leaves",
+        rule: "miners get their part of the alpha in proportion to their incentives; by default, that part is \
+               half of what remains after the owner's cut",
     },
     PaymentKind {
         word: "takes",

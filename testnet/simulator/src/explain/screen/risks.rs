@@ -86,7 +86,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
             "{} τ from claimed root dividends{older} (for unclaimed ones: taonet root claims)",
             signed(held.gain)
         );
-        page.step(" risk", "none from prices: stake on root stays TAO");
+        page.step(" risk", "no price risk: stake on root is held in TAO");
         return;
     }
 
@@ -169,7 +169,8 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         match netuid {
             ROOT => {
                 let rule = "when root is full, a newcomer replaces the member with the lowest stake. Under runtime 425 \
-                            it needs more stake than that member. Under 495 it pays, and immune members are skipped";
+                            it needs more stake than that member. Under 495 it pays a fee, and immune members \
+                            are skipped";
                 order(&mut page, all, ["UID", "STAKE(τ)"], rule);
             }
             _ => order(&mut page, all, ["UID", "EMISSION(α)"], &rule),
@@ -240,7 +241,7 @@ fn removed(past: &Removed, netuid: u16) -> String {
              all unprotected neurons"
         ),
         (Some(_), None) => {
-            format!("{name} lost UID {number} when the subnet was trimmed in block {block}, with its {own}")
+            format!("{name} lost UID {number} when the subnet was trimmed in block {block}, based on its {own}")
         }
         (None, Some(by)) => format!(
             "subnet {number} ({name}) was deregistered when {by} created a subnet in block {block}: \

@@ -203,7 +203,7 @@ fn on_subnet(subnet: &Value) -> Vec<Finding> {
 
     if let Some(meant) = BUILT_IN.iter().find(|task| task.name == plain && task.name != name) {
         let sentence = format!(
-            "the subnet `{name}` does not run the built-in task `{0}`; rename it to `{0}` if it should",
+            "the subnet `{name}` does not run the built-in task `{0}`; rename it to `{0}` to run that task",
             meant.name
         );
         found.push(("name".to_owned(), sentence));

@@ -76,7 +76,7 @@ impl Transition<'_> {
             return format!("{reason}, so the block is final");
         }
         format!(
-            "{reason}, so the block is final, and the evidence in it jails {} for signing twice",
+            "{reason}, so the block is final, and the evidence in it jails {} for double-signing",
             list(&jailed)
         )
     }
@@ -393,7 +393,7 @@ pub(super) fn action(action: &Action, stall: Option<Stall>) -> String {
             )
         }
         Action::Honest(node) => {
-            format!("n{node} stops signing twice, but any evidence against it remains valid.")
+            format!("n{node} stops double-signing, but any evidence against it remains valid.")
         }
         Action::Wait => match stall {
             Some(stall) => format!("Time passes, but the nodes can only wait, because {}.", stall.reason()),
@@ -412,7 +412,7 @@ pub(super) fn end(height: u64, earlier_height: u64, stall: Option<Stall>) -> Str
     if let Some(stall) = stall {
         format!("The chain has stopped, because {}: restart a node or heal a link.", stall.reason())
     } else if height == earlier_height {
-        "The faults have spoiled every round so far, but the nodes keep trying with longer timeouts."
+        "Every round so far has failed because of the faults, but the nodes keep trying with longer timeouts."
             .to_owned()
     } else {
         format!("The simulation pauses here, with {}.", counted(height as usize, "final block"))

@@ -75,7 +75,7 @@ impl Pair<'_> {
 
         match kind {
             Kind::Length => format!(
-                "this epoch pays for {} blocks, and the one before for {}",
+                "this epoch covers {} blocks, while the previous one covered {}",
                 later.blocks(),
                 earlier.blocks()
             ),
@@ -122,7 +122,7 @@ impl Pair<'_> {
 
         let now = later.per_block[1];
         if let Some(old) = earlier.per_block.into_iter().find(|old| *old != now) {
-            let what = if now < old { "has halved" } else { "was recycled to below its last halving" };
+            let what = if now < old { "has halved" } else { "was recycled to below its last halving threshold" };
             known.push(format!(
                 "the subnet's alpha {what}: a block emits {} α instead of {} α",
                 amount(now),
@@ -130,7 +130,7 @@ impl Pair<'_> {
             ));
         }
         if earlier.splits.iter().any(|old| *old != later.splits[1]) {
-            known.push("the subnet's split of its alpha has changed (taonet subnets split)".to_owned());
+            known.push("the subnet's split of its alpha has changed (see `taonet subnets split`)".to_owned());
         }
         if later.recycles_root && !earlier.recycles_root {
             known.push("the moving prices sum to at most 1 now, so root's part is recycled".to_owned());
@@ -148,8 +148,8 @@ impl Pair<'_> {
             [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
         });
         format!(
-            "each block set aside {} α on average, with {} α for root. Before, these were {} α and {} α (taonet \
-             explain emission)",
+            "each block set aside {} α on average, with {} α for root. Before, these were {} α and {} α (see \
+             `taonet explain emission`)",
             new[0], new[1], old[0], old[1]
         )
     }

@@ -40,8 +40,8 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
         facts.stored.dividends[uid] == 0
             || [here, facts.root_stake(uid)].iter().any(|stake| (1..1_000_000).contains(stake))
     }),
-    ("root's part takes all", |facts, _| added_params::runtime(&facts.before).owner_split),
-    ("where no bond earns", |facts, _| {
+    ("root takes the validators' entire share", |facts, _| added_params::runtime(&facts.before).owner_split),
+    ("if no bond earns", |facts, _| {
         let has_no_bond = |index| {
             facts.uids().all(|uid| {
                 epochs::bonds(&facts.after, index, uid as u16).iter().all(|(rated, bond)| {
@@ -112,7 +112,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("% instead of", |facts, _| emission::split(&facts.before, NETUID) != Split::DEFAULT),
     ("in some of the epoch's blocks", Facts::has_changed_emission),
     ("no block of this epoch", Facts::has_changed_emission),
-    ("root's recycled part is missing", |facts, _| !added_params::runtime(&facts.before).owner_split),
+    ("root's share was recycled, and miners", |facts, _| !added_params::runtime(&facts.before).owner_split),
     ("in one mechanism, no miner", |facts, _| {
         let is_idle = |index| epochs::incentive(&facts.after, index).iter().all(|one| *one == 0);
         epochs::indices(&facts.after, NETUID).any(is_idle)
@@ -157,12 +157,12 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
 pub(super) const RARE: [&str; 8] = [
     "whose dividends are above average",
     "no block of this epoch",
-    "root's recycled part is missing",
-    "root's part takes all",
+    "root's share was recycled, and miners",
+    "root takes the validators' entire share",
     "were empty or not revealed",
     "too small a share to count",
     "its share is less than one base unit",
-    "where no bond earns",
+    "if no bond earns",
 ];
 
 /// An epoch of the subnet, with the states around it.

@@ -74,7 +74,7 @@ impl Context<'_> {
 
     pub(super) fn governance_has_wider_range(&self) -> Option<Vec<Fix>> {
         let sudo = governance(self.failed.state).account;
-        let reason = format!("{} The sudo account has a wider range.", self.failed.describe());
+        let reason = format!("{} The sudo account can set a wider range of values.", self.failed.describe());
         (sudo != HOLDERS).then(|| Fix::any_of(&reason, [Change::Key(sudo)]))
     }
 

@@ -85,7 +85,7 @@ impl Context<'_> {
         }
 
         let reason = format!(
-            "Check the spelling of {}. If it is right, the hotkey needs an owner.",
+            "Check the spelling of {}. If it is correct, the hotkey needs an owner first.",
             self.name(&hotkey)
         );
         Some(vec![Fix::first(&reason, self.send(*origin, Call::TryAssociateHotkey { hotkey }))])
@@ -130,7 +130,7 @@ impl Context<'_> {
 
         for tao in STAKES_FOR_PERMIT {
             let steps = [self.stake(tao * RAO_PER_TAO), epoch.clone()].concat();
-            fixes.push(Fix::first("Each epoch gives the permits to the hotkeys with the most stake.", steps));
+            fixes.push(Fix::first("At each epoch, validator permits go to the hotkeys with the most stake.", steps));
         }
         Some(fixes)
     }

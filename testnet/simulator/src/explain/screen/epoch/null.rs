@@ -40,7 +40,7 @@ pub(super) fn steps(page: &mut Page, epoch: &Epoch) {
         );
     } else {
         let count = epoch.neurons.len();
-        step!(page, " 3 incentive", "no weight of {name} counts, so all {count} UIDs get equal parts");
+        step!(page, " 3 incentive", "none of {name}'s weights count, so all {count} UIDs get equal shares");
     }
     not_counted(page, epoch, epoch.neurons.iter(), None);
     page.formula("incentive = the leader's weight / the sum of its weights that count");
@@ -58,7 +58,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     if leader.rates_anybody() {
         step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}");
     } else {
-        step!(page, label, "incentive {incentive}: no weight of {name} counts, so all UIDs get equal parts");
+        step!(page, label, "incentive {incentive}: none of {name}'s weights count, so all UIDs get equal shares");
     }
 }
 
