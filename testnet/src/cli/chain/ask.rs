@@ -201,7 +201,7 @@ impl Ask {
                 let remedy =
                     format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
                 return Err(
-                    ApiError::invalid("these miners only fill gaps, so nothing was bought", &remedy).into()
+                    ApiError::invalid("these miners only fill in missing words, so nothing was bought", &remedy).into()
                 );
             }
 
@@ -211,7 +211,7 @@ impl Ask {
                 stall_reports::waiting_for(output, "the payments and the miners' answers", buying).await?;
 
             if has_no_gap && report.beliefs == [Belief::default()] {
-                output.note(format!("the built-in miners only fill gaps: use {GAP} for the missing word"));
+                output.note(format!("the built-in miners only fill in missing words: mark the word with {GAP}"));
             }
 
             if self.wait {
@@ -362,7 +362,7 @@ impl SubnetSpending {
             }
             None => {
                 let price = figures::price(self.alpha_price);
-                format!("after {fees} τ in fees, it buys the miners about {alpha} α at {price} τ")
+                format!("after {fees} τ in fees, the payment buys the miners about {alpha} α at {price} τ")
             }
         };
 
@@ -500,7 +500,7 @@ impl Report {
         if self.truths.len() > 1 {
             let right =
                 beliefs.iter().zip(&self.truths).filter(|(belief, truth)| belief.best() == Some(truth));
-            return format!("{} of {} digits right", right.count(), self.truths.len());
+            return format!("{} of {} digits correct", right.count(), self.truths.len());
         }
 
         let mut shares: Vec<(&str, u64)> = beliefs.iter().take(1).flat_map(Belief::shares).collect();

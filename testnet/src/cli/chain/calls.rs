@@ -102,8 +102,8 @@ async fn why_waiting(session: &Session, calls: &Calls) -> Result<Vec<String>, Ap
 
         let reason = if transactions.len() as u64 > ready {
             format!(
-                "the one with nonce {missing}, which this node does not have. After a revert, restart any client \
-                 that tracks nonces itself"
+                "an earlier transaction with nonce {missing}, which this node does not have. After a revert, \
+                 restart any client that tracks nonces itself"
             )
         } else if client.control().await.is_ok_and(|control| control.production() == Production::Manual) {
             "the next block: taonet dev mine 1".to_owned()
@@ -168,7 +168,7 @@ pub(super) async fn first_refusal(
         None => " None of the weights it has sent since then have counted.".into(),
     };
 
-    let among = if calls.is_cut { " among its newest calls" } else { "" };
+    let among = if calls.is_cut { " among its recent calls" } else { "" };
     let name = names.show(&hotkey);
     let sentence =
         format!("Its first refusal{among} came at {first}.{since} `taonet calls {name}` lists its calls.");

@@ -287,7 +287,7 @@ impl ChainCommand {
 /// The option `--block` of a query.
 #[derive(Args)]
 struct BlockOption {
-    /// Show the state after this block: one of the last 1,000, or an epoch's [default: the last block]
+    /// Show the state after this block: one of the last 1,000, or one in which an epoch ran [default: the last block]
     #[arg(long = "block", value_name = "HEIGHT")]
     after_block: Option<u64>,
 }

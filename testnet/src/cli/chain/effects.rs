@@ -146,11 +146,11 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
         Call::LockStake { .. } => "a lock cannot be cancelled: the stake is released only as the lock decays",
         Call::TrimSubnet { .. } => "the remaining neurons were renumbered, so their UIDs may have changed",
         Call::TrimNullUids { .. } => {
-            "the last neurons took the free UIDs, and all pending commits were cancelled"
+            "the neurons with the highest UIDs moved to the freed UIDs, and all pending commits were cancelled"
         }
         Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
             ParamId::tempo => "the countdown to the next epoch has restarted",
-            ParamId::mechanism_count => "if the number changed, all mechanisms now have equal shares",
+            ParamId::mechanism_count => "if the mechanism count changed, all mechanisms now have equal shares",
             _ => return None,
         },
         _ => return None,
@@ -232,7 +232,7 @@ fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &
             let revoke = format!("stake child revoke -u {first} -H {}", names.argument(hotkey));
             vec![format!(
                 "{} lends all its stake weight to the owners of subnets ({} of them), and can lose its \
-                 permits there. To take it back on subnet {first}: {}",
+                 permits there. To revoke this on subnet {first}: {}",
                 names.show(hotkey),
                 netuids.len(),
                 names.signed_command(&revoke, actor)

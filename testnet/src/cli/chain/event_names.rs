@@ -20,7 +20,7 @@ pub(crate) fn warning(name: &str) -> Option<String> {
     }
 
     let hint = if name == EventKind::ParamSet.name() {
-        "each parameter has its own, such as `TempoSet`".to_owned()
+        "each parameter has its own event, such as `TempoSet`".to_owned()
     } else if let Some(right) = nearest(name, known.iter().map(String::as_str)) {
         format!("did you mean `{right}`?")
     } else {

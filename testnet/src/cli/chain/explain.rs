@@ -56,7 +56,7 @@ pub(crate) struct Explain {
     what: Option<Topic>,
     /// Instead of a command: a word such as vtrust, or the name of a parameter, error, neuron, account or subnet
     term: Vec<String>,
-    /// Explain as of this block: one of the last 1,000, or an epoch's [default: the last block]
+    /// Explain as of this block: one of the last 1,000, or one in which an epoch ran [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
     block: Option<u64>,
 }
@@ -228,7 +228,7 @@ fn error(word: &str, output: Output) -> Result<(), CliError> {
 
 /// The error for an explanation that differs from what the chain did.
 pub(crate) fn disagreement(what: impl Display) -> CliError {
-    let hint = "Compare the versions of this program and of the node (taonet query status). If they are the same, this \
+    let hint = "Run `taonet query status` to see the node's version. If it matches this program's version, this \
                 is a bug: report it.";
     CliError::new(what, hint)
 }
@@ -291,7 +291,7 @@ struct Node {
 
 /// The sentence that says why a subnet emits no alpha.
 fn stopped(netuid: u16, cause: &str) -> String {
-    format!("Subnet {netuid} emits no alpha, so its epochs run and pay nothing, because {cause}.")
+    format!("Subnet {netuid} emits no alpha, so its epochs run but pay nothing, because {cause}.")
 }
 
 impl Node {
@@ -593,7 +593,7 @@ impl Node {
         let scores = self.ask_validators(self.names.netuid(netuid), hotkey);
         if scores.is_empty() {
             let hint = "Your own validator reports its scores with `chain.report_scores`, or in the file \
-                        $TAONET_SCORES_FILE. A built-in one scores the miners that have published an address.";
+                        $TAONET_SCORES_FILE. Built-in validators score the miners that have published an address.";
             return Err(CliError::new("no validator of this network has matching scores yet", hint));
         }
 

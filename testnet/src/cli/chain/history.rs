@@ -74,7 +74,7 @@ EMISSION      its recorded rewards as miner and validator; the lowest earner is 
 
 const SUBNET_LEGEND: &str = "\
 PRICE     the price of one alpha in the pool; POOL(τ) and POOL(α) are the pool's reserves
-MOVING    a moving average of the price; the subnet with the lowest is deregistered first
+MOVING    a moving average of the price; the subnet with the lowest value is deregistered first
 MINED     what all miners earned in the epoch
 REGISTER  the cost of registering a neuron";
 

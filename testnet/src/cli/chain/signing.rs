@@ -342,7 +342,7 @@ impl Session {
         effects::print(self, signer.account(), &call, &executed).await;
         if self.fee_returned_to_signer(&executed, status).await {
             self.output.note(format!(
-                "{} proposed this block and so got the fee back",
+                "{} proposed this block and got the fee back",
                 self.names.of(&executed.signer)
             ));
         }

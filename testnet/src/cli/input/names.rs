@@ -273,7 +273,7 @@ impl Names {
             SigningKey::Ed25519(key) => Ok(*key),
             SigningKey::Sr25519(_) => {
                 let sentence =
-                    "this sr25519 key of the official SDK can be used only to sign transactions on a node";
+                    "this sr25519 key from the official SDK can be used only to sign transactions on a node";
                 let remedy = "Use another key; `taonet wallet create` creates one.";
                 Err(ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, sentence, remedy))
             }
@@ -382,7 +382,7 @@ impl Names {
 
         if text.len() == 42 && text.starts_with("0x") {
             let invalid =
-                || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy it again.");
+                || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy the address again.");
             return Address::from_hex(text).map(|address| address.account()).ok_or_else(invalid);
         }
 

@@ -115,8 +115,9 @@ pub(crate) fn init_offline(
     let own = folder.canonicalize().unwrap_or_default();
     for part in SOURCES.split(' ') {
         copy(&checkout.join(part), &folder.join("taonet").join(part), &own).map_err(|error| {
-            let sentence = format!("cannot copy {}: {error}", checkout.join(part).display());
-            ApiError::invalid(sentence, "remove the new folder, and check the checkout and the free space")
+            let sentence = format!("failed to copy {}: {error}", checkout.join(part).display());
+            ApiError::invalid(sentence, "remove the new folder, then check that the checkout is complete and \
+                the disk has free space")
         })?;
     }
     Ok(files)

@@ -550,7 +550,7 @@ impl MiningGoal {
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
                         "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
-                         minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; --no-mint mints nothing"
+                         minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; pass --no-mint to skip this"
                     ));
                     return Ok(MiningGoal { blocks: LAST, minted, epochs });
                 }

@@ -58,7 +58,7 @@ impl Down {
             && let Some(id) = leftover_name(chosen, typed)
             && let Some(trashed) = Home::find()
                 .discard_leftover(&id)
-                .map_err(|error| output::system(format!("cannot remove {id}"), &error))?
+                .map_err(|error| output::system(format!("failed to remove {id}"), &error))?
         {
             let value =
                 json!({ "id": id, "stopped": 0, "kept": false, "trash": trashed.path.to_string_lossy() });
@@ -186,7 +186,7 @@ fn stop_and_delete(record: &mut NetworkRecord) -> Result<Option<Trashed>, CliErr
         trash::discard_or_remove(&record.folder())
     };
     removed.map_err(|error| {
-        let message = format!("cannot remove {}: {error}", record.dir.display());
+        let message = format!("failed to remove {}: {error}", record.dir.display());
         CliError::new(message, &trash::remedy(&record.folder()))
     })
 }

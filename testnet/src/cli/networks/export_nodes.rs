@@ -256,9 +256,9 @@ fn instructions(folder: &Path, exported: &Exported) -> String {
         lines.push("Start each node in its own terminal:".to_owned());
     } else {
         lines.push(
-            "Give each host genesis.toml, and move its node's folder beside it. Never start".to_owned(),
+            "Copy genesis.toml to each host and move its node's folder beside it. Never run".to_owned(),
         );
-        lines.push("a second copy of that folder: it would sign twice. Then start the nodes:".to_owned());
+        lines.push("two copies of a folder: the node would double-sign. Then start the nodes:".to_owned());
     }
     for node in &exported.nodes {
         let place = if is_local { String::new() } else { format!("  # on {}", node.host) };
@@ -284,7 +284,7 @@ fn instructions(folder: &Path, exported: &Exported) -> String {
         let (heading, genesis) = if is_local {
             ("To add a node later:", word(&exported.genesis))
         } else {
-            ("A newcomer needs genesis.toml and this command:", "genesis.toml".to_owned())
+            ("To join, others need genesis.toml and this command:", "genesis.toml".to_owned())
         };
         lines.push(format!("\n{heading}\n  taonet export nodes my-node --genesis {genesis} \\"));
         lines.push(format!("    --bootnode {}:{P2P_PORT}", first.host));

@@ -35,7 +35,7 @@ pub(crate) struct Load {
     /// Transactions per second [default: as many as the network accepts]
     #[arg(long, value_name = "N", value_parser = rate)]
     tps: Option<f64>,
-    /// The proportions of the kinds of transactions: transfer, stake and weights
+    /// The mix of transaction types: transfer, stake and weights
     #[arg(long, value_name = "KIND=PART,...", default_value_t)]
     mix: Mix,
     /// The length of the measurement: seconds, or a duration such as 1.5s or 2min
@@ -110,7 +110,7 @@ impl Load {
         let on_time = round.on_time();
         let value = json!({ "mix": self.mix.to_string(), "on_time": on_time, "round": round });
         output.result(&value, || {
-            let on_time = if on_time { "blocks came on time" } else { "blocks did NOT come on time" };
+            let on_time = if on_time { "blocks were on time" } else { "blocks were delayed" };
             let flood = self.flood.map_or_else(String::new, |_| format!("\n  {on_time}"));
             format!("{}, {round}{flood}", self.mix)
         });

@@ -106,12 +106,12 @@ impl Add {
         let screen = Mutex::new(output.screen());
         let added = record.add_node(self.name.as_deref());
         let node =
-            with_progress(&screen, " starting the node, and waiting until it follows the chain", added)
+            with_progress(&screen, " starting the node, and waiting for it to sync", added)
                 .await?;
         let name = &node.name;
 
         if self.authority {
-            output.note(format!("{name} follows the chain; waiting until it is an authority"));
+            output.note(format!("{name} is synced; waiting for it to become an authority"));
             let on_wait = |election| announce(&screen, &election);
             record.set_authority_with(name, true, &on_wait).await.map_err(|mut error| {
                 error.sentence += &format!("; {name} is running, but is not an authority");
@@ -205,7 +205,7 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
         lines.push(format!("its coldkey was given {} τ", rounded(added.funded)));
     }
     if added.staked > 0 {
-        lines.push(format!("it staked {} τ; permits are given at each epoch", rounded(added.staked)));
+        lines.push(format!("it staked {} τ; validator permits are assigned at each epoch", rounded(added.staked)));
     }
     lines.join("\n")
 }

@@ -265,7 +265,7 @@ async fn apply(record: &NetworkRecord, faults: &Faults, output: Output) -> Resul
     if absent.is_empty() {
         return Ok(String::new());
     }
-    Ok(format!("\nnot running: {}; these nodes get the change when they start", absent.join(" ")))
+    Ok(format!("\nnot running: {}; the change applies to these nodes when they start", absent.join(" ")))
 }
 
 /// `taonet net partition`: cuts all links between the groups.

@@ -112,7 +112,7 @@ OTHER_LOOPBACK.into() });
         // `exec` returns only if it fails.
         let error = command.exec();
         let hint = "Specify a program on your PATH, as in `taonet run -- python3 validator.py`.";
-        Err(CliError::usage(format!("cannot run {}: {error}", program.display()), hint))
+        Err(CliError::usage(format!("failed to run {}: {error}", program.display()), hint))
     }
 }
 

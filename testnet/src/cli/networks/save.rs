@@ -52,7 +52,7 @@ impl Save {
             let next = legend(format!("\nstart from it with: taonet up --state {}{programs}", quoted(&file)));
             let id = &record.id;
             let saved = format!("{file}: {id} at block {height}, root {root}…, {size} kB");
-            format!("{saved}; without pending transactions and checkpoints{next}")
+            format!("{saved}; pending transactions and checkpoints are not saved{next}")
         });
         Ok(ExitCode::SUCCESS)
     }

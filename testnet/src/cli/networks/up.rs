@@ -317,7 +317,7 @@ impl Up {
                 None => TimeControl::of(&network.record).await?.switch_to(production).await?,
             };
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
-            screen.done("blocks", format!("paused at {height}; mine the next one with: {next}"));
+            screen.done("blocks", format!("paused at {height}; mine the next block with: {next}"));
         }
 
         let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };

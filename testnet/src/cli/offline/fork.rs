@@ -290,7 +290,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
 
     if is_newer && record.not_modelled.is_empty() {
         sentences.push(
-            "The source has no storage that is new to taonet, but its rules may have changed.".to_owned(),
+            "taonet recognizes all of the source's storage items, but its rules may have changed.".to_owned(),
         );
     } else if !record.not_modelled.is_empty() {
         let named = record.not_modelled[..record.not_modelled.len().min(NAMED)].join(", ");

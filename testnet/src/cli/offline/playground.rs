@@ -69,7 +69,7 @@ impl Playground {
             let addresses = self.listen.map_or(usual.to_vec(), |address| vec![address]);
             let listener = TcpListener::bind(addresses.as_slice()).await.map_err(|error| {
                 let message = format!("failed to listen on {}: {error}", addresses[0]);
-                CliError::new(message, "Pass --listen a local address with a free port, or port 0.")
+                CliError::new(message, "Set --listen to a local address with a free port, or port 0.")
             })?;
 
             let address =

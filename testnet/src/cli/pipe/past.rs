@@ -26,7 +26,7 @@ pub(super) fn record(client: &BlockingClient, height: u64) -> Result<Record, Api
 /// The height of the genesis, which is above 0 in a fork.
 fn genesis_height(client: &BlockingClient) -> Result<u64, ApiError> {
     let genesis = Genesis::from_toml(&client.ask(Client::genesis)?.toml);
-    Ok(genesis.map_err(|error| ApiError::invalid(error, "Use the node's version of taonet."))?.height)
+    Ok(genesis.map_err(|error| ApiError::invalid(error, "Use the same version of taonet as the node."))?.height)
 }
 
 /// The last `count` epochs of a subnet.
@@ -92,7 +92,7 @@ pub(super) fn events(
         return Ok(Span { items, missing: Some(format!("{sentence}. {KEEP_ALL}")) });
     }
     let or_name = if others_from <= first { ", or specify an event" } else { "" };
-    Err(ApiError::not_found(sentence, &format!("Ask for later blocks{or_name}. {KEEP_ALL}")))
+    Err(ApiError::not_found(sentence, &format!("Request later blocks{or_name}. {KEEP_ALL}")))
 }
 
 /// What each coldkey has paid and earned from the genesis up to the block `last`.

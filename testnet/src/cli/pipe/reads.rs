@@ -423,7 +423,7 @@ fn readable(event: &str, fields: Map<String, Value>, names: &Names) -> Map<Strin
 }
 
 fn no_mechanism() -> ApiError {
-    let remedy = "Mechanisms start at 0. Use a lower number, or raise the subnet's mechanism_count.";
+    let remedy = "Mechanisms are numbered from 0. Use a lower number, or raise the subnet's mechanism_count.";
     ApiError { remedy: remedy.into(), ..CallError::MechanismDoesNotExist.into() }
 }
 

@@ -308,7 +308,8 @@ impl Simulation {
             Action::Call(build) => build(arguments, key.account(), &self.names)?,
             Action::FromState(build) => build(self.now.sim.state(), arguments, key.account(), &self.names)?,
             _ => {
-                let remedy = "Use a method such as `register` or `set_weights`, or a network of processes.";
+                let remedy = "Use a method such as `register` or `set_weights`, or run the test on a network \
+                    with real nodes.";
                 return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
             }
         };
@@ -399,7 +400,7 @@ impl Simulation {
 
         let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
         if policy.pays > 0 {
-            return Err(ApiError::invalid("functions cannot pay each other", "Remove the `pays` policy."));
+            return Err(ApiError::invalid("function neurons cannot pay each other", "Remove the `pays` policy."));
         }
         let policy =
             policy.try_map(|name| self.names.account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;

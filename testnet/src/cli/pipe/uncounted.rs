@@ -161,7 +161,7 @@ impl SentScores {
             && let Err(error) = check_revealed(state, height + 1, &hotkey, mechanism, &reveal)
             && !TEMPORARY_ERRORS.contains(&error)
         {
-            return Ok(Some(voter.refused("will be dropped at their reveal", &error.into())));
+            return Ok(Some(voter.refused("will be dropped when revealed", &error.into())));
         }
         Ok(voter.zeros(state, &weights))
     }
@@ -178,7 +178,7 @@ impl Check {
                 // A new version key overtakes the pending commit of a sound validator, which then commits again.
                 let may_recover = *error == CallError::IncorrectWeightVersionKey
                     && facts.working.contains(&(*netuid, *hotkey));
-                let warning = voter.refused("were dropped at their reveal", &(*error).into());
+                let warning = voter.refused("were dropped when revealed", &(*error).into());
                 warnings.push(Warning { excused_at: may_recover.then_some(*block), ..warning });
             }
         }
@@ -254,7 +254,7 @@ impl Check {
         let reason = if !has_permit {
             "it has no validator permit. Give it more stake, or check stake_threshold and max_allowed_validators."
         } else if last_update > 0 && allowed_from >= clock.last_block {
-            "the rate limit counts from its registration. Run more epochs, or lower weights_set_rate_limit."
+            "the rate limit has not expired since it registered. Run more epochs, or lower weights_set_rate_limit."
         } else {
             return None;
         };

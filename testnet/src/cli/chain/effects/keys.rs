@@ -120,7 +120,7 @@ fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     listed([
         (!uids.is_empty(), format!("its UIDs on subnets {uids}")),
         (!staked.is_empty(), format!("the stake delegated to it on subnets {staked}")),
-        (!locked.is_empty(), format!("the locks for it on subnets {locked}")),
+        (!locked.is_empty(), format!("the stake locked to it on subnets {locked}")),
         (!owned.is_empty(), format!("its role as owner hotkey on subnets {owned}")),
         (!dividends.is_empty(), format!("any unclaimed root dividends from subnets {dividends}")),
         (!balance.is_zero(), format!("its own balance of {} τ", amount(balance.units()))),

@@ -57,7 +57,7 @@ pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
     let mut remarks = Vec::new();
     if let Some(price) = price_beyond_limit(&done.call, trade) {
         remarks.push(format!(
-            "the limit applies to the pool's price. With the pool's fee, one alpha went for {price:.6} τ"
+            "the limit applies to the pool's price. With the pool's fee, the price per alpha was {price:.6} τ"
         ));
     }
     remarks.extend(unexpected_amount(done, trade));
@@ -67,7 +67,7 @@ pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
         .stake_flow()
         .is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && !flow.changes_subnet());
     if moves_within_subnet && trade.alpha_sold > 0 {
-        remarks.push("nothing was traded: the chain only reports this move as a sale and a purchase".into());
+        remarks.push("nothing was traded, although the chain reports this move as a sale and a purchase".into());
     }
 
     remarks
@@ -132,7 +132,7 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
                 (EventKind::BasketClaimed, "tao"),
             ];
             let is_empty = claimed.iter().all(|(event, field)| sum(done, *event, field) == 0);
-            is_empty.then(|| "nothing was paid: there are no dividends, or too few to claim".into())
+            is_empty.then(|| "nothing was paid: there are no dividends, or they are too small to claim".into())
         }
         _ if flow.is_some_and(|flow| flow.changes_subnet()) && tao_received > 0 && alpha_bought == 0 => {
             Some("the sale yielded less than the minimum stake, so its TAO went to the free balance".into())
@@ -211,7 +211,7 @@ pub(super) fn after(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> {
     };
     let remark = |(netuid, stake): (u16, u64)| {
         format!(
-            "{} remain on subnet {netuid}: they are locked, too few to sell, or cannot be traded now{limit}",
+            "{} remain on subnet {netuid}: this stake is locked, too small to sell, or not tradable now{limit}",
             figures::stake(netuid, stake)
         )
     };

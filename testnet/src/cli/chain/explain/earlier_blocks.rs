@@ -102,7 +102,7 @@ impl Node {
             if let Some((swap, command)) = swapped {
                 return Err(CliError::new(
                     format!("{swap}, and has no UID"),
-                    &format!("Ask about the new key: {command}"),
+                    &format!("Look up the new key: {command}"),
                 ));
             }
             current_uid?;
@@ -216,7 +216,7 @@ impl Node {
             Err(error) => {
                 let block = grouped(later.since.saturating_sub(1));
                 let cause = error.error.sentence;
-                let text = format!("\nThe change since the epoch of block {block} is unknown:\n  {cause}\n");
+                let text = format!("\nFailed to compare with the epoch at block {block}:\n  {cause}\n");
                 (json!({ "unknown": cause }), text)
             }
         }

@@ -170,7 +170,7 @@ pub(super) fn preview(preview: &proto::Preview, names: &Names) -> String {
 
     text += &events(&preview.events, names);
     match (preview.omitted, preview.changes.len() + preview.events.len()) {
-        (0, 0) => text + "  no event and no change\n",
+        (0, 0) => text + "  no events and no changes\n",
         (0, _) => text,
         (more, _) => format!("{text}  and {} more\n", grouped(more)),
     }

@@ -171,7 +171,7 @@ pub(crate) fn why_no_emission(subnet: &proto::Subnet, names: &Names) -> Vec<Stri
     let mut reasons = Vec::from_iter(why_no_alpha(netuid, subnet.started, subnet.emits, owner_key));
     if !subnet.emission_enabled && netuid != 0 {
         reasons.push(format!(
-            "no share of TAO: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`"
+            "no TAO emissions: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`"
         ));
     }
     reasons
@@ -241,7 +241,7 @@ pub(crate) fn metagraph((metagraph, rules): &(proto::Metagraph, RootRules), name
 /// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
 pub(crate) fn withheld(metagraph: &proto::Metagraph, is_chosen: impl Fn(&proto::Neuron) -> bool) -> String {
     let note = |neuron: &proto::Neuron| {
-        let text = "is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.";
+        let text = "belongs to the subnet owner, so the chain withheld the alpha that it mined.";
         wrap(&format!("UID {} ", neuron.uid), 2, text)
     };
     metagraph
@@ -383,7 +383,7 @@ pub(crate) fn lock_cost(economy: &proto::Economy, _: &Names) -> String {
 
 pub(crate) fn mechanisms(subnet: &proto::Subnet, _: &Names) -> String {
     if subnet.netuid == 0 {
-        return "root has no epochs, and so no mechanisms".to_owned();
+        return "root has no epochs, so it has no mechanisms".to_owned();
     }
 
     let rows: Vec<_> = subnet.mechanism_split.iter().enumerate().collect();

@@ -105,7 +105,7 @@ fn a_subnet_with_its_metagraph() {
     the last epoch assigned to the neuron; a validator's actual rewards also depend on its stake on
     root. UPDATED counts the blocks since the neuron set weights or registered. To see what a neuron was
     paid, and why: taonet explain neuron NAME
-    UID 1 is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.
+    UID 1 belongs to the subnet owner, so the chain withheld the alpha that it mined.
     ");
 }
 

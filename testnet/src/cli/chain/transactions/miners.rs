@@ -37,7 +37,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
                 min_locked: amount,
             })
         })
-        .about("Set a hotkey's minimum collateral, which its rewards maintain")
+        .about("Set a hotkey's minimum collateral, which is topped up from its rewards")
         .also("collateral set-min"),
         plan_tx("pow-register", async |session: &Session, ByWork { on, threads }, signer| {
             register_by_work(session, &on, threads, signer).await

@@ -211,7 +211,7 @@ struct Create {
     /// How long in advance the signer must announce each call
     #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
     delay: u32,
-    /// A number that is part of the new address
+    /// The index used to derive the new address
     #[arg(long, value_name = "N", default_value_t = 0)]
     index: u16,
 }

@@ -132,8 +132,8 @@ impl Weights {
         }
         if !lost.is_empty() {
             session.output.warn(format!(
-                "note: the score of {} is rounded to 0: a weight has 65,535 steps, and this is less than half a step \
-                 relative to the highest score",
+                "note: the score of {} is rounded to 0: the highest score is scaled to 65,535, which makes this \
+                 one less than 0.5",
                 lost.join(", ")
             ));
         }
@@ -470,7 +470,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             ApiError { sentence, remedy, ..CallError::ExpiredWeightCommit.into() }
         }
         None => {
-            let hint = "Sign with the hotkey that has committed (-k). To commit, see `taonet weights commit --help`.";
+            let hint = "Sign with the hotkey that made the commit (-k). To commit, see `taonet weights commit --help`.";
             ApiError::named(
                 Code::NotFound,
                 ErrorName::Call(CallError::NoWeightsCommitFound),

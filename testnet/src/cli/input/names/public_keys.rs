@@ -26,8 +26,8 @@ impl Names {
 
         for account in self.public_accounts().iter().filter(|account| may_benefit(call, account)) {
             let text = format!(
-                "{} is a development key, whose secret is public. Anybody can use the money or the power that it \
-                 gets. Create a secret key with `taonet wallet create`.",
+                "{} is a development key, whose secret is public. Anybody can use any funds or permissions that \
+                 it receives. Create a secret key with `taonet wallet create`.",
                 self.show(account)
             );
             Output::from(self.global()).warn(for_stderr("warning: ", &text).trim_end());

@@ -128,7 +128,7 @@ impl Reader {
                     }
                     if !is_whole {
                         emit(Item::Note(format!(
-                            "this line is longer than {} MiB, and continues",
+                            "this line is longer than {} MiB and was split",
                             LONGEST_LINE >> 20
                         )));
                     }

@@ -54,7 +54,7 @@ x, w         explain the epoch, or the miners' scores
 g            show the guard of a coldkey
 q            quit
 
-On development networks of this computer:
+On local development networks:
 Space        pause or resume block production
 n, e         mine one block, or mine until the next epoch
 c, b         save a checkpoint, or revert to one

@@ -113,7 +113,7 @@ impl Up {
 
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
-            screen.line(" --workdir has no effect: it applies to the file's programs, and none is started");
+            screen.line(" --workdir has no effect: it applies to the file's programs, and none is being started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
             screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");
@@ -220,7 +220,7 @@ impl Up {
             return refuse(match present.or(old) {
                 Some(count) if option == "nodes" => format!("with {count} nodes; `taonet net add` adds one"),
                 None if stored.is_empty() => {
-                    format!("and has no record of the --{option} that it was created with")
+                    format!("and has no record of its original --{option} value")
                 }
                 _ if option == "state" => "and was not started from this state file".to_owned(),
                 Some(old) => format!("with --{option} {old}"),

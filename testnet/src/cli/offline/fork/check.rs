@@ -99,7 +99,7 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
             .text(" OF", |(_, entry)| format!(" {}", entry.of))
             .number(" SOURCE", |(_, entry)| format!(" {}", grouped(entry.source)))
             .number(" FORK", |(_, entry)| format!(" {}", grouped(entry.fork)));
-        let _ = write!(text, "\nThe largest differences, in base units or in 65,535ths\n{table}");
+        let _ = write!(text, "\nThe largest differences, in base units or in units of 1/65,535\n{table}");
     }
 
     for (title, sentences) in [("Possible causes", causes), ("Not compared", not_compared)] {
