@@ -167,7 +167,7 @@ error::errors! {
         RepeatedSigner "the certificate counts an authority twice";
         UnknownSigner "a signer of the certificate is not an authority at the certificate's height";
         CertificateSignature "a signature of the certificate is invalid";
-        NoQuorum "the signers of the certificate have two thirds of the power or less";
+        NoQuorum "the signers of the certificate do not have more than two thirds of the voting power";
 
         // Light client checks of headers, authority set changes and proofs.
         OtherNetwork "the header belongs to another network";

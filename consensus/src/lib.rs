@@ -114,7 +114,7 @@ pub enum Error {
     /// The account already has too many waiting transactions, or the new transaction may not
     /// replace the waiting one with the same nonce.
     #[error(
-        "the account already has {most} waiting transactions, or has one with the same nonce",
+        "the account already has {most} pending transactions, or has one with the same nonce",
         most = mempool::MAX_QUEUE_LENGTH
     )]
     AccountFull,

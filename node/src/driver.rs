@@ -588,7 +588,7 @@ mod tests {
             error,
             Error::Invariant { height: 7, violation: taonet_chain::Error::Issuance { .. } }
         ));
-        assert!(error.to_string().starts_with("after block 7 an invariant does not hold: "), "{error}");
+        assert!(error.to_string().starts_with("an invariant was violated after block 7: "), "{error}");
         assert_eq!(error.exit_code(), 74);
     }
 

@@ -34,7 +34,7 @@ pub enum Error {
     Config { file: PathBuf, line: Option<usize>, sentence: String, remedy: String },
     /// The directory holds the blocks of another network.
     #[error(
-        "{} belongs to another network: its genesis is {}, this node's is {}",
+        "{} belongs to another network: its genesis is {}, but this node's genesis is {}",
         dir.display(), found.short(), expected.short()
     )]
     OtherNetwork { dir: PathBuf, found: Hash, expected: Hash },
@@ -73,7 +73,7 @@ pub enum Error {
     #[error("failed to {doing}: {source}")]
     System { doing: &'static str, source: io::Error },
     /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
-    #[error("after block {height} an invariant does not hold: {violation}")]
+    #[error("an invariant was violated after block {height}: {violation}")]
     Invariant { height: u64, violation: taonet_chain::Error },
     /// The authorities decided a block that this node finds invalid. This node has a different state or runs a
     /// different program.
@@ -136,7 +136,7 @@ impl Error {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::OtherNetwork { dir, .. } => {
                 return format!(
-                    "use the genesis that it was created with; or, if this genesis is right, move {} away",
+                    "use the genesis that the database was created with; or, if this genesis is right, move {} away",
                     dir.display()
                 );
             }
@@ -146,7 +146,7 @@ impl Error {
             Error::InUse { .. } => "stop that node, or start this one from another directory",
             Error::Corrupt { dir, .. } => {
                 return format!(
-                    "move {} away and start the node again: it syncs the blocks from its peers",
+                    "move {} away and start the node again: it will sync the blocks from its peers",
                     dir.display()
                 );
             }
@@ -174,7 +174,8 @@ impl Error {
             }
             Error::Halted { reason: taonet_chain::Error::NotNext, .. } => {
                 "the folders of some nodes were probably deleted or restored from a backup. Both histories are kept. \
-                 Choose one, and on each node that has the other, move the folder `db` aside and start the node again"
+                 Choose one, and on each node with the other history, move the folder `db` aside and start the node \
+                 again"
             }
             Error::Halted { .. } => {
                 "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of \

@@ -246,7 +246,7 @@ async fn start_after(
 async fn keep_describing(work: impl Future<Output = ()>) {
     if AssertUnwindSafe(work).catch_unwind().await.is_err() {
         tracing::error!(
-            "cannot log the network's health any more; this is a bug: report it with the lines above"
+            "network health logging has stopped; this is a bug: report it with the lines above"
         );
     }
     std::future::pending::<()>().await;
@@ -283,7 +283,7 @@ async fn start_driver(
 
     // A key that has never signed may vote at once, although the database is empty.
     let is_new = take_never_signed(&config.dir, syncs).map_err(|error| {
-        let remedy = "make the node's directory writable for this user";
+        let remedy = "make the node's directory writable by this user";
         Error::config(&config.dir.join(NEVER_SIGNED), error, remedy)
     })?;
     let replica = ReplicaConfig {

@@ -33,7 +33,7 @@ pub(crate) enum Cause {
     LinkClosed,
     #[error("the node at that address has a different key, with peer id {0}")]
     OtherKey(PeerId),
-    #[error("that is this node itself, or another node with its key")]
+    #[error("the address points to this node itself, or to another node with the same key")]
     OwnKey,
     #[error("its key is not an ed25519 key")]
     OtherKeyType,
@@ -41,7 +41,7 @@ pub(crate) enum Cause {
     Banned,
     #[error("it closed the connection after the handshake")]
     TurnedAway,
-    #[error("its genesis is {theirs}, and this node's is {ours}")]
+    #[error("its genesis is {theirs}, but this node's genesis is {ours}")]
     OtherGenesis { theirs: String, ours: String },
     #[error("it speaks protocol {0}")]
     OtherVersion(String),
@@ -114,10 +114,10 @@ impl Cause {
     /// What to do. A node cannot know which side is wrong, so no hint asks anybody to give up data.
     pub(crate) fn hint(&self) -> &'static str {
         match self {
-            Cause::SlowLookup | Cause::UnknownHost => "check the name, and this computer's DNS",
-            Cause::System(_) => "check its network, its firewall and its limit on open files",
+            Cause::SlowLookup | Cause::UnknownHost => "check the host name and this computer's DNS settings",
+            Cause::System(_) => "check this computer's network, firewall and open file limit",
             Cause::NoRoute => "check the address, and this computer's network",
-            Cause::NoAnswer => "check the address, that the host is on, and that no firewall blocks the port",
+            Cause::NoAnswer => "check the address, that the host is up, and that no firewall blocks the port",
             Cause::PortClosed => "start that node, or compare the address with p2p.listen in its node.toml",
             Cause::Silent => {
                 "check the port, whether that node is paused or overloaded, and that no other node is using your key"
@@ -126,15 +126,16 @@ impl Cause {
                 "use the port of p2p.listen in that node's node.toml, not its API port"
             }
             Cause::OtherCopy => "check the address, and which network runs there",
-            Cause::LinkClosed => "restore it with taonet net heal",
+            Cause::LinkClosed => "restore the link with taonet net heal",
             Cause::OtherKey(_) => "check the address, and if that is the right node, fix the id after /p2p/",
             Cause::OwnKey => "to join a network, a node needs its own key and the address of another node",
             Cause::Banned | Cause::OtherVersion(_) => {
                 "check that both nodes run compatible versions of taonet"
             }
-            Cause::TurnedAway => "see its log: it may be full, or have banned this node or cut the link",
+            Cause::TurnedAway => "check that node's log: it may have too many peers, or may have banned this node or \
+                cut the link",
             Cause::OtherGenesis { .. } => {
-                "to join its network, use its genesis file, which taonet query genesis prints there"
+                "to join its network, use its genesis file, which taonet query genesis prints on that node"
             }
         }
     }

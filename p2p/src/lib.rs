@@ -126,7 +126,7 @@ pub enum Error {
     TooManyConnections,
     #[error("too many connections from this address")]
     TooManyOfAddress,
-    #[error("this process uses too much memory")]
+    #[error("this process is using too much memory")]
     TooMuchMemory,
 }
 

@@ -128,7 +128,7 @@ pub(crate) async fn spawn_with_resolver(
 ) -> Result<Network, Error> {
     let metrics = Metrics::new(registry);
     let (started, network) = oneshot::channel();
-    let failed = |error: io::Error| Error::Setup(format!("failed to start its thread: {error}"));
+    let failed = |error: io::Error| Error::Setup(format!("failed to start the network thread: {error}"));
 
     let body = move || {
         // `_ending` must outlive `runtime`, because the connections close when the runtime shuts down.

@@ -172,7 +172,7 @@ impl Genesis {
 
             if values.mechanism_count > added_params::network(state).max_mechanism_count.max(2) {
                 let field = format!("{field}.mechanism_count");
-                let sentence = "it is above max_mechanism_count";
+                let sentence = "the value is above max_mechanism_count";
                 return Err(Error::genesis(field, sentence, "Raise max_mechanism_count under [params]."));
             }
 

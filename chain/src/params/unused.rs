@@ -89,8 +89,8 @@ pub(crate) fn note_on_cutoff(value_of: &dyn Fn(ParamId) -> Option<i128>, is_dump
     };
 
     Some(format!(
-        "activity_cutoff = {cutoff} has no effect. The SDK and btcli show the cutoff that activity_cutoff_factor \
-         sets, in thousandths of a tempo{}",
+        "activity_cutoff = {cutoff} has no effect. The SDK and btcli show the cutoff derived from \
+         activity_cutoff_factor, which is in thousandths of a tempo{}",
         tempo.and_then(needed).unwrap_or_default()
     ))
 }

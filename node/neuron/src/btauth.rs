@@ -234,14 +234,14 @@ impl Verifier {
             Some(receiver) if receiver == self.own_hotkey => Ok(()),
             Some(receiver) => {
                 let message = format!(
-                    "the request is for {receiver}, not for me; read my hotkey from the metagraph again"
+                    "the request is for {receiver}, not for this server; read its hotkey from the metagraph again"
                 );
                 Err(unauthorized("other_receiver", message))
             }
             None if self.accepts_unbound => Ok(()),
             None => {
                 let message =
-                    "the request is not bound to a receiver; sign it for my hotkey in X-Bittensor-Receiver";
+                    "the request is not bound to a receiver; sign it for this server's hotkey in X-Bittensor-Receiver";
                 Err(unauthorized("unbound_request", message))
             }
         }

@@ -96,7 +96,7 @@ impl Guard {
     fn check(self, request: &Request) -> Result<(), (StatusCode, ApiError)> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         if !self.accepts_token(header) {
-            let sentence = "this node answers only requests that carry its token";
+            let sentence = "this node only accepts requests that include its token";
             let remedy =
                 "Pass the node's token with --token, in TAONET_TOKEN, or as `Authorization: Bearer ...`.";
             let error = ApiError::named(Code::NotAuthorized, ErrorName::TokenNeeded, sentence, remedy);
@@ -118,8 +118,8 @@ impl Guard {
         }
 
         if self.has_foreign_host(request) {
-            let remedy = "Use localhost or an IP address (from a container, the host's), or give the node a token \
-                          ([rpc] token).";
+            let remedy = "Use localhost or an IP address (from a container, the host's IP), or set a token on the node \
+                ([rpc] token).";
             return Err((StatusCode::FORBIDDEN, foreign_host(request, remedy)));
         }
 
@@ -154,13 +154,13 @@ impl Guard {
             "restart with `--rpc-cors all` (an option of `taonet up`, `start`, `localnet` and `node`).";
         let error = if self.has_foreign_host(request) && !is_page_of_other_host(request) {
             let remedy = format!(
-                "From a container, use the host's IP address. To accept every host name, which also lets all \
-                 websites in, {allow}"
+                "From a container, use the host's IP address. To accept every host name, which also allows requests \
+                 from any website, {allow}"
             );
             foreign_host(request, &remedy)
         } else if is_foreign_page(request) {
             let mut error = foreign_page();
-            error.remedy += &format!(" To let all sites in, {allow}");
+            error.remedy += &format!(" To allow all sites, {allow}");
             error
         } else {
             return Ok(());

@@ -96,8 +96,8 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
 /// Like the node's `load_key`, but also reads the sr25519 keys of the official SDK, unless they are encrypted.
 pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     if is_encrypted(file) {
-        let remedy = "for its address, pass the `coldkeypub.txt` next to it; to sign, use its mnemonic, or a wallet \
-            created with --no-use-password";
+        let remedy = "to use only its address, pass the `coldkeypub.txt` next to it; to sign, use its mnemonic, or a \
+            wallet created with --no-use-password";
         return Err(Error::config(
             file,
             "this wallet is encrypted, and taonet cannot ask for its password",
@@ -201,7 +201,7 @@ pub fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
         .filter(fs::Metadata::is_file)
         .map_or(0, |metadata| metadata.permissions().mode() & 0o777);
     if mode & 0o077 != 0 {
-        let sentence = format!("others can read this secret: its mode is {mode:04o}");
+        let sentence = format!("other users can read this secret: its mode is {mode:04o}");
         let word = taonet_chain::text::quoted(&file.to_string_lossy());
         return Err(Error::config(file, sentence, format!("run `chmod 600 {word}`")));
     }

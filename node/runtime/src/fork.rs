@@ -277,7 +277,7 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
     }
 
     let no_runtime =
-        || ApiError::invalid("that network did not report a runtime version", "Use a different node.");
+        || ApiError::invalid("the source network did not report a runtime version", "Use a different node.");
     let mut genesis = match genesis.unwrap_or_else(|| Err(no_runtime())) {
         Ok(genesis) => genesis,
         Err(error) => {

@@ -59,7 +59,7 @@ impl Clock {
         let ahead = self.last_reading - wall;
         if ahead > LOGGED_DIFFERENCE && !self.is_ahead {
             tracing::warn!(
-                "the computer's clock was set back by {ahead:?}; the node's clock will run slower until they agree"
+                "the computer's clock was set back by {ahead:?}; the node's clock will run slower until the two match"
             );
         }
         self.is_ahead = ahead > LOGGED_DIFFERENCE;

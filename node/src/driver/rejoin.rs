@@ -138,8 +138,8 @@ impl Driver {
 
         let sentence =
             format!("another node is running with this node's key, and has voted on block {height}");
-        let remedy = "a key that votes from two nodes gets jailed, so stop the other node before you start this one, \
-                      or give this one a key of its own";
+        let remedy = "a key that votes from two nodes gets jailed, so stop the other node first, or give this node a \
+            different key";
         Err(Error::config(&self.rejoin.dir, sentence, remedy))
     }
 
@@ -147,7 +147,7 @@ impl Driver {
     pub(super) fn check_may_mine(&self) -> Result<(), ApiError> {
         let may_sign = self.replica.may_sign_mined_blocks();
         let (name, why) = if self.replica.is_blank() && !may_sign {
-            (ErrorName::ChainIsGone, "the node has lost its chain and would start a new one")
+            (ErrorName::ChainIsGone, "the node has lost its chain; mining now would start a new one")
         } else if self.replica.has_lost_quorum() {
             (
                 ErrorName::QuorumLost,
@@ -156,7 +156,7 @@ impl Driver {
         } else if !may_sign {
             (
                 ErrorName::Observing,
-                "the node has lost its database, and does not know yet what its key has signed",
+                "the node has lost its database and has no record of what its key has signed",
             )
         } else {
             return Ok(());
@@ -210,11 +210,11 @@ impl Driver {
                 self.replica.head().height
             ),
             Some(_) if before.is_none() && self.rejoin.surroundings.has_secret_key => tracing::warn!(
-                "this authority does not know what its key has signed; waiting for the other authorities to respond, \
-                 and checking that no other node is voting with its key"
+                "this authority has no record of what its key has signed; waiting for the other authorities to \
+                 respond, and checking that no other node is voting with its key"
             ),
             Some(_) if before.is_none() => tracing::warn!(
-                "this authority does not know what its key has signed; it will resume voting once all other \
+                "this authority has no record of what its key has signed; it will resume voting once all other \
                  authorities have responded or have decided two blocks without it"
             ),
             None if self.replica.guard().is_open() => {
@@ -233,7 +233,7 @@ impl Driver {
             Some(check) => tracing::warn!("{}", check.describe("this node")),
             None if self.replica.guard().is_open() => {
                 tracing::info!(
-                    "no other node is voting with this node's key, so this one is rejoining consensus"
+                    "no other node is voting with this node's key, so this node is rejoining consensus"
                 );
             }
             None => {}

@@ -65,7 +65,7 @@ impl Driver {
             return Err(ApiError::named(Code::PolicyViolation, ErrorName::QuorumVotes, sentence, remedy));
         }
         if self.replica.head().id != block {
-            let sentence = format!("the node has moved on to block {}", self.replica.head().height);
+            let sentence = format!("the node has advanced to block {}", self.replica.head().height);
             return Err(ApiError::named(
                 Code::PolicyViolation,
                 ErrorName::OtherBlock,
@@ -91,15 +91,15 @@ impl Driver {
                 && self.replica.is_blank()
                 && self.replica.last_signed().is_none_or(|last| last.branch < branch);
             if branch <= latest && !has_followed {
-                let sentence = format!("branch {branch} is not new: this node knows branch {latest}");
+                let sentence = format!("branch {branch} is not new: this node has already seen branch {latest}");
                 return Err(ApiError::invalid(sentence, "Try again."));
             }
 
             // `check_resume` leaves this out, because a node may learn of the loss only when its peer has moved.
             if !self.replica.has_reason_to_resume(branch) {
-                let sentence = "the node knows of no authority that has lost its database";
-                let remedy = "Start the authorities that are not running. If one has lost its database, run \
-                              `taonet net recover` for that one first.";
+                let sentence = "the node is not aware of any authority that has lost its database";
+                let remedy = "Start the authorities that are not running. If one has lost its database, run `taonet \
+                    net recover` for that authority first.";
                 return Err(ApiError::named(Code::PolicyViolation, ErrorName::NothingLost, sentence, remedy));
             }
 
@@ -130,7 +130,7 @@ impl Driver {
             transactions: self.replica.mempool().transactions().cloned().collect(),
             difference: None,
             confirm: Box::new(|| {
-                tracing::info!("reset the node's clock, because the chain agrees with the system clock")
+                tracing::info!("reset the node's clock, because the chain's time matches the system clock")
             }),
         });
     }

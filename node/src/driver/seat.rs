@@ -28,14 +28,14 @@ impl SeatLog {
         let has_seat = head.authorities.power(&account) > 0;
         if self.block.is_some() && has_seat != self.has_seat {
             let change = if has_seat { "gained a seat" } else { "lost its seat" };
-            tracing::info!("this node has {change} among the authorities, after block {height}");
+            tracing::info!("this node has {change} in the authority set after block {height}");
         }
 
         let term = jail_term(replica.store(), &account);
         match term {
             _ if term == self.jail => {}
             Some(term) => tracing::warn!("{}", jail::describe("this node", &account, &term, height)),
-            None => tracing::info!("this node is no longer jailed, after block {height}"),
+            None => tracing::info!("this node is no longer jailed as of block {height}"),
         }
 
         *self = SeatLog { block: Some(head.id), has_seat, jail: term };

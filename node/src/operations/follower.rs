@@ -115,7 +115,7 @@ impl Follower {
                     failures += 1;
                     if failures == node_urls.len() {
                         tracing::warn!(
-                            "none of the network's nodes is responding, so this one is waiting; if they have moved, \
+                            "none of the network's nodes is responding, so this node is waiting; if they have moved, \
                              run `taonet start --join` with their new address; {url}: {error}"
                         );
                     }

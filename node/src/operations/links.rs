@@ -57,7 +57,7 @@ pub fn load_on(dir: &Path, is_dev: bool) -> Result<NodeFaults, Error> {
     let file = dir.join(LINKS_FILE);
     let text = match files::read(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
-        text => text.map_err(|error| Error::config(&file, error, "make it readable for this user"))?,
+        text => text.map_err(|error| Error::config(&file, error, "make the file readable by this user"))?,
     };
 
     if !is_dev {

@@ -124,7 +124,7 @@ impl NeuronLinks {
     /// Replaces the links; on an error nothing changes.
     pub(crate) fn set(&self, NeuronLinkList { links }: NeuronLinkList) -> Result<(), ApiError> {
         if links.len() > MAX_NEURON_LINKS {
-            let sentence = format!("at most {MAX_NEURON_LINKS} neurons can have ports of their own");
+            let sentence = format!("at most {MAX_NEURON_LINKS} neurons can have dedicated ports");
             return Err(ApiError::invalid(sentence, "Remove a neuron."));
         }
 
@@ -240,7 +240,7 @@ impl NeuronLink {
         let name = quoted(&self.name);
         let warn = |error: &io::Error| {
             tracing::warn!(
-                "failed to listen for {name} on port {port}: {error}; a restart gives it another port"
+                "failed to listen for {name} on port {port}: {error}; restart it to assign a new port"
             );
         };
         listener.inspect_err(warn).ok()
@@ -340,7 +340,7 @@ impl NeuronLink {
     pub(crate) fn check_call(&self, transaction: &Transaction) -> Result<(), ApiError> {
         if locked(&self.counts).call() {
             self.refuse(|hits| &mut hits.failed);
-            let sentence = "the node was told to refuse this call";
+            let sentence = "the node is configured to refuse this call";
             return Err(ApiError::named(
                 Code::PolicyViolation,
                 ErrorName::FailedOnRequest,

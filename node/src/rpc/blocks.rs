@@ -147,10 +147,10 @@ fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
     }
 
     let remedy =
-        "Ask an archive node ([storage] archive = true). A fork lacks the original network's blocks.";
+        "Ask an archive node ([storage] archive = true). A fork does not include the original network's blocks.";
     let first = view.complete_from()?;
     let reason = if height < first {
-        format!("this node's record begins at block {first}")
+        format!("this node's history begins at block {first}")
     } else {
         "it had no transactions and no epoch".to_owned()
     };

@@ -161,7 +161,8 @@ impl Service {
     /// Checks that the goal of a mining request is given, and can be reached.
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
         let missing =
-            || ApiError::invalid("the mining goal is missing", "Set `blocks`, `epochs` or `halving`.");
+            || ApiError::invalid("the request does not specify how much to \
+                mine", "Set `blocks`, `epochs` or `halving`.");
         let until = until.ok_or_else(missing)?;
 
         if let Until::Epochs(epochs) = &until {
@@ -302,7 +303,7 @@ grpc_service! {
         let links = &service.context.links;
         let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
         links.set(faults).map_err(invalid)?;
-        tracing::info!("{} links have faults now, as a client requested", request.links.len());
+        tracing::info!("a client updated the link faults; {} links are now affected", request.links.len());
         Ok(to_proto(&links.get()))
     }
 }

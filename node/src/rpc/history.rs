@@ -108,13 +108,13 @@ pub(super) fn prove(
 
 pub(super) fn future_block(height: u64, last: u64) -> ApiError {
     let sentence = format!("block {height} does not exist yet; the last one is {last}");
-    ApiError::not_found(sentence, "Try again when the chain has reached it.")
+    ApiError::not_found(sentence, "Try again when the chain has reached that block.")
 }
 
 fn not_kept(height: u64) -> ApiError {
     let sentence = format!("the state after block {height} is no longer kept");
-    let remedy = "Ask for one of the last 1,000 blocks, or for the block of an epoch. To keep all states on a \
-         development network, start it with `taonet up --archive`.";
+    let remedy = "Request one of the last 1,000 blocks, or a block in which an epoch ran. To keep all states on a \
+        development network, start it with `taonet up --archive`.";
     ApiError::not_found(sentence, remedy)
 }
 

@@ -193,9 +193,8 @@ async fn with_detail(response: Response) -> Response {
 
 /// The answer to clients that expect a Substrate node at this address.
 fn not_substrate() -> impl IntoResponse {
-    let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and serves \
-                /health and /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect \
-                to that address. For a page that shows the network, run `taonet page`. Ethereum's tools post \
-                application/json here.\n";
+    let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and serves /health \
+        and /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect to that address. \
+        For a page that shows the network, run `taonet page`. Ethereum tools can POST application/json here.\n";
     (StatusCode::NOT_FOUND, text)
 }

@@ -37,7 +37,7 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
 /// Answers `GetTeam`. The file is read each time, because nodes are added while this one runs.
 pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result<proto::Team, ApiError> {
     let team = Team::load(&context.team.dir)?.ok_or_else(|| {
-        let remedy = "Its owner can share it: taonet up --listen ADDRESS --insecure";
+        let remedy = "Ask the owner to share it with: taonet up --listen ADDRESS --insecure";
         ApiError::named(Code::PolicyViolation, ErrorName::NotShared, "this network is not shared", remedy)
     })?;
 

@@ -495,7 +495,7 @@ async fn a_web_page_neither_reads_nor_commands() {
 async fn a_token_that_others_can_read_or_guess_is_refused() {
     let fixture = Fixture::new("weak-token");
     for (token, mode, sentence) in [
-        (TOKEN, 0o644, "others can read this secret: its mode is 0644"),
+        (TOKEN, 0o644, "other users can read this secret: its mode is 0644"),
         ("short", 0o600, "the token is shorter than 16 characters"),
     ] {
         match spawn(with_token(&fixture, token, mode)).await.err() {
@@ -606,7 +606,7 @@ async fn a_certificate_needs_its_key_and_then_replaces_the_permission() {
         }
         other => panic!("{other:?}"),
     };
-    refused(with_tls(&fixture, 0o640), "others can read this secret: its mode is 0640").await;
+    refused(with_tls(&fixture, 0o640), "other users can read this secret: its mode is 0640").await;
     let good = with_tls(&fixture, 0o600);
     let mut swapped = good.clone();
     swapped.settings.rpc.tls = Some(TlsSettings { certificate: "tls.key".into(), key: "tls.key".into() });

@@ -83,7 +83,7 @@ async fn a_node_with_a_damaged_log_says_so_and_does_not_start() {
     let error = fixture.refused().await;
     assert!(matches!(error, Error::Corrupt { .. }), "{error}");
     assert!(error.to_string().contains("is corrupt"), "{error}");
-    assert!(error.remedy().contains("it syncs the blocks from its peers"), "{}", error.remedy());
+    assert!(error.remedy().contains("it will sync the blocks from its peers"), "{}", error.remedy());
     assert_eq!(error.exit_code(), 74);
 }
 

@@ -49,11 +49,11 @@ async fn each_failure_is_reported_with_its_address_and_cause() {
         (Address::tcp(closed.local_addr().expect("bound")), "nothing is listening on that port"),
         (silent_address, "did not respond in time"),
         (web_address, "is not a taonet peer"),
-        (same_key.address(), "another node with its key"),
+        (same_key.address(), "another node with the same key"),
         (other_key.address().of_node(config(6).key.account()), "has a different key"),
         (copy.address(), "another copy of this network"),
         (full.address(), "closed the connection after the handshake"),
-        (foreign.address(), "its genesis is abababab, and this node's is 05050505"),
+        (foreign.address(), "its genesis is abababab, but this node's genesis is 05050505"),
     ];
     let peers = cases.iter().map(|(address, _)| address.clone()).collect();
     let mut node = start_with_id(Config { peers, ..config(1) }, 1).await;

@@ -146,7 +146,7 @@ impl<T: SerdeTask> Task for T {
         serde_json::from_str(json)
             .ok()
             .filter(T::is_valid)
-            .ok_or_else(|| Error::expected("a valid challenge of this task"))
+            .ok_or_else(|| Error::expected("a valid challenge for this task"))
     }
 
     fn write_answer(answer: &T::Answer) -> String {
@@ -155,7 +155,7 @@ impl<T: SerdeTask> Task for T {
 
     fn read_answer(json: &str) -> Result<T::Answer, Error> {
         check_serialized(json)?;
-        serde_json::from_str(json).map_err(|_| Error::expected("an answer of this task"))
+        serde_json::from_str(json).map_err(|_| Error::expected("a valid answer for this task"))
     }
 }
 

@@ -79,7 +79,7 @@ impl<'t> ValueDeserializer<'t> {
             }
             DeValue::Boolean(flag) => Ok(Content::Boolean(flag)),
             DeValue::Datetime(_) => {
-                let error = ReadError::custom("this is a date or a time; to make it text, add quotes");
+                let error = ReadError::custom("this is a date or a time; add quotes to use it as a string");
                 with_span(span, Err(error))
             }
             single => {

@@ -169,7 +169,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         let Some(reason) = reason else {
             let sentence = format!("no miner is running on `{}`, or none is ready yet", quoted(&name));
             let remedy =
-                "Check the miners with `taonet status`. A network that was started with --bare runs none.";
+                "Check the miners with `taonet status`. A network started with --bare has no miners.";
             return Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, remedy));
         };
 

@@ -89,7 +89,7 @@ impl MinerArgs {
         if endpoint.is_some() || model.is_some() {
             if subnet == "tour" {
                 return Err(invalid(
-                    "a model cannot answer on the subnet `tour`",
+                    "the `tour` subnet does not support mining with a model",
                     "Choose a subnet such as `text`.",
                 ));
             }

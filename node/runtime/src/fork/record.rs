@@ -109,7 +109,7 @@ fn mechanism_split(source: &Source, netuid: u16, count: u8) -> Vec<u16> {
     source.note_on(
         netuid,
         Effect::Epoch,
-        "the shares of its mechanisms do not add up; they are equal in the fork",
+        "the shares of its mechanisms do not add up; the fork uses equal shares",
     );
     Vec::new()
 }

@@ -90,7 +90,7 @@ fn full_name(name: &str) -> String {
 }
 
 fn incompatible(sentence: String) -> ApiError {
-    let remedy = "That network is older or newer than taonet; update taonet, or fork a compatible network.";
+    let remedy = "The source network's runtime is too old or too new; update taonet, or fork a compatible network.";
     ApiError::named(Code::Unknown, ErrorName::OtherForm, sentence, remedy)
 }
 
@@ -99,7 +99,7 @@ impl Source {
     pub(super) fn new(spec_version: u32, encoded_metadata: &[u8]) -> Result<Source, ApiError> {
         let read = |bytes: &[u8]| {
             Schema::read(bytes)
-                .map_err(|error| incompatible(format!("failed to read that network's metadata: {error}")))
+                .map_err(|error| incompatible(format!("failed to read the source network's metadata: {error}")))
         };
 
         let schema = read(encoded_metadata)?;
@@ -210,7 +210,7 @@ impl Source {
         Err(ApiError {
             remedy: "Specify a later block with --block, or use a network with a newer runtime.".to_owned(),
             ..incompatible(format!(
-                "that block has runtime {version}, whose storage is too old for a fork: {wrong}"
+                "that block has runtime {version}, whose storage layout is too old to fork: {wrong}"
             ))
         })
     }
@@ -228,7 +228,7 @@ impl Source {
             Ok(())
         } else {
             Err(incompatible(format!(
-                "that network's storage has an unexpected layout: {}",
+                "the source network's storage has an unexpected layout: {}",
                 wrong.join("; ")
             )))
         }

@@ -190,7 +190,7 @@ impl Endpoint {
         }
         if transaction.extrinsic().is_some_and(Extrinsic::checks_metadata) {
             error.remedy +=
-                " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
+                " The metadata hash must match this node's metadata, for TAO with 9 decimals.";
         }
     }
 

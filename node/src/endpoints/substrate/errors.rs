@@ -113,8 +113,8 @@ pub(super) fn needs_websocket() -> RpcError {
 pub(super) fn discarded(block: impl std::fmt::Display) -> RpcError {
     let message =
         format!("Client error: Api called for an unknown Block: State already discarded for {block}");
-    let advice = "Ask for one of the last 1,000 blocks, or for the block of an epoch. To keep all states on a \
-                  development network, start it with `taonet up --archive`.";
+    let advice = "Request one of the last 1,000 blocks, or a block in which an epoch ran. To keep all states on a \
+        development network, start it with `taonet up --archive`.";
     RpcError::new(CLIENT_ERROR, message).with_data(advice.into())
 }
 

@@ -217,7 +217,7 @@ impl<'a> Reader<'a> {
             ),
             Cause::Discarded => error(
                 ErrorName::StateDiscarded,
-                "dropped the state of the block before all of it was read",
+                "pruned the block's state while it was being read",
                 "Try again, or use an archive node, which keeps every state.",
             ),
             Cause::Forbidden => with_remedy(

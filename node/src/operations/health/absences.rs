@@ -262,7 +262,7 @@ impl HealthSnapshot {
         let advice = if has_quorum {
             format!("A quorum uses the genesis of {own}, so {}", restart(&name, &own, is_other_empty))
         } else if node.has_blocks() {
-            "Then fix the one that is wrong, and keep both databases".to_owned()
+            "Then fix the incorrect file, and keep both databases".to_owned()
         } else {
             format!("If the genesis of {own} is wrong, {}", restart(&own, "that node", true))
         };

@@ -17,11 +17,11 @@ pub(crate) fn describe(name: &str, account: &AccountId, term: &JailTerm, height:
         JailCause::MissedSlots => ("missed too many of its slots", "Keep it running and connected"),
     };
     let when =
-        if height.saturating_add(1) < until { format!("From block {until} on,") } else { "Then".into() };
+        if height.saturating_add(1) < until { format!("At block {until} or later,") } else { "Then".into() };
 
     format!(
         "{name} was jailed in block {since}, because it {reason}. {first_step}. {when} run `taonet authorities unjail \
-         -H {account}`, signed with the node's key or its coldkey. It can get a seat again in the era after that"
+         -H {account}`, signed with the node's key or its coldkey. It can then rejoin the authority set in the next era"
     )
 }
 

@@ -173,7 +173,7 @@ impl HealthSnapshot {
             parts.push(format!("no answer from {}", missing.join(" ")));
         }
         if let Some((peer, height)) = self.longer_claim() {
-            parts.push(format!("{} claims block {height}", self.name(peer)));
+            parts.push(format!("{} claims to have block {height}", self.name(peer)));
         }
         parts.join(", ")
     }
@@ -214,7 +214,8 @@ impl HealthSnapshot {
         if let Some((peer, _)) = self.longer_claim() {
             let peer = self.name(peer);
             remedy = format!(
-                "wait while the nodes fetch the blocks of {peer}; if none arrive, check its link, or stop it"
+                "wait while the nodes fetch blocks from {peer}; if none arrive, check that peer's connection, or stop \
+                 it"
             );
         } else if !is_complete {
             // Without backticks, no script takes the last resort for a command that it should run.

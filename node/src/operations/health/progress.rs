@@ -74,7 +74,7 @@ impl HealthSnapshot {
         }
         let name = self.name(&node.account);
         let mut sentence =
-            format!("the authority {name} is only observing, because it does not know what it has signed");
+            format!("the authority {name} is only observing, because it has no record of what it has signed");
 
         // Its questions are not forwarded, so it needs a direct link to every other authority.
         let has_closed_link =
@@ -127,7 +127,7 @@ impl HealthSnapshot {
 
         verdict.awaited.push((node.account, height));
         if best_height - height > NOTE_AFTER_BLOCKS {
-            verdict.notes.push(format!("{name} is catching up: it has block {height} of {best_height}"));
+            verdict.notes.push(format!("{name} is catching up: it is at block {height} of {best_height}"));
         }
     }
 
@@ -146,7 +146,7 @@ impl HealthSnapshot {
         let sync = self.sync_again(&node.account);
         let Some(member) = self.member(&node.account) else {
             return format!(
-                "{restart}; if it is an archive node, and its peers have pruned what it lacks, {sync}"
+                "{restart}; if it is an archive node, and its peers have pruned the blocks it needs, {sync}"
             );
         };
 
@@ -162,9 +162,9 @@ impl HealthSnapshot {
 
         let is_archive = member.kept_blocks.is_none();
         if all_have_pruned && is_archive && node.has_blocks() {
-            format!("it is an archive node, and the others have pruned the blocks that it lacks, so {sync}")
+            format!("it is an archive node, and the other nodes have pruned the blocks it needs, so {sync}")
         } else {
-            format!("its log may say why; {restart}")
+            format!("check its log for the cause; {restart}")
         }
     }
 
@@ -228,7 +228,7 @@ impl HealthSnapshot {
             "the transaction {id} has been pending on {name} for {time} and has not reached all authorities"
         );
         let remedy =
-            format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
+            format!("{}, which drops the transaction, then resend it to an authority", self.restart(&node.account));
         Some(
             Problem::passing(ErrorName::TransactionStuck, sentence, remedy)
                 .with_restart(self.is_member(&node.account)),

@@ -155,7 +155,7 @@ fn a_slow_busy_or_idle_network_is_well() {
         }),
         ("", |snapshot| all(snapshot, |node| (node.waiting, node.mempool) = (LONG_WAIT, 20_000))),
         // Mining has just begun after a long rest.
-        ("n3 is catching up: it has block 3 of 100", |snapshot| {
+        ("n3 is catching up: it is at block 3 of 100", |snapshot| {
             (snapshot.nodes[3].height, snapshot.nodes[3].still_ms) = (3, 3_600_000);
         }),
         // Messages find their way around one closed link.
@@ -168,7 +168,7 @@ fn a_slow_busy_or_idle_network_is_well() {
                 (false, Production::Interval, Some(99_000));
         }),
         // The authorities fetch what the follower has mined.
-        ("n0 is catching up: it has block 100 of 500", |snapshot| {
+        ("n0 is catching up: it is at block 100 of 500", |snapshot| {
             all(snapshot, |node| node.production = Production::Manual { horizon: 0 });
             (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 31_000);
         }),
@@ -192,7 +192,7 @@ fn the_smaller_side_of_a_fork_fetches_the_chain_again_and_a_name_stays_text() {
     let fork = &snapshot.verdict().problems[0];
     assert_eq!(
         fork.sentence,
-        format!("block 100 differs: it is 01010101 at n1 n2 n3 {}, and 09090909 at n0", id(4))
+        format!("block 100 differs between nodes: its hash is 01010101 at n1 n2 n3 {}, and 09090909 at n0", id(4))
     );
     assert!(fork.remedy.starts_with("stop n0 ") && !fork.remedy.contains("n1"), "{fork:?}");
 }
@@ -215,7 +215,7 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
         ("the peer n4 is on another branch", |snapshot| {
             snapshot.nodes[..4].iter_mut().for_each(|node| node.branch = 1);
         }),
-        ("the peer n4 has block 3 of 100", |snapshot| {
+        ("the peer n4 is at block 3 of 100", |snapshot| {
             (snapshot.nodes[4].height, snapshot.nodes[4].behind_ms) = (3, 99_000);
         }),
         ("the peer n4 is not responding", |snapshot| {
@@ -267,7 +267,7 @@ fn nobody_is_advised_to_give_up_blocks_that_a_slow_peer_has_claimed() {
     let sent: HealthSnapshot =
         borsh::from_slice(&borsh::to_vec(&snapshot).expect("bytes")).expect("a snapshot");
     let Problem { sentence, remedy, .. } = sent.lost_quorum_problem();
-    assert!(sentence.ends_with("claims block 3000") && !remedy.contains("recover"), "{sentence}; {remedy}");
+    assert!(sentence.ends_with("claims to have block 3000") && !remedy.contains("recover"), "{sentence}; {remedy}");
 }
 
 #[test]

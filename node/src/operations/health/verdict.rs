@@ -61,7 +61,8 @@ impl HealthSnapshot {
         let group = self.group_of(best);
         let mut is_halted = missed_revert.is_some();
         if self.has_no_authority_in_reach(best) {
-            verdict.notes.push("no authority is a peer of this node, so their state is unknown".into());
+            verdict.notes.push("this node is not connected to any authority, so the authorities' state is \
+                unknown".into());
         } else {
             is_halted |= no_quorum.is_some();
             verdict.problems = match no_quorum {
@@ -74,7 +75,7 @@ impl HealthSnapshot {
         // Do the nodes agree? They may differ while a command is changing them.
         if let Some(disagreement) = missed_revert.or_else(|| self.differing_modes(best)) {
             if self.recorded.is_changing {
-                verdict.notes.push("a command is changing the nodes one by one".into());
+                verdict.notes.push("a command is still updating the nodes, so they may differ".into());
             } else {
                 verdict.problems.push(disagreement);
             }
@@ -120,7 +121,8 @@ impl HealthSnapshot {
 
         let [name, from, to] = [&guest.account, from, to].map(|account| self.name(account));
         Some(format!(
-            "the peer {name} bridges the closed link from {from} to {to}; stop it to keep them apart"
+            "the peer {name} bridges the closed link from {from} to {to}; stop that peer to keep the two nodes \
+             partitioned"
         ))
     }
 
@@ -143,7 +145,7 @@ impl HealthSnapshot {
         } else if height == top && guest.hash != best.hash {
             Some(format!("the peer {name} is on a fork, at block {height}"))
         } else if top.saturating_sub(height) > NOTE_AFTER_BLOCKS {
-            Some(format!("the peer {name} has block {height} of {top}"))
+            Some(format!("the peer {name} is at block {height} of {top}"))
         } else if let Some(last) = self.hearsay.0.set_aside.get(&guest.account) {
             Some(format!(
                 "the peer {name} had a different history up to block {last}, and now follows this network. It keeps \
@@ -194,7 +196,7 @@ impl HealthSnapshot {
         let is_new = |account| self.facts(account).is_some_and(|node| !node.has_blocks());
         if !self.is_local() && best.has_blocks() && others.iter().all(is_new) {
             let sentence = format!("waiting for {} to join branch {}", self.names_of(&others), best.branch);
-            let remedy = "wait: a node without blocks follows its peers after about ten seconds".to_owned();
+            let remedy = "wait: a node without blocks switches to its peers' branch after about ten seconds".to_owned();
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
 
@@ -215,7 +217,7 @@ impl HealthSnapshot {
             && power_of(best, &reverted) == 0
             && best.authorities.is_quorum(power_of(best, &others))
         {
-            let sentence = format!("{} reverted without the authorities", self.names_of(&reverted));
+            let sentence = format!("{} reverted, but the authorities did not", self.names_of(&reverted));
             return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
         }
 
@@ -227,7 +229,7 @@ impl HealthSnapshot {
         if !self.is_local() && best.authorities.is_quorum(power_of(best, &gone_on)) {
             let names = self.names_of(&reverted);
             let sentence =
-                format!("{names} moved to branch {}, but a quorum continues on the old one", best.branch);
+                format!("{names} moved to branch {}, but a quorum is still on the old branch", best.branch);
 
             // With a `last-signed` from the later branch, every start would count as the loss of a database.
             let remedy =
@@ -249,7 +251,7 @@ impl HealthSnapshot {
         let names = self.names_of(kept);
         let remedy = format!(
             "no quorum is known to have the chain of {names}, so first agree with the other operators which chain to \
-             keep; to keep that chain, {}; only if you choose another, do that with {names} instead",
+             keep; to keep that chain, {}; only if you choose a different chain, apply those steps to {names} instead",
             problem.remedy
         );
         Problem { remedy, ..problem }
@@ -286,7 +288,7 @@ impl HealthSnapshot {
             let name = self.name(&node.account);
             let height = node.height;
             let sentence =
-                format!("{name} has block {height}, and the authorities are continuing without it");
+                format!("{name} is at block {height}, on a fork that the authorities are not following");
             problems.push(self.fixed_by_sync(ErrorName::Fork, Kind::Passing, sentence, &[node.account]));
         }
         problems
@@ -299,7 +301,8 @@ impl HealthSnapshot {
 
         let each =
             sides.iter().rev().map(|(hash, side)| format!("{} at {}", hash.short(), self.names_of(side)));
-        let sentence = format!("block {height} differs: it is {}", Vec::from_iter(each).join(", and "));
+        let sentence = format!("block {height} differs between nodes: its hash is \
+            {}", Vec::from_iter(each).join(", and "));
 
         // The side with the most power keeps its block. All others must sync again.
         let (_, kept) = sides.pop().unwrap_or_default();

@@ -448,7 +448,8 @@ impl Server {
         let turn = timeout(question.timeout() / 10, self.learning.lock()).await.ok();
         if turn.is_none() {
             tracing::warn!(
-                "the mining method is busy, so a copy answers instead; anything the copy learns is discarded"
+                "the mining method is busy, so a clone of it is answering instead; anything the clone learns is \
+                 discarded"
             );
         }
         turn

@@ -36,8 +36,8 @@ pub(super) fn of_header(all: &[Pair<'_>], may_have_header: bool) -> Option<Strin
         is_name(answer) && is_name(input) && others.iter().all(|(_, other, _)| other != answer);
     is_like_header.then(|| {
         format!(
-            "line {line} is read as a question with the answer {answer:?}; if it is a header, call its columns \
-             `answer` and `input`, and if not, add such a header"
+            "line {line} is read as a question with the answer {answer:?}; if it is a header, name its columns \
+             `answer` and `input`; otherwise, add a header with those names"
         )
     })
 }
