@@ -245,9 +245,7 @@ async fn start_after(
 /// Runs work that only reports on the network. If it panics, the node goes on without it. Never returns.
 async fn keep_describing(work: impl Future<Output = ()>) {
     if AssertUnwindSafe(work).catch_unwind().await.is_err() {
-        tracing::error!(
-            "network health logging has stopped; this is a bug: report it with the lines above"
-        );
+        tracing::error!("network health logging has stopped; this is a bug: report it with the lines above");
     }
     std::future::pending::<()>().await;
 }

@@ -132,8 +132,10 @@ impl Cause {
             Cause::Banned | Cause::OtherVersion(_) => {
                 "check that both nodes run compatible versions of taonet"
             }
-            Cause::TurnedAway => "check that node's log: it may have too many peers, or may have banned this node or \
-                cut the link",
+            Cause::TurnedAway => {
+                "check that node's log: it may have too many peers, or may have banned this node or \
+                cut the link"
+            }
             Cause::OtherGenesis { .. } => {
                 "to join its network, use its genesis file, which taonet query genesis prints on that node"
             }

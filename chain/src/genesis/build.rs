@@ -172,7 +172,8 @@ impl Genesis {
                 "only {} authorities can be elected; {} are needed",
                 shortfall.found, shortfall.needed
             );
-            let hint = "In [root], stake at least authority_min_stake to each authority, or lower min_authorities.";
+            let hint =
+                "In [root], stake at least authority_min_stake to each authority, or lower min_authorities.";
             Error::genesis("authorities", sentence, hint)
         })
     }
@@ -422,7 +423,11 @@ fn set_params(
         // The file may use another name for the parameter, such as subtensor's.
         let (own, text) = names::own_setting(name, text);
         if own != name && texts.contains_key(own) {
-            return Err(Error::genesis(field, format!("this parameter is also set as {own}"), "Remove one of them."));
+            return Err(Error::genesis(
+                field,
+                format!("this parameter is also set as {own}"),
+                "Remove one of them.",
+            ));
         }
         let param = Param::by_name(own).ok_or_else(|| unknown_param(&field, name))?;
 

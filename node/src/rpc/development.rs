@@ -160,9 +160,13 @@ impl Service {
 
     /// Checks that the goal of a mining request is given, and can be reached.
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
-        let missing =
-            || ApiError::invalid("the request does not specify how much to \
-                mine", "Set `blocks`, `epochs` or `halving`.");
+        let missing = || {
+            ApiError::invalid(
+                "the request does not specify how much to \
+                mine",
+                "Set `blocks`, `epochs` or `halving`.",
+            )
+        };
         let until = until.ok_or_else(missing)?;
 
         if let Until::Epochs(epochs) = &until {

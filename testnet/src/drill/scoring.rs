@@ -262,8 +262,11 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         Err(Stop::Failed(why)) => {
             let why =
                 format!("{lack}. The check cannot tell whether it normally does: after a restart, {why}");
-            Err(ApiError::invalid(why, "Make sure the validator survives restarts and dropped miner connections.")
-                .into())
+            Err(ApiError::invalid(
+                why,
+                "Make sure the validator survives restarts and dropped miner connections.",
+            )
+            .into())
         }
         Err(not_tried) => Err(not_tried),
     }

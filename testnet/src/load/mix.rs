@@ -83,7 +83,8 @@ impl FromStr for Mix {
         let mut mix = Mix { transfer: 0, stake: 0, weights: 0 };
 
         for entry in values::list(text) {
-            let (name, part) = entry.split_once('=').ok_or_else(|| format!("`{entry}` is not in the form KIND=PART"))?;
+            let (name, part) =
+                entry.split_once('=').ok_or_else(|| format!("`{entry}` is not in the form KIND=PART"))?;
             let part = values::count(part.trim_end_matches('%'))
                 .map_err(|error| format!("invalid number `{part}`: {error}"))?;
 

@@ -78,7 +78,7 @@ fn a_chain_that_waits_for_a_node_without_a_database_goes_on() {
         run(&home, line);
     }
     let log = fs::read_to_string(home.0.path().join("a/n2/log")).expect("readable");
-    assert!(log.contains("does not know what its key has signed"), "{log}");
+    assert!(log.contains("has no record of what its key has signed"), "{log}");
     pay(&home, &crate::home::nodes(&status(&home)), 4);
 }
 

@@ -50,5 +50,5 @@ fn a_node_works_without_its_second_address() {
     home.json(&["restart", "n0", "--json"]);
     until("the node answers", || status((Ipv4Addr::LOCALHOST, port).into(), "/health", "").is_some());
     let log = String::from_utf8_lossy(&home.taonet(&["logs", "n0", "--lines", "200"]).stdout).into_owned();
-    assert_eq!(log.contains("`localhost` may lead to another server"), taken.is_ok(), "{log}");
+    assert_eq!(log.contains("`localhost` may connect to a different server"), taken.is_ok(), "{log}");
 }

@@ -131,7 +131,7 @@ fn the_names_of_a_network_are_explained_and_suggested() {
     }
     let balance = || said(&typed(&home, "wallet balance //Two"));
     let before = balance();
-    assert!(refusal(&home, "ask text Why? -k //Two").contains("only fill gaps"));
+    assert!(refusal(&home, "ask text Why? -k //Two").contains("only fill in missing words"));
     assert_eq!(balance(), before, "nothing is paid for a question that no miner can answer");
 }
 

@@ -132,7 +132,7 @@ def test_rows_with_one_cause_share_a_card_that_shows_an_answer(audit, tmp_path):
     assert example["Honest score"] == example["Attacker's score"] != "0"
     page = result.report(tmp_path / "audit.html").read_text(encoding="utf-8")
     assert page.count("<h3>") == 1 and "`" not in page.partition("<body>")[2]
-    assert "What stake can do on every subnet: “forms a cabal” wins with 60%.</li>" in page
+    assert "Attacks that work on any subnet, given enough stake: “forms a cabal” wins with 60%.</li>" in page
     assert "found one flaw" in str(result) and "It runs truth, and answers only" in str(result)
 
 

@@ -104,7 +104,7 @@ def test_a_miner_that_may_crash_stops_alone(taonet):
 
 
 def test_a_timeout_names_the_function(taonet):
-    with pytest.raises(TaonetError, match="waited for judge"):
+    with pytest.raises(TaonetError, match="while running judge"):
         taonet.sim(NETWORK).epochs(3, timeout=0)
 
 

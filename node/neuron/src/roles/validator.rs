@@ -239,7 +239,9 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         page: watch::Sender<String>,
     ) -> Result<Self, Error> {
         if policy.pays > 0 {
-            tracing::warn!("the policy `pays` has no effect, because this subnet's miners do not sell answers");
+            tracing::warn!(
+                "the policy `pays` has no effect, because this subnet's miners do not sell answers"
+            );
         }
         query.timeout = subnet.timeout.unwrap_or(query.timeout);
         query.max_bytes = subnet.max_bytes;

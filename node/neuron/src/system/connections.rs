@@ -68,7 +68,9 @@ pub async fn ipv6_listener(listener: &TcpListener) -> Option<TcpListener> {
     match listen((Ipv6Addr::LOCALHOST, address.port()).into()).await {
         Ok((ipv6, _)) => return Some(ipv6),
         Err(Error::Listen { address, source }) if source.kind() == io::ErrorKind::AddrInUse => {
-            tracing::warn!("{address} is in use, so `localhost` may connect to a different server; use 127.0.0.1");
+            tracing::warn!(
+                "{address} is in use, so `localhost` may connect to a different server; use 127.0.0.1"
+            );
         }
         Err(error) => tracing::debug!("{error}"),
     }

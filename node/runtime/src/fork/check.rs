@@ -213,7 +213,8 @@ fn epochs(source: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> 
     let next = (tempo > 0).then(|| since.saturating_add(tempo.into()));
 
     if !exists || netuid == 0 {
-        let sentence = format!("subnet {netuid} does not exist on the source network, or does not run epochs");
+        let sentence =
+            format!("subnet {netuid} does not exist on the source network, or does not run epochs");
         return Err(ApiError::not_found(sentence, "Choose another subnet with --netuid."));
     }
 

@@ -28,7 +28,11 @@ pub(super) fn market(source: &Source, netuid: u16) -> GenesisSubnet {
     // would begin to emit.
     let is_trading_enabled: bool = source.get("SubtokenEnabled", &netuid);
     if first_emission_block.is_some() && !is_trading_enabled {
-        source.note_on(netuid, Effect::Nothing, "subtoken_enabled is off, so the subnet is treated as not started");
+        source.note_on(
+            netuid,
+            Effect::Nothing,
+            "subtoken_enabled is off, so the subnet is treated as not started",
+        );
     }
 
     let history = SubnetHistory {

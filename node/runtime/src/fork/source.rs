@@ -90,7 +90,8 @@ fn full_name(name: &str) -> String {
 }
 
 fn incompatible(sentence: String) -> ApiError {
-    let remedy = "The source network's runtime is too old or too new; update taonet, or fork a compatible network.";
+    let remedy =
+        "The source network's runtime is too old or too new; update taonet, or fork a compatible network.";
     ApiError::named(Code::Unknown, ErrorName::OtherForm, sentence, remedy)
 }
 
@@ -98,8 +99,9 @@ impl Source {
     /// A source of which no value is known yet.
     pub(super) fn new(spec_version: u32, encoded_metadata: &[u8]) -> Result<Source, ApiError> {
         let read = |bytes: &[u8]| {
-            Schema::read(bytes)
-                .map_err(|error| incompatible(format!("failed to read the source network's metadata: {error}")))
+            Schema::read(bytes).map_err(|error| {
+                incompatible(format!("failed to read the source network's metadata: {error}"))
+            })
         };
 
         let schema = read(encoded_metadata)?;

@@ -189,8 +189,7 @@ impl Endpoint {
                              with { era: 0 }.";
         }
         if transaction.extrinsic().is_some_and(Extrinsic::checks_metadata) {
-            error.remedy +=
-                " The metadata hash must match this node's metadata, for TAO with 9 decimals.";
+            error.remedy += " The metadata hash must match this node's metadata, for TAO with 9 decimals.";
         }
     }
 

@@ -227,8 +227,10 @@ impl HealthSnapshot {
         let sentence = format!(
             "the transaction {id} has been pending on {name} for {time} and has not reached all authorities"
         );
-        let remedy =
-            format!("{}, which drops the transaction, then resend it to an authority", self.restart(&node.account));
+        let remedy = format!(
+            "{}, which drops the transaction, then resend it to an authority",
+            self.restart(&node.account)
+        );
         Some(
             Problem::passing(ErrorName::TransactionStuck, sentence, remedy)
                 .with_restart(self.is_member(&node.account)),

@@ -192,7 +192,10 @@ fn the_smaller_side_of_a_fork_fetches_the_chain_again_and_a_name_stays_text() {
     let fork = &snapshot.verdict().problems[0];
     assert_eq!(
         fork.sentence,
-        format!("block 100 differs between nodes: its hash is 01010101 at n1 n2 n3 {}, and 09090909 at n0", id(4))
+        format!(
+            "block 100 differs between nodes: its hash is 01010101 at n1 n2 n3 {}, and 09090909 at n0",
+            id(4)
+        )
     );
     assert!(fork.remedy.starts_with("stop n0 ") && !fork.remedy.contains("n1"), "{fork:?}");
 }
@@ -267,7 +270,10 @@ fn nobody_is_advised_to_give_up_blocks_that_a_slow_peer_has_claimed() {
     let sent: HealthSnapshot =
         borsh::from_slice(&borsh::to_vec(&snapshot).expect("bytes")).expect("a snapshot");
     let Problem { sentence, remedy, .. } = sent.lost_quorum_problem();
-    assert!(sentence.ends_with("claims to have block 3000") && !remedy.contains("recover"), "{sentence}; {remedy}");
+    assert!(
+        sentence.ends_with("claims to have block 3000") && !remedy.contains("recover"),
+        "{sentence}; {remedy}"
+    );
 }
 
 #[test]

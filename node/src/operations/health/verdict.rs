@@ -61,8 +61,11 @@ impl HealthSnapshot {
         let group = self.group_of(best);
         let mut is_halted = missed_revert.is_some();
         if self.has_no_authority_in_reach(best) {
-            verdict.notes.push("this node is not connected to any authority, so the authorities' state is \
-                unknown".into());
+            verdict.notes.push(
+                "this node is not connected to any authority, so the authorities' state is \
+                unknown"
+                    .into(),
+            );
         } else {
             is_halted |= no_quorum.is_some();
             verdict.problems = match no_quorum {
@@ -196,7 +199,8 @@ impl HealthSnapshot {
         let is_new = |account| self.facts(account).is_some_and(|node| !node.has_blocks());
         if !self.is_local() && best.has_blocks() && others.iter().all(is_new) {
             let sentence = format!("waiting for {} to join branch {}", self.names_of(&others), best.branch);
-            let remedy = "wait: a node without blocks switches to its peers' branch after about ten seconds".to_owned();
+            let remedy = "wait: a node without blocks switches to its peers' branch after about ten seconds"
+                .to_owned();
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
 
@@ -301,8 +305,11 @@ impl HealthSnapshot {
 
         let each =
             sides.iter().rev().map(|(hash, side)| format!("{} at {}", hash.short(), self.names_of(side)));
-        let sentence = format!("block {height} differs between nodes: its hash is \
-            {}", Vec::from_iter(each).join(", and "));
+        let sentence = format!(
+            "block {height} differs between nodes: its hash is \
+            {}",
+            Vec::from_iter(each).join(", and ")
+        );
 
         // The side with the most power keeps its block. All others must sync again.
         let (_, kept) = sides.pop().unwrap_or_default();

@@ -196,12 +196,13 @@ pub fn fork(
     let mut comparison = Comparison::new(&name, variants, [&before, &after]);
 
     comparison.notes.push(
-        "Nobody trades or sets weights in a fork. A hotkey owner's gain includes its nominators' gains.".into(),
+        "Nobody trades or sets weights in a fork. A hotkey owner's gain includes its nominators' gains."
+            .into(),
     );
     if loses_root {
-        comparison
-            .notes
-            .push("Some hotkeys have root stake but no UID on root, so they earn no root dividends.".to_owned());
+        comparison.notes.push(
+            "Some hotkeys have root stake but no UID on root, so they earn no root dividends.".to_owned(),
+        );
     }
     if before.fell_silent || after.fell_silent {
         comparison.notes.push("Validators became inactive during the runs. Compare fewer epochs.".to_owned());

@@ -200,9 +200,11 @@ impl Ask {
             if has_no_gap && has_only_word_counters(&client, *first_netuid, names).await? {
                 let remedy =
                     format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
-                return Err(
-                    ApiError::invalid("these miners only fill in missing words, so nothing was bought", &remedy).into()
-                );
+                return Err(ApiError::invalid(
+                    "these miners only fill in missing words, so nothing was bought",
+                    &remedy,
+                )
+                .into());
             }
 
             let start = client.status().await?.height;
@@ -211,7 +213,9 @@ impl Ask {
                 stall_reports::waiting_for(output, "the payments and the miners' answers", buying).await?;
 
             if has_no_gap && report.beliefs == [Belief::default()] {
-                output.note(format!("the built-in miners only fill in missing words: mark the word with {GAP}"));
+                output.note(format!(
+                    "the built-in miners only fill in missing words: mark the word with {GAP}"
+                ));
             }
 
             if self.wait {

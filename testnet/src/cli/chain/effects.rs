@@ -150,7 +150,9 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
         }
         Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
             ParamId::tempo => "the countdown to the next epoch has restarted",
-            ParamId::mechanism_count => "if the mechanism count changed, all mechanisms now have equal shares",
+            ParamId::mechanism_count => {
+                "if the mechanism count changed, all mechanisms now have equal shares"
+            }
             _ => return None,
         },
         _ => return None,

@@ -381,8 +381,12 @@ impl Names {
         }
 
         if text.len() == 42 && text.starts_with("0x") {
-            let invalid =
-                || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy the address again.");
+            let invalid = || {
+                ApiError::invalid(
+                    format!("invalid Ethereum address {}", quoted(text)),
+                    "Copy the address again.",
+                )
+            };
             return Address::from_hex(text).map(|address| address.account()).ok_or_else(invalid);
         }
 

@@ -116,8 +116,11 @@ pub(crate) fn init_offline(
     for part in SOURCES.split(' ') {
         copy(&checkout.join(part), &folder.join("taonet").join(part), &own).map_err(|error| {
             let sentence = format!("failed to copy {}: {error}", checkout.join(part).display());
-            ApiError::invalid(sentence, "remove the new folder, then check that the checkout is complete and \
-                the disk has free space")
+            ApiError::invalid(
+                sentence,
+                "remove the new folder, then check that the checkout is complete and \
+                the disk has free space",
+            )
         })?;
     }
     Ok(files)

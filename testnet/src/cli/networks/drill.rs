@@ -159,7 +159,9 @@ impl DrillCommand {
         let names = Vec::from_iter(candidates.iter().map(|candidate| candidate.name.as_str())).join(" ");
         let hint = format!("Specify one of: {names}");
         let validator = match (&self.validator, &candidates[..]) {
-            (_, []) => Err(wrong("no validator runs a custom program".into(), "Set `command` for your validator.")),
+            (_, []) => {
+                Err(wrong("no validator runs a custom program".into(), "Set `command` for your validator."))
+            }
             (None, [only]) => Ok(only),
             (None, _) => Err(wrong("several validators run a custom program".into(), &hint)),
             (Some(name), _) => candidates

@@ -105,9 +105,7 @@ impl Add {
     async fn node(&self, record: &mut NetworkRecord, output: Output) -> Result<(), CliError> {
         let screen = Mutex::new(output.screen());
         let added = record.add_node(self.name.as_deref());
-        let node =
-            with_progress(&screen, " starting the node, and waiting for it to sync", added)
-                .await?;
+        let node = with_progress(&screen, " starting the node, and waiting for it to sync", added).await?;
         let name = &node.name;
 
         if self.authority {
@@ -205,7 +203,10 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
         lines.push(format!("its coldkey was given {} τ", rounded(added.funded)));
     }
     if added.staked > 0 {
-        lines.push(format!("it staked {} τ; validator permits are assigned at each epoch", rounded(added.staked)));
+        lines.push(format!(
+            "it staked {} τ; validator permits are assigned at each epoch",
+            rounded(added.staked)
+        ));
     }
     lines.join("\n")
 }

@@ -26,7 +26,9 @@ pub(super) fn record(client: &BlockingClient, height: u64) -> Result<Record, Api
 /// The height of the genesis, which is above 0 in a fork.
 fn genesis_height(client: &BlockingClient) -> Result<u64, ApiError> {
     let genesis = Genesis::from_toml(&client.ask(Client::genesis)?.toml);
-    Ok(genesis.map_err(|error| ApiError::invalid(error, "Use the same version of taonet as the node."))?.height)
+    Ok(genesis
+        .map_err(|error| ApiError::invalid(error, "Use the same version of taonet as the node."))?
+        .height)
 }
 
 /// The last `count` epochs of a subnet.

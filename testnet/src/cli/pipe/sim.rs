@@ -400,7 +400,10 @@ impl Simulation {
 
         let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
         if policy.pays > 0 {
-            return Err(ApiError::invalid("function neurons cannot pay each other", "Remove the `pays` policy."));
+            return Err(ApiError::invalid(
+                "function neurons cannot pay each other",
+                "Remove the `pays` policy.",
+            ));
         }
         let policy =
             policy.try_map(|name| self.names.account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;

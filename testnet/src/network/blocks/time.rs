@@ -82,9 +82,14 @@ impl Productions {
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,
-            Some(Production::Manual) => "manual; use `taonet dev mine` or `taonet dev blocks interval`".to_owned(),
+            Some(Production::Manual) => {
+                "manual; use `taonet dev mine` or `taonet dev blocks interval`".to_owned()
+            }
             Some(_) => "one per transaction; reset with `taonet dev blocks interval`".to_owned(),
-            None => format!("mode differs between nodes: {}; reset with `taonet dev blocks interval`", self.each()),
+            None => format!(
+                "mode differs between nodes: {}; reset with `taonet dev blocks interval`",
+                self.each()
+            ),
         };
         Some(format!("blocks: {how}"))
     }

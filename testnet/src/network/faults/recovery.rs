@@ -82,7 +82,10 @@ impl fmt::Display for Recovery {
         }
 
         writeln!(f, "moved {nodes} to branch {branch}, after block {height}{loss}")?;
-        writeln!(f, "no blocks are produced until more than two thirds of the voting power is on the new branch")?;
+        writeln!(
+            f,
+            "no blocks are produced until more than two thirds of the voting power is on the new branch"
+        )?;
         write!(f, "next, run `taonet net recover` on the computers of {}", self.waiting_for.join(" "))
     }
 }

@@ -354,7 +354,10 @@ impl Chain {
 
         let name = param.name();
         let sentence = format!("the network would have {seats} authorities, but {name} is {limit}");
-        Err(ApiError::invalid(sentence, &format!("Change the limit first: taonet hparams set {name} {seats}")))
+        Err(ApiError::invalid(
+            sentence,
+            &format!("Change the limit first: taonet hparams set {name} {seats}"),
+        ))
     }
 
     /// Makes a node a candidate with as much stake as the weakest authority, or withdraws it.

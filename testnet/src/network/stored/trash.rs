@@ -125,7 +125,10 @@ pub(crate) fn remedy(network: &NetworkDir) -> String {
     if work.is_empty() {
         return "Remove it yourself.".into();
     }
-    format!("Copy out any files that your programs saved before you delete it.\n{}", work.sentences().join("\n"))
+    format!(
+        "Copy out any files that your programs saved before you delete it.\n{}",
+        work.sentences().join("\n")
+    )
 }
 
 /// Moves the folder of a stopped network to the trash.

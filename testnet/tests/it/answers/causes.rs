@@ -118,7 +118,7 @@ fn the_threshold_for_weights_is_a_stake_weight() {
     net.run("dev set-param tao_weight 18%; dev set-param stake_threshold 1000τ; dev set-param stake_threshold 1000α");
     let vote = "weights set -u 1 -k //new --uids m1 --weights 1";
     let advice =
-        ["stake weight of 180.0000 α", "stake_threshold (1000 α)", "820.000", "which makes 5,555.5556 τ"];
+        ["stake weight of 180.0000 α", "stake_threshold (1000 α)", "820.000", "a total of 5,555.5556 τ"];
     net.refuses(vote, &advice);
     net.run("stake add -u 0 -k //Bob -H //new --amount 4555.5556");
     net.epoch();
@@ -176,7 +176,7 @@ fn an_epoch_is_explained_when_the_part_of_root_is_recycled() {
     net.run("dev set-param subnet_moving_alpha 1.0; stake remove -u 1 -k //Alice -H val-a --amount 5000 -y");
     net.set("ema_price_halving 1");
     net.epoch();
-    net.says("explain epoch", &["root's recycled part is missing from that"]);
+    net.says("explain epoch", &["root's share was recycled, and miners get only half"]);
     net.says("explain neuron m1", &["because the moving prices sum to at most 1 now"]);
 }
 
@@ -188,6 +188,6 @@ fn an_epoch_is_explained_when_miners_get_all_its_alpha() {
     net.epoch();
     net.says(
         "explain epoch",
-        &["more than their part: where no bond earns", "this mechanism pays no dividends"],
+        &["more than their share: if no bond earns", "this mechanism pays no dividends"],
     );
 }

@@ -129,7 +129,7 @@ fn a_parent_key_is_told_what_its_child_key_costs_it() {
 
     // Clipping soon costs more than the take, so it comes first.
     net.run("weights set -u 1 -k val-b --uids m1,m2 --weights 1,3; dev warp --epochs 2");
-    net.says("explain neuron val-c", &[&format!("{lends} clipping leaves 25.00 % of the weights of val-b")]);
+    net.says("explain neuron val-c", &[&format!("{lends} clipping leaves 25.00 % of val-b's weights")]);
 }
 
 #[test]

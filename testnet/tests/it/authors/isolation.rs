@@ -97,7 +97,7 @@ fn a_restart_applies_the_users_edits_and_keeps_what_the_program_has_saved() {
 
     user.run("down --keep lab");
     user.write("scores", "mine");
-    assert!(user.run("up -d --no-sync --name lab").contains("your version does not replace it"));
+    assert!(user.run("up -d --no-sync --name lab").contains("not overwritten with your version"));
     assert_eq!(user.read("lab/m/workdir/scores"), "122");
     assert_eq!(user.read("lab/m/home/scores"), "122");
 

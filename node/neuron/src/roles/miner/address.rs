@@ -52,8 +52,10 @@ pub(super) async fn to_publish(address: SocketAddr, args: &MinerArgs, chain: &im
         if let Some(reachable) = reachable {
             tracing::warn!("validators on other computers cannot reach {address}; use --listen {reachable}");
         } else {
-            tracing::info!("only validators on this computer can reach {address}; pass --listen to accept remote \
-                validators");
+            tracing::info!(
+                "only validators on this computer can reach {address}; pass --listen to accept remote \
+                validators"
+            );
         }
         return address;
     }

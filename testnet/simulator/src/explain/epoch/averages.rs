@@ -169,7 +169,10 @@ impl Causes<'_> {
         let burn = ratio(params::network(self.before).ck_burn, u64::MAX);
         vec![
             Loss::new(1.0 - take, format!("{name} keeps a childkey take of {}", percent(take))),
-            Loss::new(1.0 - burn, format!("ck_burn recycles {} of the dividends on that stake", percent(burn))),
+            Loss::new(
+                1.0 - burn,
+                format!("ck_burn recycles {} of the dividends on that stake", percent(burn)),
+            ),
         ]
     }
 
@@ -196,7 +199,10 @@ impl Causes<'_> {
             let yield_here = |other: &Neuron| other.dividends / other.stake as f64;
             left = yield_here(neuron) / self.average_validator(yield_here);
             let elsewhere = overall / if left > 0.0 { left } else { 1.0 };
-            losses.push(Loss::new(elsewhere, format!("{name} earns less in other mechanisms (see --mechanism)")));
+            losses.push(Loss::new(
+                elsewhere,
+                format!("{name} earns less in other mechanisms (see --mechanism)"),
+            ));
         }
 
         if let Some(cause) = self.why_silent(neuron) {

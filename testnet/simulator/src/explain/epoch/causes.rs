@@ -384,7 +384,9 @@ impl<'e> Causes<'e> {
     pub(super) fn off_root(&self, hotkey: AccountId) -> Option<String> {
         let is_off =
             added_params::runtime(self.before).baskets && neurons::uid(self.before, ROOT, &hotkey).is_none();
-        is_off.then(|| format!("{} has no UID on root, so it cannot earn root dividends", self.names.of(&hotkey)))
+        is_off.then(|| {
+            format!("{} has no UID on root, so it cannot earn root dividends", self.names.of(&hotkey))
+        })
     }
 
     /// What a hotkey's take leaves to its stakers, compared with a take that leaves the fraction `left_by_other`.

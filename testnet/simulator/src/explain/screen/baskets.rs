@@ -47,7 +47,12 @@ pub fn shares_with(
         let command = claim_command(&held.basket.hotkey);
         match held.claim {
             0 => {
-                step!(page, " a claim", "pays nothing until these shares are worth {} τ", rounded(held.threshold));
+                step!(
+                    page,
+                    " a claim",
+                    "pays nothing until these shares are worth {} τ",
+                    rounded(held.threshold)
+                );
             }
             claim => {
                 let waiting = if held.basket.waiting.is_empty() {

@@ -68,5 +68,9 @@ pub(super) fn reservoir(page: &mut Page, waiting: &Waiting) {
     let tokens = page.amounts();
     let tao = tokens(waiting.tao);
     let alpha = tokens(waiting.alpha);
-    step!(page, "", "← {tao} τ and {alpha} α are held in the reservoir: the pool's weights are at their limit");
+    step!(
+        page,
+        "",
+        "← {tao} τ and {alpha} α are held in the reservoir: the pool's weights are at their limit"
+    );
 }

@@ -241,7 +241,9 @@ fn removed(past: &Removed, netuid: u16) -> String {
              all unprotected neurons"
         ),
         (Some(_), None) => {
-            format!("{name} lost UID {number} when the subnet was trimmed in block {block}, based on its {own}")
+            format!(
+                "{name} lost UID {number} when the subnet was trimmed in block {block}, based on its {own}"
+            )
         }
         (None, Some(by)) => format!(
             "subnet {number} ({name}) was deregistered when {by} created a subnet in block {block}: \

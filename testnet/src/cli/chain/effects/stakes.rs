@@ -67,7 +67,8 @@ pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
         .stake_flow()
         .is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && !flow.changes_subnet());
     if moves_within_subnet && trade.alpha_sold > 0 {
-        remarks.push("nothing was traded, although the chain reports this move as a sale and a purchase".into());
+        remarks
+            .push("nothing was traded, although the chain reports this move as a sale and a purchase".into());
     }
 
     remarks
@@ -132,7 +133,8 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
                 (EventKind::BasketClaimed, "tao"),
             ];
             let is_empty = claimed.iter().all(|(event, field)| sum(done, *event, field) == 0);
-            is_empty.then(|| "nothing was paid: there are no dividends, or they are too small to claim".into())
+            is_empty
+                .then(|| "nothing was paid: there are no dividends, or they are too small to claim".into())
         }
         _ if flow.is_some_and(|flow| flow.changes_subnet()) && tao_received > 0 && alpha_bought == 0 => {
             Some("the sale yielded less than the minimum stake, so its TAO went to the free balance".into())

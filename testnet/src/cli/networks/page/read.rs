@@ -202,8 +202,8 @@ impl Network {
 impl Live {
     /// Opens the network that the options select. `globals::of_command` has named it if it is on this computer.
     pub(super) fn open(global: &Global) -> Result<Live, ApiError> {
-        let binary =
-            std::env::current_exe().map_err(|error| system("failed to locate the taonet executable", &error))?;
+        let binary = std::env::current_exe()
+            .map_err(|error| system("failed to locate the taonet executable", &error))?;
         if globals::is_remote(global) {
             let genesis = lookup::endpoint(global)?.connect_blocking()?.ask(Client::genesis)?;
             // A node of a later version may have a genesis that this one cannot read.

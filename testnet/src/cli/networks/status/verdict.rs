@@ -65,7 +65,8 @@ pub(super) async fn settled<View>(
                     verdict.problems.push(snapshot.no_blocks(node));
                 }
                 if verdict.is_healthy() {
-                    doubt = Some(format!(" waiting for the next block from {}", snapshot.name(&node.account)));
+                    doubt =
+                        Some(format!(" waiting for the next block from {}", snapshot.name(&node.account)));
                 }
             }
         }

@@ -113,7 +113,9 @@ impl Up {
 
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
-            screen.line(" --workdir has no effect: it applies to the file's programs, and none is being started");
+            screen.line(
+                " --workdir has no effect: it applies to the file's programs, and none is being started",
+            );
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
             screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");

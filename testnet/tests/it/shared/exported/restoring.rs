@@ -152,7 +152,7 @@ fn exhaustive_a_restored_node_with_a_single_peer_votes_again() {
     hosts.start(&[2]);
 
     hosts.restore(&[3]);
-    hosts.process(3).after("this one is rejoining consensus");
+    hosts.process(3).after("this node is rejoining consensus");
 
     hosts.stop(&[2]);
     hosts.wait_for_blocks();

@@ -122,7 +122,8 @@ impl Pair<'_> {
 
         let now = later.per_block[1];
         if let Some(old) = earlier.per_block.into_iter().find(|old| *old != now) {
-            let what = if now < old { "has halved" } else { "was recycled to below its last halving threshold" };
+            let what =
+                if now < old { "has halved" } else { "was recycled to below its last halving threshold" };
             known.push(format!(
                 "the subnet's alpha {what}: a block emits {} α instead of {} α",
                 amount(now),

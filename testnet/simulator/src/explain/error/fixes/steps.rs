@@ -130,7 +130,10 @@ impl Context<'_> {
 
         for tao in STAKES_FOR_PERMIT {
             let steps = [self.stake(tao * RAO_PER_TAO), epoch.clone()].concat();
-            fixes.push(Fix::first("At each epoch, validator permits go to the hotkeys with the most stake.", steps));
+            fixes.push(Fix::first(
+                "At each epoch, validator permits go to the hotkeys with the most stake.",
+                steps,
+            ));
         }
         Some(fixes)
     }

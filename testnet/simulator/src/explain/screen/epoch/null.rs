@@ -58,7 +58,11 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     if leader.rates_anybody() {
         step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}");
     } else {
-        step!(page, label, "incentive {incentive}: none of {name}'s weights count, so all UIDs get equal shares");
+        step!(
+            page,
+            label,
+            "incentive {incentive}: none of {name}'s weights count, so all UIDs get equal shares"
+        );
     }
 }
 
