@@ -361,6 +361,10 @@ class Sim(AnyNetwork):
     def _enlist(self, name: str, netuid: int, function: Any, policy: str | None) -> None:
         """Tells the child that a neuron is played from Python. `policy` is `None` for a miner."""
         if name in self._now.stopped:
+            # It may return in another role, and must not resume the old one.
+            self._pipe.ask("sim.dismiss", name=name, netuid=netuid)
+            self._now.miners.pop((netuid, name), None)
+            self._now.validators.pop((netuid, name), None)
             self._stop([name], False)
         self._views.clear()
 

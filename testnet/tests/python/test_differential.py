@@ -472,6 +472,20 @@ def test_a_function_and_a_program_pay_the_same_across_a_long_warp(taonet, tmp_pa
     assert [row.neuron for row in on_sim] == ["Alice", "m3", "rig"] * 31
 
 
+def test_a_neuron_that_returns_in_another_role_leaves_the_old_one(taonet):
+    rounds = []
+    validator = {"name": "ref", "stake": 5000, "function": rounds.append}
+    subnet = {"name": "roles", "tempo": 10, "validators": [validator], "miners": [{"name": "rig", "function": str}]}
+    sim = taonet.sim({"subnet": [subnet]})
+    sim.epochs(1)
+    assert len(rounds) == 1
+
+    sim.remove("ref")
+    sim.add_miner("ref", function=str)
+    sim.epochs(2)
+    assert len(rounds) == 1
+
+
 def test_the_manual_lists_the_same_differences():
     page = (Path(__file__).parents[3] / "docs/book/python-recipes.md").read_text("utf-8")
     section = page.split("## Where a Sim and a network differ")[1].split("\n## ")[0]

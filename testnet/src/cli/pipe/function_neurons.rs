@@ -82,6 +82,13 @@ impl Functions {
         self.validators.push(Validator { member, role, asked_for: 0, round: None });
     }
 
+    pub(super) fn remove(&mut self, name: &str, netuid: u16) {
+        let stays = |member: &Member| member.name != name || member.netuid != netuid;
+
+        self.miners.retain(|_, miner| stays(miner));
+        self.validators.retain(|validator| stays(&validator.member));
+    }
+
     pub(super) fn set_stopped(&mut self, name: &str, is_stopped: bool) {
         let all =
             self.miners.values_mut().chain(self.validators.iter_mut().map(|validator| &mut validator.member));

@@ -97,6 +97,11 @@ pub(super) enum Control {
         netuid: u16,
         policy: Option<String>,
     },
+    /// Undoes [`Control::Enlist`].
+    Dismiss {
+        name: String,
+        netuid: u16,
+    },
     /// Takes the scores that were asked for, and makes blocks. Without `ask`, this is a warp: no function is called,
     /// and the weights of running validators are renewed.
     Advance {
@@ -324,6 +329,10 @@ impl Simulation {
         let now = &mut self.now;
         Ok(match control {
             Control::Enlist { name, netuid, policy } => encode(self.enlist(name, netuid, policy)?),
+            Control::Dismiss { name, netuid } => {
+                now.functions.remove(&name, netuid);
+                encode(())
+            }
             Control::Advance { until, ask, scores } => self.advance(until, ask, scores)?,
             Control::Stop { name, stopped } => {
                 now.functions.set_stopped(&name, stopped);
