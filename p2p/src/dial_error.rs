@@ -133,8 +133,7 @@ impl Cause {
                 "check that both nodes run compatible versions of taonet"
             }
             Cause::TurnedAway => {
-                "check that node's log: it may have too many peers, or may have banned this node or \
-                cut the link"
+                "check that node's log: it may have too many peers, or may have banned this node or cut the link"
             }
             Cause::OtherGenesis { .. } => {
                 "to join its network, use its genesis file, which taonet query genesis prints on that node"

@@ -291,7 +291,7 @@ params! {
         as "NetworkMinLockCost" emits "NetworkMinLockCostSet" "The minimum lock cost of a subnet.";
     1_014 lock_reduction_interval u64 = 100_800, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "NetworkLockReductionInterval" emits "NetworkLockCostReductionIntervalSet"
-        "Over this many blocks, the lock cost of a new subnet falls by the last price paid.";
+        "How many blocks it takes for the lock cost of a new subnet to fall by the last price paid.";
     1_015 network_immunity_period u64 = 1_296_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "NetworkImmunityPeriod" "How many blocks a new subnet is protected from being replaced.";
     1_016 start_call_delay u64 = 0, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds as "StartCallDelay"
@@ -404,12 +404,12 @@ params! {
         InvalidVotingPowerEmaAlpha as "VotingPowerEmaAlpha"
         "How far an epoch moves a validator's voting power towards its stake; 10^18 is all the way.";
     60 split_burn u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
-        if owner_split "The part of the subnet's alpha that is burned. The owner changes it with the whole split.";
+        if owner_split "The part of the subnet's alpha that is burned. Set it with `taonet subnets set-split`.";
     61 split_recycle u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
-        if owner_split "The part of the subnet's alpha that is recycled. The owner changes it with the whole split.";
+        if owner_split "The part of the subnet's alpha that is recycled. Set it with `taonet subnets set-split`.";
     62 split_owner u64 = 3_320_329_489_486_196_244, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free,
         ValueNotInBounds if owner_split
-        "The owner's part of the subnet's alpha. The owner changes it with the whole split.";
+        "The owner's part of the subnet's alpha. Set it with `taonet subnets set-split`.";
     63 split_validator u64 = 7_563_207_292_111_677_685, 1..=9_223_372_036_854_775_807 Part64 UserSubnet Fixed,
         Open Free, ValueNotInBounds if owner_split
         "The part of the subnet's alpha for validators and root. Miners get what the four parts of the split leave.";
@@ -448,7 +448,7 @@ params! {
     1_090 evm_key_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that a neuron must wait before it associates another Ethereum address.";
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether timelocks for the public drand beacon are accepted, although they never open here.";
+        "Whether timelocks for the public drand beacon are accepted, even though this network cannot decrypt them.";
     1_096 wrapped_balances bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether System.Account wraps its balances, as mainnet does today. SDK 9 cannot read those.";
     1_100 emission_bar_rank u16 = 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds as "EmissionBarRank"

@@ -240,7 +240,8 @@ impl Verifier {
             }
             None if self.accepts_unbound => Ok(()),
             None => {
-                let message = "the request is not bound to a receiver; sign it for this server's hotkey in X-Bittensor-Receiver";
+                let message = "the request is not bound to a receiver; sign it for this server's \
+                    hotkey in X-Bittensor-Receiver";
                 Err(unauthorized("unbound_request", message))
             }
         }

@@ -146,7 +146,8 @@ fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
         return Ok(future_block(height, last));
     }
 
-    let remedy = "Ask an archive node ([storage] archive = true). A fork does not include the original network's blocks.";
+    let remedy = "Ask an archive node ([storage] archive = true). A fork does not include the \
+        original network's blocks.";
     let first = view.complete_from()?;
     let reason = if height < first {
         format!("this node's history begins at block {first}")

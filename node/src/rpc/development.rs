@@ -162,8 +162,7 @@ impl Service {
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
         let missing = || {
             ApiError::invalid(
-                "the request does not specify how much to \
-                mine",
+                "the request does not specify how much to mine",
                 "Set `blocks`, `epochs` or `halving`.",
             )
         };

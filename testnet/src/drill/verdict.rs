@@ -143,7 +143,8 @@ async fn unexplained(trial: &Trial<'_>, sentence: String, hint: &str) -> ApiErro
 /// something else explains it.
 async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result<Finding, ApiError> {
     if trial.fault_began.is_none() {
-        let hint = "The validator must keep setting weights. Check that with `taonet up --setup FILE`, or raise --timeout.";
+        let hint = "The validator must keep setting weights. Check that with `taonet up --setup \
+            FILE`, or raise --timeout.";
         return Err(unexplained(trial, format!("even before the fault, {sentence}"), hint).await);
     }
 

@@ -65,7 +65,8 @@ const LOG_LINES: usize = 20;
 
 /// Builds the error for a failed check. `name` is the node, neuron or computer that was checked.
 pub(crate) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
-    let remedy = "Run the command again. If the network still exists, see `taonet status` and `taonet logs` for details.";
+    let remedy = "Run the command again. If the network still exists, see `taonet status` and \
+        `taonet logs` for details.";
     let sentence = format!("{name}: {check}");
 
     // The message may end with a log. If its last lines show a full disk or too many open files, say what to do.

@@ -236,7 +236,7 @@ def test_an_interrupted_fork_continues_while_the_node_has_its_block(source, has_
         return refusal(4003, "State already discarded") if is_dropped else forward()
 
     with gateway(source, interrupt) as url:
-        assert "the next fork continues" in fork(source, url).stderr
+        assert "the next fork will resume" in fork(source, url).stderr
     source.taonet("dev mine 1")
     with gateway(source, resume) as url:
         done = fork(source, url)

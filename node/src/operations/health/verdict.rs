@@ -62,9 +62,7 @@ impl HealthSnapshot {
         let mut is_halted = missed_revert.is_some();
         if self.has_no_authority_in_reach(best) {
             verdict.notes.push(
-                "this node is not connected to any authority, so the authorities' state is \
-                unknown"
-                    .into(),
+                "this node is not connected to any authority, so the authorities' state is unknown".into(),
             );
         } else {
             is_halted |= no_quorum.is_some();
@@ -306,8 +304,7 @@ impl HealthSnapshot {
         let each =
             sides.iter().rev().map(|(hash, side)| format!("{} at {}", hash.short(), self.names_of(side)));
         let sentence = format!(
-            "block {height} differs between nodes: its hash is \
-            {}",
+            "block {height} differs between nodes: its hash is {}",
             Vec::from_iter(each).join(", and ")
         );
 

@@ -118,8 +118,7 @@ pub(crate) fn init_offline(
             let sentence = format!("failed to copy {}: {error}", checkout.join(part).display());
             ApiError::invalid(
                 sentence,
-                "remove the new folder, then check that the checkout is complete and \
-                the disk has free space",
+                "remove the new folder, then check that the checkout is complete and the disk has free space",
             )
         })?;
     }

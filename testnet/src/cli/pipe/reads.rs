@@ -237,7 +237,7 @@ impl OfState {
                 let owner = subnets::subnet(state, *netuid).and_then(|subnet| subnet.owner_hotkey);
                 let all = neurons::neurons(state, *netuid);
                 let validator = all.get(usize::from(*uid)).filter(|own| Some(own.hotkey) != owner);
-                encode(validator.map(|own| dropped_weight(&names.show(&own.hotkey), *uid)))
+                encode(validator.map(|own| dropped_weight(&neuron_name(&names.show(&own.hotkey)), *uid)))
             }
             OfState::WeightsVersion { netuid } => encode(roles::Rules::read(state, *netuid).weights_version),
             OfState::Uncounted(sent) => encode(sent.warning(state, height, names)?),

@@ -53,8 +53,7 @@ pub(super) async fn to_publish(address: SocketAddr, args: &MinerArgs, chain: &im
             tracing::warn!("validators on other computers cannot reach {address}; use --listen {reachable}");
         } else {
             tracing::info!(
-                "only validators on this computer can reach {address}; pass --listen to accept remote \
-                validators"
+                "only validators on this computer can reach {address}; pass --listen to accept remote validators"
             );
         }
         return address;

@@ -233,7 +233,9 @@ impl FailedCall<'_> {
                 "The account passed as the hotkey is a coldkey. Pass one of its hotkeys instead, and sign with a \
                  coldkey.".into()
             }
-            (CallError::CannotAffordLockCost | CallError::NotEnoughBalanceToStake, _) => self.with_price(error.remedy()),
+            (CallError::CannotAffordLockCost | CallError::NotEnoughBalanceToStake, _) => {
+                self.with_price(error.remedy())
+            }
             (CallError::StakeUnavailable, _) => {
                 collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
             }
