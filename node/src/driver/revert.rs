@@ -130,7 +130,7 @@ impl Driver {
             transactions: self.replica.mempool().transactions().cloned().collect(),
             difference: None,
             confirm: Box::new(|| {
-                tracing::info!("reset the node's clock, because the chain's time matches the system clock")
+                tracing::info!("reset the node's clock, because the chain's time matches the system clock");
             }),
         });
     }

@@ -181,7 +181,7 @@ async fn read(
 
         let mut rows = Vec::new();
         let lost = reader::for_each_epoch(&client, subnet.netuid as u16, &blocks, |epoch| {
-            rows.extend(row(epoch, hotkey))
+            rows.extend(row(epoch, hotkey));
         })?;
         Ok(Series { rows, lost })
     };

@@ -78,10 +78,10 @@ impl Change {
             (Change::Hotkey(hotkey), call) => *hotkey_mut(call)? = *hotkey,
             (Change::Amount(units), call) => set_amount(call, *units)?,
             (Change::LimitPrice(price), AddStakeLimit { limit, .. } | RemoveStakeLimit { limit, .. }) => {
-                *limit = *price
+                *limit = *price;
             }
             (Change::LimitPrice(price), RemoveStakeFullLimit { limit, .. } | AddStakeBurn { limit, .. }) => {
-                *limit = Some(*price)
+                *limit = Some(*price);
             }
             (Change::LimitPrice(price), RegisterLimit { limit, .. }) => *limit = Tao::new(*price),
             (Change::Take(new), IncreaseTake { take, .. } | SetChildkeyTake { take, .. }) => *take = *new,
@@ -91,7 +91,7 @@ impl Change {
             ) => *version_key = *key,
             // Weights without a salt have not been committed yet, so they can still change.
             (Change::VersionKey(key), RevealWeights { reveal, .. }) if reveal.salt.is_empty() => {
-                reveal.version_key = *key
+                reveal.version_key = *key;
             }
             _ => return None,
         }
