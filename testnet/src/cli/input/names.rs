@@ -231,7 +231,9 @@ impl Names {
 
     pub(crate) fn of_account(&self, account: &AccountId) -> Option<String> {
         let key = hex::encode(account.0);
-        let first = self.search(|entry| entry.key == key)?.name;
+        let Some(Name { name: first, .. }) = self.search(|entry| entry.key == key) else {
+            return self.known().built_in_uri(&key);
+        };
         if !first.ends_with(".hot") {
             return Some(first);
         }

@@ -65,6 +65,11 @@ impl Known {
         self.all.iter().find(|entry| is_wanted(entry) && is_first_with_name(entry)).cloned()
     }
 
+    /// The URI of a built-in account. It stands in for the account's name if the network uses that for another key.
+    pub(super) fn built_in_uri(&self, key: &str) -> Option<String> {
+        self.all.iter().rev().take(self.fallbacks).find(|entry| entry.key == key)?.uri.clone()
+    }
+
     /// Another name that `wrong` may be a misspelling of. A known URI needs no slashes.
     pub(super) fn nearest(&self, wrong: &str) -> Option<String> {
         let names = self.all.iter().map(|entry| entry.name.trim_start_matches('/'));
