@@ -235,7 +235,7 @@ def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
         net.blocks(1, wait=False)
         status = net.run("status")
         said = " ".join(status["notes"] + [one["sentence"] for one in status["problems"]])
-        return set(net.crashed()) >= set(DEAD) and "plain runs" in said and "backs-off: " in said and status
+        return set(net.crashed()) >= set(DEAD) and "plain is running" in said and "backs-off: " in said and status
 
     status = eventually(reported)
     assert sorted(net.crashed()) == sorted(DEAD) and not status["well"]

@@ -286,7 +286,7 @@ def stopped(source, words, sent):
 def test_a_signal_loses_no_page(source, part, words, sent):
     before, rest = fork(source, source.url).stdout, []
     pages, said = stopped(source, words, sent)
-    assert f"the next fork will resume from {part}" in said and "the network removed" not in said
+    assert f"the next fork will resume from {part}" in said and "the network was removed" not in said
     source.taonet("dev mine 1")
     with gateway(source, recording(rest)) as url:
         done = fork(source, url)
