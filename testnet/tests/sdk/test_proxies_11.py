@@ -107,7 +107,7 @@ def test_the_commands_for_proxies(network):
     # The chain would take the first grant, `Staking`. The command finds the one that fits.
     network.taonet("proxy add //Dave --type transfer -k //Eve")
     network.taonet(steal)
-    assert "2 times" in str(failure(network, "proxy remove //Dave -k //Eve"))
+    assert "matches 2" in str(failure(network, "proxy remove //Dave -k //Eve"))
 
 
 def test_the_command_keeps_the_funds_of_a_pure_account(network):
