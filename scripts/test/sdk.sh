@@ -34,13 +34,14 @@ install_newest() {
     mv "$home/golden.json" "$cache/sdk-11"
 }
 
-# Runs test files, $2…, in environment $1. The tools find an empty home there.
+# Runs test files, $2…, in environment $1. The tools find an empty home there. A test that hangs prints its stacks.
 run() {
     name=$1
     shift
     printf '\n== %s\n' "tests with $name: $*" >&2
     (cd testnet/tests/sdk && HOME=$home PATH="$release:$PATH" PYTHONDONTWRITEBYTECODE=1 \
-        "$cache/$name/bin/python" -m pytest -q -p no:cacheprovider -W ignore::DeprecationWarning --tb=short "$@")
+        "$cache/$name/bin/python" -m pytest -q -p no:cacheprovider -W ignore::DeprecationWarning --tb=short \
+        -o faulthandler_timeout=600 "$@")
 }
 
 home=$(mktemp -d)

@@ -39,6 +39,7 @@ from urllib.parse import urlsplit
 
 from ._awaited import record
 from ._program import TaonetError
+from ._stacks import reading_stacks
 
 # How many seconds a program's extrinsic or an unannounced wait of the test lasts before it gets a block (rules 3, 5).
 PATIENCE = 2
@@ -213,7 +214,10 @@ class SdkBlocks:
 
         # This module is part of the shim, which `shim_for` has loaded. It returns the frame of the call, so another
         # frame means that the test has moved on.
-        call = import_module("taonet_stacks").waiting_call(self._test)
+        stacks = import_module("taonet_stacks")
+        with reading_stacks():
+            call = stacks.waiting_call(self._test)
+
         if call and call is not self._waits_in:
             self._waits_in, self._since = call, time.monotonic()
         return bool(call) and time.monotonic() >= self._since + PATIENCE

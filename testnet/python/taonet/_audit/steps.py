@@ -20,6 +20,7 @@ from multiprocessing.connection import Connection, wait
 from typing import Any, NamedTuple
 
 from .._description import invalid
+from .._stacks import reading_stacks
 from .catalog import Plan, Vocabulary
 from .checks import BAD_SCORES, NONSENSE_CHECKS, Checks
 from .contest import Contest, SequentialTest
@@ -279,9 +280,12 @@ def cores() -> int:
 
 def log_threads() -> int:
     """Counts the threads that only write logs, as the SDK's do: each `QueueListener`, and the feeder of its queue."""
+    with reading_stacks():
+        frames = sys._current_frames()
+
     # A thread is known by the outermost module on its stack, apart from `threading` itself.
     modules = Counter[str]()
-    for top in sys._current_frames().values():
+    for top in frames.values():
         inwards = [frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_stack(top)][::-1]
         modules[next((name for name in inwards if name != "threading"), "")] += 1
 
