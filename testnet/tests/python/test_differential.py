@@ -486,6 +486,17 @@ def test_a_neuron_that_returns_in_another_role_leaves_the_old_one(taonet):
     assert len(rounds) == 1
 
 
+def test_an_owner_keeps_its_name_in_a_state_file(taonet, tmp_path):
+    net = taonet.up(None, "--bare", "--nodes", "1")
+    net.balance("rig")
+    net.fund("farm", 500)
+    net.add_miner("rig", coldkey="farm")
+    net.remove("rig")
+
+    restored = taonet.up(state=net.save(tmp_path / "saved.taonet"))
+    assert "farm" in [row.name for row in restored.results()]
+
+
 def test_the_manual_lists_the_same_differences():
     page = (Path(__file__).parents[3] / "docs/book/python-recipes.md").read_text("utf-8")
     section = page.split("## Where a Sim and a network differ")[1].split("\n## ")[0]

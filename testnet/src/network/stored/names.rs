@@ -59,6 +59,13 @@ pub(crate) fn with_neurons(mut names: Names, neurons: &[NeuronRecord]) -> Names 
     }
 
     let mut not_yet_listed: BTreeMap<String, String> = of_neurons.iter().cloned().collect();
+
+    // If `NAME.cold` now means somebody else's key, it moves behind that owner's own name, which output should show.
+    names.retain(|(name, uri)| {
+        let owner = not_yet_listed.get(name).filter(|_| name.ends_with(".cold"));
+        owner.is_none_or(|owner| owner.trim_start_matches(OF_SDK) == uri.trim_start_matches(OF_SDK))
+    });
+
     for (name, uri) in &mut names {
         if let Some(correct) = not_yet_listed.remove(name) {
             *uri = correct;
