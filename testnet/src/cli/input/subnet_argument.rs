@@ -25,8 +25,11 @@ pub(crate) fn rewrite(
         Vec::from_iter(for_ask(words, &unexpected))
     } else {
         // The same word may also be the value of another argument.
-        let places =
-            (1..words.len()).rev().filter(|at| words[*at] == *unexpected && !continues_number(words, *at));
+        let places = (1..words.len()).rev().filter(|at| words[*at] == *unexpected);
+        if places.clone().any(|at| continues_number(words, at)) {
+            return None;
+        }
+
         places.map(|at| [&words[..at], &[NETUID[0].into()], &words[at..]].concat()).collect()
     };
 
