@@ -66,7 +66,7 @@ pub(super) fn check<T: FileTable>(params: &ParamTexts, field: &str) -> Result<()
     Ok(())
 }
 
-/// Whether this looks like an entry, but has a key that [`write`] never writes, and that nothing reads.
+/// Whether this looks like an entry, but has a key that [`write()`] never writes, and that nothing reads.
 pub(crate) fn is_ignored<T: FileTable>(name: &str, text: &ParamText) -> bool {
     let is_dropped = |table: T| expect_serialized(Table::try_from(table)).is_empty();
     key_of::<T>(name).is_some() && parse([(&name.to_owned(), text)]).is_ok_and(is_dropped)

@@ -230,7 +230,7 @@ pub(crate) fn argument_unit(call: &str, arguments: &Value, key: &str) -> Option<
     unit_among(call, arguments.as_object()?, key)
 }
 
-/// Like [`unit`], but alpha becomes TAO if the other `fields` say that the amount is on root.
+/// Like [`unit()`], but alpha becomes TAO if the other `fields` say that the amount is on root.
 fn unit_among(event: &str, fields: &Map<String, Value>, field: &str) -> Option<char> {
     // What a move receives is stake on its destination.
     let other_netuid = if field == "min_received" { "destination_netuid" } else { "origin_netuid" };
