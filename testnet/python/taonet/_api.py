@@ -55,14 +55,15 @@ def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> li
     try:
         pairs = [(uids[key], float(score)) for key, score in scores.items()]
     except KeyError as key:
-        raise TaonetError("InvalidArgument", f"{who} scores {key}, which has no UID", "Use a name or a UID.") from None
+        raise TaonetError("InvalidArgument", f"{who} scored {key}, which has no UID", "Use a name or a UID.") from None
     except (AttributeError, TypeError, ValueError):
-        sentence = f"the scores of {who} are not numbers by name or UID: {scores!r:.200}"
+        sentence = f"the scores of {who} must map names or UIDs to numbers: {scores!r:.200}"
         raise TaonetError("InvalidArgument", sentence, 'Use a dict such as {"smart": 0.9}.') from None
 
     for uid, score in pairs:
         if not 0 <= score < math.inf:
-            raise TaonetError("InvalidArgument", f"{who} gives UID {uid} the score {score}", "Use 0 or more.")
+            sentence = f"{who} gave UID {uid} an invalid score: {score}"
+            raise TaonetError("InvalidArgument", sentence, "Use a finite number, 0 or more.")
     return pairs
 
 
@@ -201,7 +202,7 @@ class AnyNetwork(ABC):
         """
         if not callable(condition):
             remedy = 'Pass a function, as in until(lambda: net["one"].incentive > 0).'
-            raise TaonetError("InvalidArgument", f"the condition is {condition!r:.80}, which cannot change", remedy)
+            raise TaonetError("InvalidArgument", f"the condition is not callable: {condition!r:.80}", remedy)
 
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
         wait = self._wait_for("the condition of `until`", UNTIL_SECONDS if limit is None else limit)
@@ -349,7 +350,7 @@ class AnyNetwork(ABC):
         # The highest score becomes the weight 65,535, so a score below half of one step rounds to 0.
         half_step = max((score for _, score in pairs), default=0) / 131_070
         if lost := ", ".join(str(key) for key, (_, score) in zip(scores, pairs) if 0 < score < half_step):
-            warnings.warn(f"the score of {lost} is rounded to 0, because a weight has 65,535 steps", stacklevel=2)
+            warnings.warn(f"the score of {lost} is rounded to 0, because weights are 16-bit integers", stacklevel=2)
 
         hotkey = self._signing_hotkey(validator)
         self._set_weights(hotkey, pairs, netuid, mechanism)

@@ -118,7 +118,7 @@ def checked_score(uid: int, score: float) -> float:
     with suppress(TypeError, ValueError):
         if 0 <= float(score) < math.inf:
             return abs(float(score))
-    raise TaonetError("InvalidArgument", f"UID {uid} has the score {score}", "Use 0 or more.")
+    raise TaonetError("InvalidArgument", f"UID {uid} has an invalid score: {score}", "Use a finite number, 0 or more.")
 
 
 def _own_ip() -> str:
@@ -143,7 +143,7 @@ class Chain(GovernanceQueries):
 
     def __init__(self) -> None:
         if "TAONET_NETUID" not in os.environ:
-            raise TaonetError("NoNetwork", "no network has started this program", "taonet up --setup subnet.toml")
+            raise TaonetError("NoNetwork", "this program was not started by taonet", "taonet up --setup subnet.toml")
         #: The subnet.
         self.netuid = int(os.environ["TAONET_NETUID"])
         self._pipes: dict[int, list[Pipe]] = {}
@@ -209,7 +209,7 @@ class Chain(GovernanceQueries):
         rows = []
         for uid, score in scores.items():
             if not math.isfinite(score):
-                raise TaonetError("InvalidArgument", f"UID {uid} has the score {score}", "Use a finite number.")
+                raise TaonetError("InvalidArgument", f"UID {uid} has an invalid score: {score}", "Use a finite number.")
             asked, earned = self._rounds.get(hotkeys.get(uid), (0, 0))
             asked, earned = self._rounds[hotkeys.get(uid)] = asked + 1, earned + int(score > 0)
             row = {"uid": int(uid), "hotkey": hotkeys.get(uid), "method": "", "why": (reasons or {}).get(uid, "")}

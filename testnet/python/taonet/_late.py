@@ -26,7 +26,7 @@ class Late:
 
     def __post_init__(self) -> None:
         if not is_number(self.seconds) or not 0 <= self.seconds < math.inf:
-            raise invalid(f"an answer cannot take {self.seconds!r:.80} seconds", "Use a number of 0 or more.")
+            raise invalid(f"invalid response time: {self.seconds!r:.80}", "Use a finite number of seconds, 0 or more.")
 
 
 @dataclass(frozen=True)

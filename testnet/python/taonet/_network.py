@@ -283,7 +283,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         # The next test of the module needs these again.
         shared = [name for name in names if self._saved and name in self._saved.states]
         if nodes := [name for name in shared if name in self._nodes]:
-            raise invalid(f"the tests of this module share the node {nodes[0]}", "Kill it, or start another network.")
+            sentence = f"cannot remove node {nodes[0]}, which this module's tests share"
+            raise invalid(sentence, "Kill it, or start another network.")
         if shared:
             self.kill(*shared)
         if others := [name for name in names if name not in shared]:
@@ -402,7 +403,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         # A neuron that has ended, or whose UID a newcomer or a revert has taken, makes room for its successor.
         if state and (state not in ("running", "paused") or name not in self):
             if self._saved and name in self._saved.states:
-                raise invalid(f"the tests of this module share {name}", "Use `register` and `restart`, or a new name.")
+                sentence = f"cannot replace {name}, which this module's tests share"
+                raise invalid(sentence, "Use `register` and `restart`, or a new name.")
             self.remove(name)
         try:
             return str(self._wait(["net", "add", name, "--netuid", netuid, *options], timeout)["hotkey"])

@@ -611,7 +611,7 @@ def take_functions(
             command, policy = entry.get("command"), entry.get("policy")
             commits = role == "miner" and commit_method(function)
             if function is not None and not callable(function) and not commits:
-                raise invalid(f"the function of {name} is {function!r:.80}", "Pass the function itself.")
+                raise invalid(f"the function for {name} is not callable: {function!r:.80}", "Pass the function itself.")
             if not function and (command or has_functions and role == "miner" and command is None):
                 remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'
                 raise invalid(f"{name} needs a function, because a Sim runs no programs", remedy)

@@ -107,7 +107,7 @@ class Taonet(Auditor, Driller):
         if is_saved:
             check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
-            raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
+            raise invalid("cannot apply `params` or `overrides` to the built-in network", "Pass a file or a dict.")
 
         # `own` is the environment of every process of this network. `pipe` is a helper process that answers queries,
         # and that also parses durations and network files before the network exists.

@@ -213,5 +213,5 @@ pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Sto
         let why = "it does not send weights through the SDK's endpoint, so it never saw the new version";
         return Err(ApiError::invalid(why, "Exclude this check with --skip.").into());
     }
-    Ok("it signed for the new runtime version".into())
+    Ok("it signed its calls with the new runtime version".into())
 }

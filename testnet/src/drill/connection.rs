@@ -143,7 +143,7 @@ async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Resul
 
     let why =
         format!("{sentence}; but it also sent weights {sent} times, so it does not run at mainnet's pace");
-    let remedy = "Shorten its interval only while TAONET_MAX_SLEEP_MS is set, which this check unsets: \
+    let remedy = "Shorten its interval only when TAONET_MAX_SLEEP_MS is set (this check unsets it), for example: \
                   ${TAONET_MAX_SLEEP_MS:+--interval 30}";
     Ok(ApiError::invalid(why, remedy).into())
 }

@@ -194,14 +194,14 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let server = take_place(trial, miner, Behavior::IsSilent).await?;
     let has_met =
-        wait_for_first_request(trial, &server, format!("it had queried the silent {}", miner.name)).await?;
+        wait_for_first_request(trial, &server, format!("it had queried silent miner {}", miner.name)).await?;
     if !has_met {
         return Err(never_asks(miner));
     }
 
     let gives_up = async |_: &Trial| Ok((server.ended() > 0 || server.asked() > 1).then_some(()));
     trial
-        .expect("its timeout", &format!("it has not given up on the silent {}", miner.name), gives_up)
+        .expect("its timeout", &format!("it has not given up on silent miner {}", miner.name), gives_up)
         .await?;
 
     let height = trial.height;
@@ -232,7 +232,7 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
     bring_back(trial, &others).await?;
     let counted = trial.recovery(trial.height).await?;
     sound_weights(trial, counted.block, Some(miner.uid)).await?;
-    Ok(format!("it gave up on the silent {}, and survived a round without any answers", miner.name))
+    Ok(format!("it gave up on silent miner {}, and survived a round without any answers", miner.name))
 }
 
 /// The miner with the least weight answers with each kind of garbage in turn, until weights have counted.

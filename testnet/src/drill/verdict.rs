@@ -168,7 +168,7 @@ async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result
 
     let (sentence, is_doubtful) = match check.reach(trial).await? {
         Reach::No => {
-            let why = format!("{sentence}, but the fault had not reached it");
+            let why = format!("{sentence}, but the fault had not affected it yet");
             return Err(unexplained(trial, why, NOT_THE_FAULT).await);
         }
         Reach::Maybe => (sentence, has_stopped),

@@ -95,9 +95,9 @@ class Auditor:
         if not isinstance(miners, (list, tuple)) or len(miners) < 2:
             raise invalid("the audit needs a list of two or more honest miners", "List them from worst to best.")
         if type(budget) is not int or not 0 <= budget <= 1_000_000:
-            raise invalid(f"the search cannot screen {budget!r:.80} attacks", "Use a budget of 0 to 1000000.")
+            raise invalid(f"invalid search budget: {budget!r:.80}", "Use an integer from 0 to 1000000.")
         if workers is not None and (type(workers) is not int or not 1 <= workers <= 64):
-            raise invalid(f"the audit cannot run in {workers!r:.80} processes", "Use 1 to 64 workers, or None.")
+            raise invalid(f"invalid number of workers: {workers!r:.80}", "Use 1 to 64 workers, or None.")
 
         with closing(Pipe()) as pipe:
             description, _ = describe(pipe, self.folder, file, params or {}, overrides or {})

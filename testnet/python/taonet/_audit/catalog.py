@@ -102,7 +102,7 @@ class Vocabulary:
 
         count = len(self.design.miners)
         if attack.miner is not None and attack.miner not in range(-count, count):
-            raise invalid(f"the attack {attack.name!r} runs the miner {attack.miner!r}", f"Use 0 to {count - 1}.")
+            raise invalid(f"invalid miner index {attack.miner!r} in attack {attack.name!r}", f"Use 0 to {count - 1}.")
 
         head_starts = [trick.head_start for trick, _ in steps if trick.head_start]
         if head_starts and (len(head_starts) > 1 or attack.as_leader or attack._validates):
@@ -378,7 +378,7 @@ class Plan:
         for words, known in (only or [], [*GROUPS, *rows]), (skip, [*GROUPS, *self.checks, *attacks]):
             if unknown := [word for word in words if word not in known]:
                 question = "".join(f"Did you mean {name!r}? " for name in get_close_matches(str(unknown[0]), known, 1))
-                raise invalid(f"the audit has no {unknown[0]!r}", f"{question}Choose from: {'; '.join(known)}.")
+                raise invalid(f"unknown check or attack {unknown[0]!r}", f"{question}Choose from: {'; '.join(known)}.")
 
         wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
         wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]

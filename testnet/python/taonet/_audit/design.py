@@ -136,8 +136,8 @@ class Attack:
             "0 or more alpha as `miner_stake`": is_number(self.miner_stake) and 0 <= self.miner_stake < math.inf,
             "`registers_every` and one UID for `same_hotkey`": not self.same_hotkey
             or (self.registers_every and self.uids == 1),
-            "a UID and no validator to be the leader": not self.as_leader or (self.uids and not self._validates),
-            "neither `one_coldkey` nor `same_hotkey` as the leader": not self.as_leader
+            "a UID and no validator when `as_leader` is set": not self.as_leader or (self.uids and not self._validates),
+            "`one_coldkey` and `same_hotkey` to be off when `as_leader` is set": not self.as_leader
             or not (self.one_coldkey or self.same_hotkey),
         }
 

@@ -64,7 +64,7 @@ def beyond_caps(survey: Survey) -> Iterator[str]:
 
     for what, names in {
         "Forging these fields of an answer, which seemed to matter least": unforged,
-        "Leaving out, copying or spoiling these fields alone": set(fields[MOST_FIELDS:]),
+        "Omitting, copying or corrupting these fields individually": set(fields[MOST_FIELDS:]),
         "Whether these fields matter at all": set(fields) - set(survey.influence or fields),
         "Whether these arguments of a question repeat": uncounted,
     }.items():
@@ -73,5 +73,9 @@ def beyond_caps(survey: Survey) -> Iterator[str]:
 
     if survey.questions > MOST_QUESTIONS:
         tried = [str(number + 1) for number in survey.distinct_questions()]
-        spoiling = f", and spoiling any alone but {', '.join(tried)}" if survey.questions > len(tried) else ""
+        spoiling = (
+            f", and corrupting the answer to a single question other than {', '.join(tried)}"
+            if survey.questions > len(tried)
+            else ""
+        )
         yield f"Refusing a single question after the first {MOST_QUESTIONS} of a round{spoiling}."

@@ -320,7 +320,7 @@ def with_price_of_uids(row: AuditRow, runs: PairedRuns, extra_fees: float, *, ha
     # If only the fee for its first UID turns a win into a loss, the row is for a miner that is registered already.
     first_fee = fmean(run.fees for run in runs.controls)
     if has_gained and row.earned - row.paid < 0 < row.earned - row.paid + first_fee:
-        note = f"The amounts are for a miner that has its first UID already, which costs {tao(first_fee)}."
+        note = f"The amounts assume that the miner already has its first UID, which costs {tao(first_fee)}."
         twin_paid = max(row.twin_paid - first_fee, 0)
         return replace(row, paid=row.paid - first_fee, twin_paid=twin_paid, detail=f"{row.detail} {note}")
 

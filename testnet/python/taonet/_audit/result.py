@@ -453,7 +453,7 @@ class Comparison:
     def __repr__(self) -> str:
         groups = {"Removed": self.removed, "Shrank": self.shrank, "Remain": self.remain, "Added": self.added}
         lines = []
-        for title, rows in (groups | {"Unclear now, or not run again": self.unknown}).items():
+        for title, rows in (groups | {"Now unclear, or not rerun": self.unknown}).items():
             if rows:
                 lines += [f"{title}:", *(f"  {row.name}{self._gains(row)}" for row in rows)]
         return "\n".join(lines) or "Neither audit has a finding."

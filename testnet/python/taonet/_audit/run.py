@@ -318,7 +318,7 @@ class Run:
             except (TypeError, ValueError, OverflowError):
                 number = math.nan
             if not 0 <= number < math.inf:
-                self.bad_score = self.bad_score or f"UID {uids[key]} gets the score {score!r:.40}"
+                self.bad_score = self.bad_score or f"UID {uids[key]} gets a score of {score!r:.40}"
                 number = 0.0
             scores[uids[key]] = number
 

@@ -216,7 +216,7 @@ class Progress:
         print_fitted(f"audit: about {duration} in {processes}{search}", sys.stderr)
 
         if forgone := self._workers.forgone:
-            hint = f"If your scoring function and your miners do not need them, pass workers={forgone}."
+            hint = f"If your scoring function and your miners do not need those threads, pass workers={forgone}."
             print_fitted(f"audit: using one process because this program has threads. {hint}", sys.stderr)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:

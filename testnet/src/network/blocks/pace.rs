@@ -315,7 +315,7 @@ pub(crate) async fn during<T>(
     let blocks = async {
         // A program may have mined a block itself, or stopped a node. If that matters, `work` fails.
         if let Err::<(), ApiError>(error) = mine().await {
-            Screen::new(false).line(format!("warning: blocks are no longer sped up: {}", error.sentence));
+            Screen::new(false).line(format!("warning: stopped fast-forwarding blocks: {}", error.sentence));
         }
         control.release(Production::Interval).await
     };
