@@ -28,7 +28,7 @@ const MAX_ADVISED: usize = 20;
 
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// A name or an address. The name of a neuron means its hotkey and its coldkey; NAME.hot and NAME.cold mean one
+    /// A name or an address. A neuron's name selects both its keys; use NAME.hot or NAME.cold to select only one
     #[arg(value_name = "ACCOUNT")]
     account: String,
     /// The first block
@@ -171,7 +171,7 @@ pub(super) async fn first_refusal(
     let among = if calls.is_cut { " among its recent calls" } else { "" };
     let name = names.show(&hotkey);
     let sentence =
-        format!("Its first refusal{among} came at {first}.{since} `taonet calls {name}` lists its calls.");
+        format!("The first refusal{among} was at {first}.{since} `taonet calls {name}` lists its calls.");
     Ok(Some((first.clone(), sentence)))
 }
 

@@ -106,7 +106,7 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
         }
         session
             .output
-            .note(format!("the series begins after block {block}; `taonet up --archive` keeps all epochs"));
+            .note(format!("history is only available after block {block}; `taonet up --archive` keeps all epochs"));
     }
 
     if rows.is_empty() {

@@ -125,7 +125,7 @@ fn about_accounts() -> Vec<ChainCommand> {
             .about("Show a coldkey's settings: claim type, automatic stake, locks, pending swap, identity")
             .also("stake auto, lock show"),
         query("wallet show|get-identity|swap-check", screens::coldkey, coldkey)
-            .about("Show a key's address, and its settings as a coldkey if a network runs")
+            .about("Show a key's address, and its coldkey settings if a network is running")
             .without_network(key_file_address),
         query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey, names| {
             client.hotkey(&of.account(names)?, of.netuid).await

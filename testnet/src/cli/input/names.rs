@@ -499,7 +499,7 @@ impl Names {
         }
 
         let subnet = taonet_chain::text::quoted(text);
-        let remedy = format!("This argument is a neuron. To choose the subnet, pass `-u {subnet}`.");
+        let remedy = format!("This argument expects a neuron. To choose the subnet, pass `-u {subnet}`.");
         ApiError { remedy, ..error }
     }
 

@@ -443,7 +443,7 @@ const HOLDER: &str = "//halving";
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct Length {
-    /// Mine this number of epochs of the subnet
+    /// Mine until the subnet has run this many more epochs
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_EPOCHS))]
     epochs: Option<u64>,
     /// Mine this number of blocks

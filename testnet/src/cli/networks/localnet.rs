@@ -37,10 +37,10 @@ pub(crate) struct Localnet {
     /// Keep the chain from the previous run
     #[arg(long)]
     no_purge: bool,
-    /// Listen on all addresses, for all web pages. The keys are public, so whoever reaches a port controls the network
+    /// Listen on all addresses and allow any website. The keys are public, so anyone who connects controls the network
     #[arg(long)]
     insecure: bool,
-    /// Listen only on this address. Any but a loopback address needs --insecure
+    /// Listen only on this address. A non-loopback address requires --insecure
     #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]
     listen: Option<Listen>,
     /// Let any website, such as Polkadot.js Apps, use the ports
@@ -56,7 +56,7 @@ pub(crate) struct Localnet {
     /// Exit at once, because there is nothing to build
     #[arg(long, hide = true)]
     build_only: bool,
-    /// A word without a meaning here
+    /// An ignored argument
     #[arg(long, hide = true)]
     ignored: Vec<String>,
 }

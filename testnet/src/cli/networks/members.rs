@@ -58,7 +58,7 @@ pub(crate) struct Add {
     /// Add a validator: fund its coldkey, register it, stake, and start it
     #[arg(long, group = "neuron")]
     validator: bool,
-    /// The neuron's subnet; optional in a fork, or if there is only one
+    /// The neuron's subnet [default: the forked subnet, or the only subnet]
     #[arg(long, short = 'u', requires = "neuron")]
     netuid: Option<u16>,
     /// Run your own program, as with `taonet up --run`; with "" nothing runs
@@ -70,16 +70,16 @@ pub(crate) struct Add {
     /// The program uses the official SDK, so it needs sr25519 keys [default: if its file imports bittensor]
     #[arg(long, requires = "run")]
     sdk: bool,
-    /// What a built-in neuron does, as in a network file: greedy, or copier:val-a
+    /// The policy of a built-in neuron, as in a network file, such as greedy or copier:val-a
     #[arg(long, requires = "neuron", conflicts_with = "run")]
     policy: Option<String>,
-    /// The participant whose coldkey owns the hotkey; sybils share one [default: NAME]
+    /// The participant whose coldkey owns the hotkey; neurons can share a coldkey [default: NAME]
     #[arg(long, value_name = "NAME", requires = "neuron")]
     coldkey: Option<String>,
     /// The TAO that the coldkey stakes to the hotkey [default: 100 for a new validator]
     #[arg(long, value_name = "TAO", requires = "neuron")]
     stake: Option<Tao>,
-    /// Do not wait for the neuron's first transaction, now or before a block
+    /// Do not wait for the neuron's first transaction, and do not hold up mined blocks for it
     #[arg(long, requires = "neuron")]
     no_wait: bool,
     /// Take the UID of this neuron, as a newcomer does on a full subnet; `taonet net heal NAME` gives it back

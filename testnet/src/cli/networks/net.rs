@@ -413,7 +413,7 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
     faults.check().map_err(|error| CliError::new(error, "Choose smaller values."))?;
     let absent_note = apply(record, &faults, output).await?;
     let links = links(record, &faults);
-    let text = if links.is_empty() { "no link has a fault".to_owned() } else { links.join("\n") };
+    let text = if links.is_empty() { "no active link faults".to_owned() } else { links.join("\n") };
     Ok(text + &absent_note)
 }
 

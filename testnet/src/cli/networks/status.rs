@@ -265,7 +265,7 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
 fn about_revision(own: Revision) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
-        "revision {newest} fixes some rules: start a new network, and if it comes from a file, \
+        "revision {newest} fixes some chain rules. To use it, start a new network; if you use a file, \
          set `revision = {newest}` there\n"
     );
     (format!("   revision {own}"), if own == newest { String::new() } else { legend(advice) })

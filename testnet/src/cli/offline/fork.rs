@@ -226,7 +226,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
 
     let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
     check_holdings(&text).map_err(|error| {
-        CliError::new(format!("{file}, {error}"), "Quote the amount, using one of these two forms.")
+        CliError::new(format!("{file}, {error}"), "Put the amount in quotes, in one of the two forms above.")
     })?;
     spellings::remark_on_file(file, &text, true);
 

@@ -158,7 +158,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> CommandRe
 
     let commands = commands_of(&sources);
     for command in &commands {
-        output.note(format!("running this would execute {command:?}"));
+        output.note(format!("running the scenario would execute {command:?}"));
     }
 
     let mut refused = Vec::<Value>::new();

@@ -75,7 +75,7 @@ impl Display for CliError {
             Some(paid) => {
                 let fee = exact(paid.fee);
                 let height = grouped(paid.height);
-                let line = format!("paid:  {fee} τ, the fee in block {height}; taonet query tx {}", paid.id);
+                let line = format!("paid:  {fee} τ in fees, in block {height}; taonet query tx {}", paid.id);
                 writeln!(f, "{}", fit_stderr(&line))
             }
             None => Ok(()),
@@ -342,7 +342,7 @@ mod tests {
         let paid = Paid { id: "ab12".into(), height: 1_207, fee: 300_000 };
         let text = CliError::from(ApiError { paid: Some(Box::new(paid)), ..error }).to_string();
         assert!(
-            text.ends_with("\npaid:  0.0003 τ, the fee in block 1,207; taonet query tx ab12\n"),
+            text.ends_with("\npaid:  0.0003 τ in fees, in block 1,207; taonet query tx ab12\n"),
             "{text}"
         );
     }

@@ -83,10 +83,10 @@ pub(super) fn events(
     let routine = EventKind::ALL.iter().filter(|kind| ROUTINE_EVENTS.contains(&kind.number()));
     let routine = Vec::from_iter(routine.map(|kind| kind.name())).join(" and ");
     let sentence = if others_from == complete_from {
-        format!("the events begin with block {complete_from}")
+        format!("the events are only available from block {complete_from}")
     } else {
         format!(
-            "the events {routine} begin with block {complete_from}, and all others with block {others_from}"
+            "{routine} events are only available from block {complete_from}, and all others from block {others_from}"
         )
     };
 
@@ -100,7 +100,7 @@ pub(super) fn events(
 /// What each coldkey has paid and earned from the genesis up to the block `last`.
 pub(super) fn results(client: &BlockingClient, netuid: u16, last: u64) -> Result<Results, ApiError> {
     let incomplete = || {
-        let sentence = "results need all blocks, but the node has pruned the oldest";
+        let sentence = "computing results requires all blocks, but the node has pruned the oldest";
         ApiError::not_found(sentence, "Start the network with --archive.")
     };
 

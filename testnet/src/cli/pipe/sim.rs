@@ -410,7 +410,7 @@ impl Simulation {
         let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
         if policy.pays > 0 {
             return Err(ApiError::invalid(
-                "function neurons cannot pay each other",
+                "neurons defined as Python functions cannot pay each other",
                 "Remove the `pays` policy.",
             ));
         }

@@ -15,7 +15,7 @@ pub(crate) async fn note(client: &Client, height: u64) -> Option<String> {
 
     (before != after).then(|| {
         format!(
-            "the total issuance has crossed a halving, so a block now mints {} τ instead of {} τ",
+            "the total issuance has crossed a halving threshold, so a block now mints {} τ instead of {} τ",
             amount(after),
             amount(before)
         )

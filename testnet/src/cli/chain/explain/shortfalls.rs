@@ -85,7 +85,7 @@ impl Node {
 
         if let Some((netuid, _)) = subnets.get(MAX_SUBNETS) {
             all.sentences.push(format!(
-                "For subnet {netuid} and later ones: taonet explain payment stakers -u {netuid}"
+                "Subnets from {netuid} on were not checked. Run: taonet explain payment stakers -u {netuid}"
             ));
         }
 

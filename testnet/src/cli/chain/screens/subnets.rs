@@ -161,7 +161,7 @@ fn epochs(subnet: &proto::Subnet) -> String {
         }
         None => "none scheduled".into(),
     };
-    format!("{} run, tempo {}, {next}; {pending} α is waiting to be paid", subnet.epochs, subnet.tempo)
+    format!("{} so far, tempo {}, {next}; {pending} α is waiting to be paid", subnet.epochs, subnet.tempo)
 }
 
 /// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.

@@ -90,7 +90,7 @@ fn a_subnet_with_its_metagraph() {
     alpha out     12,345,678.0000 α are outside the pool, mostly as stake
     last block    the chain added 0.0000 τ and 0.0000 α to the pool, bought alpha for 0.0000 τ, and
                   emitted 0.0000 α for miners, validators and the owner
-    epochs        7 run, tempo 20, next at block 160 (in 17); 0.0000 α is waiting to be paid
+    epochs        7 so far, tempo 20, next at block 160 (in 17); 0.0000 α is waiting to be paid
     registration  0.1000 τ
     neurons       2 of 256
 

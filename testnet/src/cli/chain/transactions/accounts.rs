@@ -117,7 +117,7 @@ struct Axon {
 struct Commitment {
     #[command(flatten)]
     subnet: Subnet,
-    /// A text; can be repeated
+    /// Text to publish; can be repeated
     #[arg(long, value_name = "TEXT")]
     data: Vec<String>,
     /// Bytes, as hex digits; can be repeated

@@ -153,7 +153,7 @@ struct PayFees {
     /// The proxy
     #[arg(value_name = "ACCOUNT")]
     delegate: String,
-    /// Let the proxy pay again
+    /// Stop paying, so that the proxy pays its own fees
     #[arg(long)]
     stop: bool,
 }

@@ -154,7 +154,7 @@ pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
         }
     }
     if rows.iter().any(|row| row.is_partial) {
-        text += "counts are missing, because a node has restarted or is not responding\n";
+        text += "request counts are incomplete: a node has restarted or is not responding\n";
     }
 
     text
