@@ -89,10 +89,10 @@ pub struct NodeCommand {
     /// Check the invariants of the economy after every block; stop with exit code 74 if one is violated
     #[arg(long)]
     check_invariants: bool,
-    /// Serve clients beyond loopback without encryption
+    /// Allow unencrypted connections from other computers
     #[arg(long)]
     insecure: bool,
-    /// Do not wait for the disk. After a power cut, the node may have lost blocks, and may sign twice
+    /// Do not flush writes to disk. After a power failure, the node may lose blocks or double-sign
     #[arg(long)]
     no_sync: bool,
     /// Trusted block (checkpoint) for snapshot sync
@@ -104,7 +104,7 @@ pub struct NodeCommand {
     /// Let any website use the Substrate endpoint, under any host name
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
-    /// How many connections to the Substrate endpoint one address beyond loopback may have [default: 32]
+    /// Maximum connections to the Substrate endpoint per remote IP address [default: 32]
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     connections_per_address: Option<u16>,
 }

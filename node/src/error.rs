@@ -52,7 +52,7 @@ pub enum Error {
     Corrupt { dir: PathBuf, detail: String },
     /// The disk is too full for the next block.
     #[error(
-        "only {free_mib} {} of {}; the node keeps {needed_mib} MiB free for blocks",
+        "only {free_mib} {} of {}; the node needs at least {needed_mib} MiB free",
         NO_SPACE,
         dir.display()
     )]

@@ -409,7 +409,7 @@ async fn serve(
 async fn end_reason(ended: &mut driver::Ended) -> Error {
     match ended.await {
         Ok(Err(error)) => error,
-        _ => Error::Internal("the driver exited unexpectedly".into()),
+        _ => Error::Internal("the consensus thread exited unexpectedly".into()),
     }
 }
 
@@ -480,7 +480,7 @@ impl Handle {
         let ended = self.driver_thread.ended;
         let result = if ended.is_terminated() { Ok(Ok(())) } else { ended.await };
         let _ = self.server.await;
-        result.unwrap_or_else(|_| Err(Error::Internal("the driver exited without a result".into())))
+        result.unwrap_or_else(|_| Err(Error::Internal("the consensus thread exited without a result".into())))
     }
 }
 

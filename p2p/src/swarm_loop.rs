@@ -338,7 +338,7 @@ impl SwarmLoop {
 
     fn send(&mut self, to: &NodeId, message: &Message) {
         let Some(peer) = self.peers.id_of(to).filter(|peer| self.peers.is_admitted(peer)) else {
-            tracing::debug!(node = %to, "message not sent: the node is not connected");
+            tracing::debug!(node = %to, "message not sent: the peer is not connected");
             return self.metrics.dropped(DropReason::NotConnected);
         };
 
@@ -349,12 +349,12 @@ impl SwarmLoop {
                 let message = Message::Recollection(Recollection::of_old_node(asked));
                 self.events.push(message.lane(), Event::Received { from: *to, message, id: None }, 0);
             }
-            return tracing::debug!(node = %to, "message not sent: the node is too old to read it");
+            return tracing::debug!(node = %to, "message not sent: the peer's version does not support it");
         }
 
         let Some(bytes) = self.encode(message) else { return };
         if self.is_surplus(&peer, message) || !self.peers.reserve(&peer, bytes.len()) {
-            tracing::debug!(node = %to, "message not sent: the send queue to this node is full");
+            tracing::debug!(node = %to, "message not sent: the send queue for this peer is full");
             return self.metrics.dropped(DropReason::Slow);
         }
 

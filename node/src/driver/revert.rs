@@ -60,7 +60,7 @@ impl Driver {
     /// Checks that an operator may resume the chain after `block`. Returns the latest branch that this node knows.
     pub(super) fn check_resume(&self, block: BlockId) -> Result<u32, ApiError> {
         if self.replica.hears_voting_quorum() {
-            let sentence = "a quorum of the authorities is voting, so the chain needs no recovery";
+            let sentence = "a quorum of the authorities is voting, so the chain does not need to be recovered";
             let remedy = "Run `taonet status` to check for other problems.";
             return Err(ApiError::named(Code::PolicyViolation, ErrorName::QuorumVotes, sentence, remedy));
         }
@@ -91,7 +91,7 @@ impl Driver {
                 && self.replica.is_blank()
                 && self.replica.last_signed().is_none_or(|last| last.branch < branch);
             if branch <= latest && !has_followed {
-                let sentence = format!("branch {branch} is not new: this node has already seen branch {latest}");
+                let sentence = format!("branch number {branch} is too low: this node has already seen branch {latest}");
                 return Err(ApiError::invalid(sentence, "Try again."));
             }
 

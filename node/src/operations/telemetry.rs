@@ -80,7 +80,7 @@ impl Metrics {
             well: add(
                 own,
                 "well",
-                "1 if the network is healthy, and 0 if /health names a problem",
+                "1 if the network is healthy, and 0 if /health reports a problem",
                 Gauge::default(),
             ),
             last_block: add(

@@ -189,7 +189,7 @@ grpc_service! {
         let tree = service.context.read_replica(history::CertifiedTree::of).await?;
         let tree = tree.ok_or_else(|| {
             let remedy = "Try again after the first block. The genesis file defines the initial state.";
-            ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
+            ApiError::not_found("no block has been decided yet, so no proof is available", remedy)
         })?;
 
         let branch = service.context.network().branch;

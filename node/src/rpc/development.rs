@@ -219,7 +219,7 @@ impl Context {
             return Ok(());
         }
 
-        let sentence = format!("branch {branch} is not new: this node is on branch {present}");
+        let sentence = format!("branch number {branch} is too low: this node is on branch {present}");
         Err(ApiError::invalid(sentence, "Choose a number higher than every node's branch."))
     }
 }

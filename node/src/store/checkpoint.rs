@@ -176,7 +176,7 @@ impl Checkpoints {
                 database = open_to_read(&converted, Column::all(), lock)?;
             }
             Some(found) => return Err(Error::OtherFormat { dir, found, expected: FORMAT }),
-            None => return Err(database.corrupt(Column::Meta, "the format is missing")),
+            None => return Err(database.corrupt(Column::Meta, "the format version is missing")),
         }
 
         let head = database.get::<Head>(Column::Meta, meta::HEAD)?.filter(|head| head.id == info.head.id);

@@ -65,7 +65,7 @@ fn unbroken_from(database: &Database, column: Column, head: u64) -> Result<u64, 
 impl Database {
     pub(super) fn kept(&self) -> Result<Kept, Error> {
         self.get(Column::Meta, meta::KEPT)?
-            .ok_or_else(|| self.corrupt(Column::Meta, "the bounds of the history are missing"))
+            .ok_or_else(|| self.corrupt(Column::Meta, "the record of which blocks are stored is missing"))
     }
 
     /// Lets compactions drop what has expired under `kept`, which must be stored already.

@@ -161,7 +161,7 @@ impl OldDatabase {
                 Ok(old) if old.network()? == self.network()? => old,
                 Ok(_) => continue,
                 Err(error) => {
-                    tracing::warn!("failed to copy blocks from a neighbour: {error}");
+                    tracing::warn!("failed to copy blocks from another local node: {error}");
                     continue;
                 }
             };

@@ -66,7 +66,7 @@ impl Migration {
         let mib = bytes.div_ceil(1 << 20);
         require_space(dir, free_mib.saturating_add(mib)).inspect_err(|_| {
             tracing::warn!(
-                "the database is unchanged; the required free space includes {mib} MiB to migrate it"
+                "the database is unchanged; migrating it requires an extra {mib} MiB of free disk space"
             );
         })
     }

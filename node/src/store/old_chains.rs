@@ -83,7 +83,7 @@ impl OldChains {
             self.delete(&chain)?;
             tracing::warn!(
                 "deleted {}, which ended at block {height}: only the newest chain and the {OLDER_CHAINS} longest \
-                 others are kept",
+                 older chains are kept",
                 chain.display()
             );
         }

@@ -90,7 +90,7 @@ pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Databa
     match database.get(Column::Meta, meta::FORMAT)? {
         Some(FORMAT) => check_genesis(&database, &genesis.hash())?,
         Some(found) => return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT }),
-        None => return Err(database.corrupt(Column::Meta, "the format is missing")),
+        None => return Err(database.corrupt(Column::Meta, "the format version is missing")),
     }
 
     if database.get::<String>(Column::Meta, meta::WRITER)?.as_deref() != Some(VERSION) {

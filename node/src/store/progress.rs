@@ -65,7 +65,7 @@ impl Progress {
 
     pub(super) fn announce_migration(&self, from: &str) {
         let warning =
-            format!("migrating the database of {from}; that version will no longer be able to open it");
+            format!("migrating the database written by {from}; that version will no longer be able to open it");
         tracing::warn!("{warning}");
         self.update(|note| note.warning = Some(warning));
     }

@@ -285,7 +285,7 @@ impl Suppliers {
 /// How many answers a user buys, and at what maximum price.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct BuyerArgs {
-    /// Buy the answers of this many miners of each subnet, the best first
+    /// How many miners to buy from in each subnet, starting with the best
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=16))]
     pub miners: u8,
     /// Skip miners that charge more than this for an answer

@@ -146,7 +146,7 @@ pub(super) async fn own_source(
     let (first, _) = subnet
         .miners
         .first()
-        .ok_or_else(|| invalid("this subnet has no miner", "Add one with `Subnet::miner`."))?;
+        .ok_or_else(|| invalid("this subnet has no miner defined", "Add one with `Subnet::miner`."))?;
     if policy.method.is_empty() {
         policy.method.clone_from(first);
     }

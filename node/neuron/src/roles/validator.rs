@@ -135,7 +135,7 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, work: Work) -> Res
         Work::Own { subnet, state_dir } => {
             // Another network must not inherit the state, although its validator may have the same key.
             let file = state_dir.join(format!("{}-{netuid}-{hotkey}.json", chain.genesis().await.short()));
-            tracing::info!("the state is kept in {}", file.display());
+            tracing::info!("validator state is kept in {}", file.display());
             ValidatorLoop::own(&chain, &subnet, file, query, policy, page)?
         }
     };

@@ -277,7 +277,7 @@ impl Source {
         theirs: T,
         own: T,
     ) {
-        self.note_on(netuid, effect, format!("{what} is {theirs} there, and {own} in the fork"));
+        self.note_on(netuid, effect, format!("{what} is {theirs} on the source, but {own} in the fork"));
     }
 
     /// Clamps the source's value to `range`, with a note if that changes it.

@@ -136,7 +136,7 @@ pub(super) fn fit_tao(source: &Source, copy: &mut Continued) {
         source.note_on(
             None,
             Effect::Markets,
-            format!("pools and stakes hold {held} TAO, so the issuance grows from {issued} TAO"),
+            format!("pools and stakes hold {held} TAO, so the issuance was raised from {issued} TAO to match"),
         );
     }
     let issued =

@@ -152,7 +152,7 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
     let unknown = "transaction type not supported: use type 0, 1 or 2, without blobs and delegations";
     require(is_known && is_empty(blobs) && is_empty(delegations), unknown)?;
 
-    let other = format!("chainId does not match this network's, which is {chain_id}");
+    let other = format!("chainId does not match this network's chain ID ({chain_id})");
     require(optional(id, number)?.is_none_or(|id: u64| id == chain_id), &other)?;
 
     let input = optional(input, bytes)?;

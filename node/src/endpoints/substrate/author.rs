@@ -161,7 +161,7 @@ impl Endpoint {
         match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
             Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),
             Err(error) if self.is_executed(transaction).await? => {
-                tracing::debug!("an executed extrinsic was sent again: {error}");
+                tracing::debug!("a client resent an extrinsic that was already executed: {error}");
                 Ok(())
             }
             Err(error) => {

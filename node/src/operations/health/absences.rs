@@ -161,7 +161,7 @@ impl HealthSnapshot {
                 problem(ErrorName::NodeDown, what, self.sync_again(account)).with_restart(true)
             }
             Process::NeedsSync if has_other_copy => {
-                problem(ErrorName::NodeDown, "cannot continue with its database", self.sync_again(account))
+                problem(ErrorName::NodeDown, "has stopped because it cannot use its database", self.sync_again(account))
                     .with_restart(true)
             }
             Process::Ended | Process::NeedsSync => {

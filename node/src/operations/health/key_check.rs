@@ -24,8 +24,8 @@ impl KeyCheck {
     pub(crate) fn describe(self, name: &str) -> String {
         match self {
             KeyCheck::Outdated => format!(
-                "{name} is not voting yet: its folder looks like a backup or a copy, so it is waiting until no other \
-                 node has used its key for ten blocks, or a block is ten seconds overdue"
+                "{name} is not voting yet: its folder looks like a backup or a copy. It will vote once no other \
+                 node has used its key for ten blocks, or once a block is ten seconds overdue"
             ),
             KeyCheck::SeemsInUse => format!(
                 "{name} is not voting because another node seems to be voting with its key; if so, stop one of the two"

@@ -90,8 +90,8 @@ impl HealthSnapshot {
         }
 
         let mut remedy = format!(
-            "it resumes voting once every other authority has responded (up to ten blocks later with a secret key), \
-             unless another node is using its key; if it does not, {first_step}"
+            "it resumes voting once every other authority has responded (up to ten blocks later, except with a \
+             development key), unless another node is using its key; if it does not, {first_step}"
         );
         if self.waits_for_recovery() {
             remedy += &format!("; if no block is produced after that, {}", self.recover(false));

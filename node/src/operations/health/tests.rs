@@ -280,11 +280,11 @@ fn nobody_is_advised_to_give_up_blocks_that_a_slow_peer_has_claimed() {
 fn no_database_is_given_up_because_the_asking_node_differs() {
     let cases: [(&str, Change); 4] = [
         ("stop n4 on its computer", |snapshot| snapshot.nodes[4].branch = 1),
-        ("no quorum is known to have the chain of n0, so first agree", |snapshot| {
+        ("the chain on n0 may not have a quorum, so first agree", |snapshot| {
             snapshot.nodes[0].branch = 1;
         }),
         // Only two nodes are at the height at which they can be compared.
-        ("no quorum is known to have the chain of n0, so first agree", |snapshot| {
+        ("the chain on n0 may not have a quorum, so first agree", |snapshot| {
             snapshot.nodes[0].hash = Hash([9; 32]);
             for node in &mut snapshot.nodes[2..] {
                 node.height = 101;

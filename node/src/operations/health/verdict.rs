@@ -76,7 +76,7 @@ impl HealthSnapshot {
         // Do the nodes agree? They may differ while a command is changing them.
         if let Some(disagreement) = missed_revert.or_else(|| self.differing_modes(best)) {
             if self.recorded.is_changing {
-                verdict.notes.push("a command is still updating the nodes, so they may differ".into());
+                verdict.notes.push("a command is still updating the nodes, so they may briefly disagree".into());
             } else {
                 verdict.problems.push(disagreement);
             }
@@ -252,7 +252,7 @@ impl HealthSnapshot {
 
         let names = self.names_of(kept);
         let remedy = format!(
-            "no quorum is known to have the chain of {names}, so first agree with the other operators which chain to \
+            "the chain on {names} may not have a quorum, so first agree with the other operators which chain to \
              keep; to keep that chain, {}; only if you choose a different chain, apply those steps to {names} instead",
             problem.remedy
         );

@@ -41,7 +41,7 @@ impl Mode {
         match self {
             Mode::Plain => None,
             Mode::WithoutThoughts => Some("it thinks by default, so the miner turns thinking off"),
-            Mode::WithThoughts => Some("its thinking cannot be turned off, so it is slow"),
+            Mode::WithThoughts => Some("its thinking cannot be turned off, so answers will be slow"),
         }
     }
 }

@@ -188,10 +188,10 @@ fn load<S: Default + DeserializeOwned>(file: &Path) -> Result<S, Error> {
 fn to_json<S: Serialize + DeserializeOwned>(state: &S) -> Result<Vec<u8>> {
     let json = serde_json::to_vec(state)?;
     if json.len() as u64 > MAX_STATE_BYTES {
-        return Err(format!("it has more than {MAX_STATE_BYTES} bytes").into());
+        return Err(format!("it is larger than {MAX_STATE_BYTES} bytes").into());
     }
     serde_json::from_slice::<S>(&json)
-        .map_err(|error| format!("it cannot be read back; JSON has no NaN or infinity: {error}"))?;
+        .map_err(|error| format!("it cannot be read back (JSON does not support NaN or infinity): {error}"))?;
     Ok(json)
 }
 

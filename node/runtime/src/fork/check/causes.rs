@@ -143,14 +143,14 @@ fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
         ("another runtime", "")
     };
     let number = own.number;
-    Some(format!("The source ran {age}, {theirs}, and the fork follows runtime {number}.{hint}"))
+    Some(format!("The source ran {age} ({theirs}), but the fork follows runtime {number}.{hint}"))
 }
 
 /// The cause that is always possible, and so comes last: the source has a rule that the fork lacks.
 fn rule_left_out(source: &Source, record: &ForkRecord) -> String {
     if source.is_taonet() {
         return format!(
-            "The source may have a rule that the fork omits. A fork has revision {}, and does not copy \
+            "The source may have a rule that the fork omits. A fork uses rules revision {} and does not copy \
              taonet-specific parameters, such as share_rule. Compare `taonet status` and `taonet hparams list` on the \
              source.",
             Revision::LATEST

@@ -200,7 +200,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
         }
         if !lacking.is_empty() {
             let whose = listed("UID", &lacking);
-            check.not_compared.push(format!("The {} of {whose}{place}: the source stores none.", kind.what));
+            check.not_compared.push(format!("The {} of {whose}{place}: not stored on the source network.", kind.what));
         }
     };
 
@@ -281,7 +281,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
     let mut skipped: BTreeMap<(&str, &str), Vec<u16>> = BTreeMap::new();
     let mut skip = |what, why, netuid| skipped.entry((what, why)).or_default().push(netuid);
     for netuid in &earlier.left_out {
-        skip("emission", "the fork has no such market", *netuid);
+        skip("emission", "not included in the fork", *netuid);
     }
 
     for (netuid, own) in subnets::states(&replay.after).into_iter().filter(|(netuid, _)| *netuid != ROOT) {
