@@ -40,7 +40,7 @@ corrections! {
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
     2 PublicExtrinsics "Extrinsics have mainnet's signed extensions, with `CheckMetadataHash`.";
     2 Create2Deployer "A development network starts with the CREATE2 deployer.";
-    2 SetterChecks "Setters of parameters have subtensor's rights, freeze windows, bounds and errors.";
+    2 SetterChecks "Parameter setters use subtensor's permissions, freeze windows, bounds and errors.";
     2 SubnetChecks "Registrations, addresses and the calls of a subnet's owner have subtensor's checks and errors.";
     2 FreeCertificates "`serve_axon_tls` has no fee even if its certificate is too long.";
     2 LoopbackAxons "Without `loopback_axons`, as on `taonet localnet`, an axon at 127.0.0.1 is refused.";
@@ -48,13 +48,13 @@ corrections! {
     2 RootProportionWithReservoir "`RootProp` and `getSubnetEconomicState` count a reservoir's alpha as issued.";
     2 WeightPrechecks "All calls about weights first check the stake, the round, the commit and the rate limit.";
     2 TakeRange "`increase_take` and `decrease_take` first check both ends of the take's range.";
-    2 KeySwapChecks "Key swaps have subtensor's waits and errors. Under 495, a coldkey can merge into a used one.";
+    2 KeySwapChecks "Key swaps use subtensor's delays and errors. Under 495, a coldkey can merge into a used one.";
     2 WeightProxies "Under 495, `Weights` and `Validate` proxies cannot use `batch_all`.";
     2 ChildKeyChecks "Under 495, a parent's stake counts when its cool-down ends, and a child has up to 100 parents.";
-    2 RootLending "Under 495, what root's members lend follows the owner hotkey, and a hotkey can opt out early.";
+    2 RootLending "Under 495, stake lent by root validators follows the owner hotkey; they can opt out early.";
     2 StakeChecks "Under 495, `unstake_all` stops after 16 stakes, and a transferred lock follows the stake.";
     2 NewSubnetsEmit "Under 495, a new subnet gets TAO emission.";
-    2 SmallNetworkBar "Under 495, the emission gate of a small network skips a bar at which it would overflow.";
+    2 SmallNetworkBar "Under 495, a small network's emission gate skips any threshold that would overflow.";
     2 MainnetSettings "Under 495, the preset `mainnet` has the public `maturity_rate` and the parameters of root.";
     2 SubstrateChecks "In extrinsics, the calls of `Balances` and `SafeMode` have Substrate's checks and errors.";
     2 PoolChecks "The mempool checks an extrinsic's signer, fee, commitment and MEV shield as subtensor does.";
@@ -63,9 +63,9 @@ corrections! {
     3 Records "The chain records the dividends of stakers, the lineage of keys and burned alpha, for clients to read.";
     3 MinAlpha "Under 495, `alpha_low` and `alpha_high` must be at least 1,639.";
     3 AccountTypes "With `wrapped_balances`, `System.Account` has the same types as on today's mainnet.";
-    3 FreeFailures "An extrinsic without a fee that subtensor's pool accepts enters a block, even if it fails.";
+    3 FreeFailures "A fee-free extrinsic that subtensor's mempool accepts is included in a block even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
-    3 IdlePools "Under 495, the weights of a pool are computed anew even in a block that gives it no liquidity.";
+    3 IdlePools "Under 495, a pool's weights are recomputed even in blocks that add no liquidity.";
     3 DefaultSplitRounding "Under 495, an epoch with the default split rounds each amount down, as under 425.";
     4 SeededDraws "Simulated validators draw their questions from the seed and the height, not from a block's hash.";
 }

@@ -135,7 +135,7 @@ params! {
         as "ImmunityPeriod" "How many blocks a new neuron is immune. Immune neurons are replaced last.";
     3 max_allowed_uids u16 = 256, 1..=2_500 Count Subnet Owner(1, 2_500), Frozen Setting, ValueNotInBounds
         as "MaxAllowedUids"
-        "The number of neuron slots; at least min_allowed_uids and the number of neurons. Above 256 only with Null.";
+        "The number of neuron slots; at least min_allowed_uids and the neuron count. Over 256 requires Null consensus.";
     4 min_allowed_uids u16 = 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds as "MinAllowedUids"
         "The lower bound for max_allowed_uids. A new bound must be below max_allowed_uids and the neuron count.";
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
@@ -161,7 +161,7 @@ params! {
     13 kappa u16 = 32_767, 0..=65_535 Part16 Subnet Root, Open Free, ValueNotInBounds as "Kappa"
         "The share of stake that must support a weight.";
     14 bonds_moving_average u64 = 900_000, 0..=1_000_000 Millionths Subnet Owner(0, 975_000), Frozen Setting,
-        ValueNotInBounds as "BondsMovingAverage" "How much of the old bonds an epoch keeps.";
+        ValueNotInBounds as "BondsMovingAverage" "The fraction of the old bonds that carries over to the next epoch.";
     15 bonds_penalty u16 = 65_535, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         as "BondsPenalty" "How much of a validator's weight above the consensus is excluded from its bonds.";
     16 yuma3_enabled bool = false / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds as "Yuma3On"
@@ -204,13 +204,15 @@ params! {
         as "EMAPriceHalvingBlocks"
         "The moving price adapts faster as a subnet ages. At this age, the speed is half its maximum.";
     32 fee_rate u16 = 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh as "Swap.FeeRate"
-        "The fee of a trade in the subnet's pool.";
+        "The trading fee of the subnet's pool.";
     33 max_registrations_per_block u16 = 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
         as "MaxRegistrationsPerBlock"
-        "The limit of registrations per block: on root, by proof of work, and where registration_rule is interval.";
+        "Maximum registrations per block. Applies to root, to proof-of-work registrations, and to subnets whose \
+         registration_rule is interval.";
     34 target_registrations u16 = 2, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
         as "TargetRegistrationsPerInterval" emits "RegistrationPerIntervalSet"
-        "The target of registrations per interval; the limit is triple that. Used by root and by the interval rule.";
+        "Target registrations per interval; the limit is triple that. Applies to root, and to subnets whose \
+         registration_rule is interval.";
     35 rho u16 = 10, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds as "Rho"
         "The sigmoid steepness in an earlier version of Yuma consensus. It has no effect and is kept for tools.";
     36 activity_cutoff u16 = 5_000, 360..=65_535 Blocks Subnet Owner(360, 65_535), Frozen Setting, ValueNotInBounds
@@ -237,9 +239,9 @@ params! {
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=ALL_RAO Rao Subnet Fixed, Open Free, ValueNotInBounds
         "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "Difficulty"
-        "The difficulty of a registration by proof of work. It adjusts to the demand. Owners set it under 495.";
+        "The proof-of-work difficulty for registration. It adjusts to demand. Owners can set it under runtime 495.";
     46 min_difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "MinDifficulty"
-        "The minimum difficulty of a proof of work. Owners set it under 495.";
+        "The minimum proof-of-work difficulty. Owners can set it under runtime 495.";
     47 max_difficulty u64 = 4_611_686_018_427_387_904, 0..=U64_MAX Count Subnet Owner(0, U64_MAX), Frozen Setting,
         ValueNotInBounds as "MaxDifficulty" "The maximum difficulty of a proof of work.";
     48 adjustment_interval u16 = 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds
@@ -247,7 +249,7 @@ params! {
         "Blocks between two adjustments of price and difficulty; used only if registration_rule is interval.";
     49 adjustment_alpha u64 = 0, 0..=U64_MAX Part64 Subnet Owner(0, U64_MAX), Frozen Setting, ValueNotInBounds
         as "AdjustmentAlpha"
-        "How much of the old price an adjustment keeps; used only if registration_rule is interval.";
+        "The weight of the old registration price in each adjustment; used only if registration_rule is interval.";
     50 validator_prune_len u64 = 1, 1..=1 Blocks Subnet Constant, Open Free, ValueNotInBounds as "ValidatorPruneLen"
         "A leftover from an earlier version of Yuma consensus. It has no effect.";
     51 scaling_law_power u16 = 50, 50..=50 Hundredths Subnet Constant, Open Free, ValueNotInBounds as "ScalingLawPower"
@@ -274,7 +276,7 @@ params! {
     1_006 admin_freeze_window u16 = 10, 0..=65_535 Blocks Network Root, Open Free, ValueNotInBounds
         as "AdminFreezeWindow" "A subnet's parameters are frozen for this many blocks before each epoch.";
     1_007 owner_hyperparam_rate_limit u16 = 2, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds
-        as "OwnerHyperparamRateLimit" "Tempos that an owner waits between two changes of the same parameter.";
+        as "OwnerHyperparamRateLimit" "How many tempos an owner must wait between changes to the same parameter.";
     1_008 stake_threshold u64 = 0, 0..=U64_MAX Alpha Network Root, Open Free, ValueNotInBounds as "StakeThreshold"
         "The minimum stake weight for setting weights: alpha, plus TAO on root times tao_weight. To set children, a \
          hotkey's stake must be worth as many TAO.";
@@ -284,7 +286,7 @@ params! {
     1_010 min_stake u64 = 2_000_000, 0..=U64_MAX Rao Network Fixed, Open Free, ValueNotInBounds
         "The minimum amount that can be staked at once.";
     1_011 subnet_limit u16 = 128, 0..=4_095 Count Network Root, Open Free, ValueNotInBounds as "SubnetLimit"
-        "How many subnets there can be, root not counted.";
+        "The maximum number of subnets, excluding root.";
     1_012 network_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "NetworkRateLimit" "The minimum number of blocks between two subnet creations.";
     1_013 network_min_lock u64 = 1_000_000_000_000, 0..=ALL_RAO Rao Network Root, Open Free, ValueNotInBounds
@@ -307,12 +309,12 @@ params! {
     1_021 existential_deposit u64 = 500, 500..=500 Rao Network Constant, Open Free, ValueNotInBounds
         "The minimum balance. An account that falls below it is removed, and its remaining TAO is destroyed.";
     1_022 tx_rate_limit u64 = 1_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds as "TxRateLimit"
-        "Blocks that a coldkey waits between two swaps of its hotkeys.";
+        "How many blocks a coldkey must wait between hotkey swaps.";
     1_023 tx_delegate_take_rate_limit u64 = 216_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
-        as "TxDelegateTakeRateLimit" "Blocks that a hotkey waits between two increases of its delegate take.";
+        as "TxDelegateTakeRateLimit" "How many blocks a hotkey must wait between increases to its delegate take.";
     1_024 tx_childkey_take_rate_limit u64 = 216_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "TxChildkeyTakeRateLimit" emits "TxChildKeyTakeRateLimitSet"
-        "Blocks that a hotkey waits between two increases of its childkey take.";
+        "How many blocks a hotkey must wait between increases to its childkey take.";
     1_025 pending_childkey_cooldown u64 = 7_200, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "PendingChildKeyCooldown" "Blocks until a change of children takes effect.";
     1_026 num_root_claims u64 = 5, 0..=50 Count Network Root, Open Free, InvalidNumRootClaim as "NumRootClaim"
@@ -323,7 +325,7 @@ params! {
         "The time constant with which a lock gains conviction.";
     1_029 coldkey_swap_delay u64 = 36_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "ColdkeySwapAnnouncementDelay" emits "ColdkeySwapAnnouncementDelaySet"
-        "The delay of an announced coldkey swap, and of any loosening of a spending limit.";
+        "How many blocks must pass before an announced coldkey swap or a looser spending limit can take effect.";
     1_030 coldkey_swap_reannounce_delay u64 = 7_200, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "ColdkeySwapReannouncementDelay" emits "ColdkeySwapReannouncementDelaySet"
         "How long a coldkey must wait to announce another swap, counted from the end of coldkey_swap_delay.";
@@ -332,11 +334,11 @@ params! {
     1_032 key_swap_on_subnet_cost u64 = 1_000_000, 0..=ALL_RAO Rao Network Fixed, Open Free, ValueNotInBounds
         "What it costs to swap a hotkey on one subnet.";
     1_033 hotkey_swap_interval u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks that a coldkey waits between two swaps of its hotkeys on the same subnet.";
+        "How many blocks a coldkey must wait between hotkey swaps on the same subnet.";
     1_034 set_children_rate_limit u64 = 150, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that a hotkey must wait before it changes its children on a subnet again.";
     1_035 owner_hotkey_rate_limit u64 = 50_400, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks between two changes of a subnet's owner hotkey.";
+        "The minimum number of blocks between changes to a subnet's owner hotkey.";
     1_036 trim_rate_limit u64 = 216_000, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that an owner must wait before it trims its subnet to fewer neurons again.";
     1_037 flow_cutoff i128 = 0,
@@ -356,7 +358,7 @@ params! {
         as "NetworkRegistrationStartBlock" "The first block in which users may create subnets.";
     1_042 commitment_space u32 = 3_100, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
         as "Commitments.MaxSpace" emits "MaxSpaceSet"
-        "The bytes of commitments that a hotkey can publish on a subnet in an epoch.";
+        "How many bytes of commitments a hotkey can publish per subnet and epoch.";
     1_050 share_rule u8 = 0, 0..=(Share::LAST) ShareRule Network Root, Open Free, ValueNotInBounds
         "How subnets share the TAO of a block: price_and_miners (current), price (2025) or flow (2025/26).";
     1_051 injection_rule u8 = 0, 0..=(Injection::LAST) InjectionRule Network Root, Open Free, ValueNotInBounds
@@ -376,7 +378,7 @@ params! {
     1_063 authority_min_stake u64 = 1_000_000_000_000, 1..=ALL_RAO Rao Network Root, Open Free, ValueNotInBounds
         "The minimum root stake of a candidate.";
     1_064 jail_blocks u64 = 7_200, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks between the jailing of an authority and its earliest release.";
+        "The minimum number of blocks that an authority stays jailed.";
     1_065 max_missed_slots u32 = 0, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
         "An authority is jailed after it misses this many slots in a row; 0 turns this off.";
     1_066 jail_burn_share u16 = 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
@@ -412,7 +414,7 @@ params! {
         "The owner's part of the subnet's alpha. Set it with `taonet subnets set-split`.";
     63 split_validator u64 = 7_563_207_292_111_677_685, 1..=9_223_372_036_854_775_807 Part64 UserSubnet Fixed,
         Open Free, ValueNotInBounds if owner_split
-        "The part of the subnet's alpha for validators and root. Miners get what the four parts of the split leave.";
+        "The part of the subnet's alpha for validators and root. Miners get whatever the split leaves unassigned.";
     65 epoch_consensus u8 = 0, 0..=(EpochConsensus::LAST) EpochConsensus UserSubnet Owner(0, EpochConsensus::LAST),
         Frozen Setting, ValueNotInBounds as "SubnetEpochConsensus" if null_consensus
         "Who decides what miners earn: yuma (all validators) or null (the one with the most stake).";
@@ -422,7 +424,7 @@ params! {
     67 collateral_drain_ratio u128 = 18_446_744_073_709_551_616,
         1..=184_467_440_737_095_516_160 Fixed64 UserSubnet Owner(1, 184_467_440_737_095_516_160), Frozen Setting,
         CollateralDrainRatioOutOfBounds as "CollateralDrainRatio" if collateral
-        "How much collateral each earned alpha releases; fixed at each registration.";
+        "How much collateral is released per alpha earned. A miner's rate is fixed when it registers.";
     68 pow_registration_allowed bool = false, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         as "NetworkPowRegistrationAllowed" emits "PowRegistrationAllowed" if work_registration
         "Whether a coldkey can register a hotkey by proof of work, without any TAO.";
@@ -434,15 +436,15 @@ params! {
     #[non_exhaustive]
     struct AddedNetworkParams ADDED_NETWORK
     1_080 evm_chain_id u64 = 0, 0..=U64_MAX Count Network Root, Open Free, ValueNotInBounds
-        "The chain id of Ethereum transactions; 0 keeps the one of the genesis.";
+        "The chain id for Ethereum transactions; 0 uses the id from the genesis.";
     1_081 evm_whitelist_disabled bool = true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether everybody may deploy contracts; always on.";
     1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
         "The version of Bittensor's rules that this network follows.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether contracts under runtime 425 can call all precompile functions, and not only the first ones.";
+        "Whether contracts under runtime 425 can also call the precompile functions added after taonet 0.1.0.";
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
+        "How many blocks an owner must wait between changes to the number of mechanisms or their emission split.";
     1_085 loopback_axons bool = true, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether a development network accepts an axon at 127.0.0.1 or ::1. No other network does.";
     1_090 evm_key_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
@@ -450,13 +452,14 @@ params! {
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether timelocks for the public drand beacon are accepted, even though this network cannot decrypt them.";
     1_096 wrapped_balances bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether System.Account wraps its balances, as mainnet does today. SDK 9 cannot read those.";
+        "Whether System.Account uses mainnet's current wrapper type for balances, which SDK 9 cannot decode.";
     1_100 emission_bar_rank u16 = 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds as "EmissionBarRank"
         if emission_gate
-        "The bar of the emission gate is the subnet with this rank; 0 lets emission_bar_quantile decide.";
+        "Sets the emission gate's bar (threshold) to the share of the subnet with this rank; 0 uses \
+         emission_bar_quantile instead.";
     1_101 emission_bar_quantile u128 = 11_252_513_884_962_826_240, 1..=U64_MAX Fixed64 Network Root, Open Free,
         InvalidValue as "EmissionBarQuantile" if emission_gate
-        "The share that the subnets at and above the bar have together; used only if emission_bar_rank is 0.";
+        "The combined share of the subnets at or above the emission gate's bar; used only if emission_bar_rank is 0.";
     1_102 emission_gate_exponent u128 = 55_340_232_221_128_654_848,
         18_446_744_073_709_551_616..=147_573_952_589_676_412_928 Fixed64 Network Root, Open Free, InvalidValue
         as "EmissionGateExponent" if emission_gate
@@ -465,13 +468,13 @@ params! {
         "How many mechanisms an owner can give a subnet.";
     1_104 split_rate_limit u64 = 360, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "SubnetEmissionWeightsRateLimit" if owner_split
-        "Blocks that an owner must wait between two changes of the split of the subnet's alpha.";
+        "How many blocks an owner must wait between changes to how the subnet's alpha is split.";
     1_105 takeover_age u64 = 2_629_800, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "How old a subnet must be before conviction can replace its owner.";
+        "How old a subnet must be before it can be taken over through conviction (locked stake).";
     1_106 restrict_dev bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether only governance may make development calls, and nobody may control time, reverts or faults.";
+        "Whether to limit development calls to governance, and disable time controls, reverts and fault injection.";
     1_107 sdk_reveal_timing bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether weights that taonet commits count one epoch later, like those of the official SDK.";
+        "Whether weights committed by taonet take effect one epoch later, as they do with the official SDK.";
 }
 
 impl NetworkParams {

@@ -168,7 +168,7 @@ impl RunState {
             "create_root" => return Ok(()),
             // The results of epochs come from the record, so weights have no effect and the call is skipped.
             "set_weights" if op["result"] == "Ok" => return Ok(()),
-            "set_weights" => return Err("set_weights is always Ok in a run".into()),
+            "set_weights" => return Err("a run cannot expect set_weights to fail".into()),
             "observe_state" => return compare_state(case, state, &op["state"], place),
             "observe_new_subnet" => {
                 let netuid: u16 = fields.get("netuid")?;

@@ -361,7 +361,7 @@ fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
         (
             nobody_earned(|earned| earned.for_root),
             root,
-            "the validators that earned dividends have no weight from root",
+            "the validators that earned dividends have no stake weight from root",
         ),
     ];
 

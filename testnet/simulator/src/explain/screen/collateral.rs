@@ -19,7 +19,7 @@ pub fn collateral(all: &[Locked]) -> String {
 
         page.line("");
         page.line(&format!("Collateral with {name} on subnet {netuid}"));
-        step!(page, " locked", "{locked} α of the stake of {stake} α cannot be sold, moved or given away");
+        step!(page, " locked", "{locked} α of the {stake} α staked cannot be sold, moved or given away");
         if collateral.locked < collateral.min_locked {
             step!(page, " floor", "{floor} α: the owner's earnings are locked up to this amount");
         } else if collateral.min_locked > 0 {

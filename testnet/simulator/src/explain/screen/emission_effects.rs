@@ -13,13 +13,13 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
         rank if usize::from(rank) > gate.subnets.len() => {
             format!("the smallest share, because there are fewer than {rank} subnets")
         }
-        rank => format!("the share with rank {rank}"),
+        rank => format!("the share ranked #{rank}"),
     };
 
     if gate.bar == 0.0 {
         return page.step(" gate", "there is no bar yet, because no subnet has a share");
     }
-    step!(page, " gate", "the bar is {bar}: it was {chosen}. It is chosen again in block {next}");
+    step!(page, " gate", "the bar is {bar}, set from {chosen}. It is updated in block {next}");
     page.step("", "a subnet keeps half of its share at the bar, more above it, and less below it");
     page.formula(&format!(
         "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",

@@ -170,7 +170,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
         None if counts => step!(
             page,
             " 1 weight",
-            "{weight} of all weights of {from}; its last update was in block {block}"
+            "{weight} of {from}'s total weight; its last update was in block {block}"
         ),
         None if validator.ignored.iter().any(|ignored| ignored.uid == miner.uid) => {
             step!(page, " 1 weight", "the weight of {from} for {to} counts as 0");

@@ -123,7 +123,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         let bought = rounded(held.others_bought);
         let sold = rounded(held.others_sold);
         page.step(" price", "every purchase raises the price, and every sale lowers it");
-        step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
+        step!(page, "", "since the first trade, others bought {bought} τ worth and sold {sold} τ worth");
         for change in &held.largest {
             page.step("", &trade(change));
         }

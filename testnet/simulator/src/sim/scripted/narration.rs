@@ -174,7 +174,7 @@ impl Transition<'_> {
         let proposer = self.proposer(round);
 
         Some(if let Some(blocks) = self.rival_blocks(round) {
-            format!("[cheats|cheat] too: [its|their] prevotes and precommits show {blocks}")
+            format!("[cheats|cheat] too: [it sends|they send] conflicting prevotes and precommits: {blocks}")
         } else if vote.value.is_some() {
             let block = self.value(vote.value);
             format!("[finds|find] {proposer}’s proposal valid, so [it prevotes|they prevote] for {block}")

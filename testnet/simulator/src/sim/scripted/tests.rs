@@ -162,7 +162,7 @@ fn the_phases_of_a_fork_say_who_gets_which_block() {
 
     for expected in [
         "n1 starts height 1 and cheats: it proposes block 1a to n2 and n3, but block 1b to n0",
-        "n2 cheats too: its prevotes and precommits show block 1a to n1 and n3, but block 1b to n0.",
+        "n2 cheats too: it sends conflicting prevotes and precommits: block 1a to n1 and n3, but block 1b to n0.",
     ] {
         assert!(text.contains(expected), "{text}");
     }

@@ -93,7 +93,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("votes with lent stake", |facts, uid| {
         !children::parents(&facts.before, NETUID, &facts.hotkeys[uid]).is_empty()
     }),
-    ("in a swap, and", |facts, uid| {
+    ("in a hotkey swap, but", |facts, uid| {
         records::hotkey_lineage(&facts.before, NETUID, &facts.hotkeys[uid]).root.is_some()
     }),
     ("validators are paid by stake", |facts, _| facts.nobody_mines()),
@@ -380,9 +380,14 @@ impl Facts {
                 clauses.extend(self.uid(name).map(|child| (Some(child), cause)));
             } else if let Some((start, _)) = sentence.split_once(" is missing: it has no UID") {
                 assert_eq!(start.rsplit(' ').next().and_then(|name| self.uid(name)), None, "{summary}");
-            } else if let Some(rest) =
-                sentence.strip_prefix("The vote of ").or(sentence.strip_prefix("The share of "))
-            {
+            } else if let Some(rest) = sentence.strip_prefix("It gets no share from its child key ") {
+                let (name, cause) = rest.split_once(": ").expect("a child and its cause");
+                if cause.starts_with("it has no UID") {
+                    assert_eq!(self.uid(name), None, "{summary}");
+                } else {
+                    clauses.push((self.uid(name), cause));
+                }
+            } else if let Some(rest) = sentence.strip_prefix("The vote of ") {
                 clauses.extend(rest.split_once(" is missing: ").map(|(name, cause)| (self.uid(name), cause)));
             } else if let Some((own, rest)) = sentence.split_once("did not count (") {
                 clauses.push((Some(uid), &sentence[..own.len() + "did not count".len()]));
