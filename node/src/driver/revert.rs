@@ -60,7 +60,8 @@ impl Driver {
     /// Checks that an operator may resume the chain after `block`. Returns the latest branch that this node knows.
     pub(super) fn check_resume(&self, block: BlockId) -> Result<u32, ApiError> {
         if self.replica.hears_voting_quorum() {
-            let sentence = "a quorum of the authorities is voting, so the chain does not need to be recovered";
+            let sentence =
+                "a quorum of the authorities is voting, so the chain does not need to be recovered";
             let remedy = "Run `taonet status` to check for other problems.";
             return Err(ApiError::named(Code::PolicyViolation, ErrorName::QuorumVotes, sentence, remedy));
         }

@@ -64,8 +64,9 @@ impl Progress {
     }
 
     pub(super) fn announce_migration(&self, from: &str) {
-        let warning =
-            format!("migrating the database written by {from}; that version will no longer be able to open it");
+        let warning = format!(
+            "migrating the database written by {from}; that version will no longer be able to open it"
+        );
         tracing::warn!("{warning}");
         self.update(|note| note.warning = Some(warning));
     }

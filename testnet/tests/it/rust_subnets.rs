@@ -256,7 +256,7 @@ fn mistakes_say_what_to_do() -> Result<()> {
     )?;
     net.run_epochs(1)?;
 
-    assert!(net.log("judge")?.contains("is -1") && net.log("judge")?.contains("JSON has no NaN"));
+    assert!(net.log("judge")?.contains("is -1") && net.log("judge")?.contains("not support NaN"));
     assert!(net.log("ann")?.contains("the limit is 1536"));
     assert!(net.kill("n0").is_err_and(|error| error.to_string().contains("Backend::Nodes")));
     Ok(net.restart("judge")?)

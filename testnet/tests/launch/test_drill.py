@@ -17,7 +17,7 @@ PROGRAMS = Path(__file__).parents[1] / "python/drilled"
 WEAK = {
     "request-limit": "more than the allowed 60 in its second",
     "half-dead-rpc": "it has set no weights in",
-    "silent-miner": "has not given up on the silent",
+    "silent-miner": "has not given up on silent miner",
     "dropped-rpc": "connections that the drill closed or refused",
     "slow-rpc": "its program exited",
     "refused-weights": "its program exited",

@@ -66,7 +66,7 @@ def test_the_price_of_uids_counts(row):
 
 def test_a_dear_first_uid_hides_no_flaw_from_those_who_have_one(row):
     one = row(planted.common_questions(), "copies", market=True, params={"min_burn": 0.9})
-    assert one.found and one.earned > one.paid and "has its first UID already, which costs 0.9" in one.detail
+    assert one.found and one.earned > one.paid and "already has its first UID, which costs 0.9" in one.detail
 
 
 def test_an_attack_must_beat_a_cheaper_honest_miner_and_staying_out(row):
@@ -206,7 +206,7 @@ def test_a_validator_sees_stake_permit_axon_block_and_time(taonet):
     ]
     with pytest.raises(TaonetError, match="Pass the seconds first"):
         seen[0][0].ask_within("a question")
-    with pytest.raises(TaonetError, match="cannot take -1 seconds"):
+    with pytest.raises(TaonetError, match="invalid response time: -1"):
         Late(1, -1)
 
 

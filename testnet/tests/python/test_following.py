@@ -137,7 +137,7 @@ def test_until_makes_blocks_for_a_validator_that_counts_them(taonet):
     assert net.height == goal and net.run("dev", "blocks")[0]["blocks"] == "manual"
     with pytest.raises(TaonetError, match=r"(?s)condition of `until`.*judge: it last set weights in block.*kept"):
         net.until(lambda: False, timeout=1)
-    with pytest.raises(TaonetError, match="cannot change"):
+    with pytest.raises(TaonetError, match="the condition is not callable"):
         net.until(net.height > 0)
     sim = taonet.sim(network(miner=False))
     assert sim.until(lambda: sim.height >= 12 and sim.height) == 12

@@ -129,9 +129,9 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
     def without_routine(events: list[Event]) -> list[Event]:
         return [event for event in events if event.name not in ("RootClaimed", "BasketDeposited")]
 
-    with pytest.warns(UserWarning, match="RootClaimed.* and all others with block 1\\."):
+    with pytest.warns(UserWarning, match="RootClaimed.* and all others from block 1\\."):
         assert without_routine(pruned.events()) == without_routine(archive.events())
-    with pytest.warns(UserWarning, match="the events begin with block"):
+    with pytest.warns(UserWarning, match="the events are only available from block"):
         pruned.events("RootClaimed")
     with pytest.raises(TaonetError, match="or specify an event"):
         pruned.events(since=1)
@@ -176,9 +176,9 @@ def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taone
     for read in (late.history, late.payments):
         with pytest.warns(UserWarning, match="the epochs up to block"):
             assert read()
-    with pytest.warns(UserWarning, match="the events begin with block"):
+    with pytest.warns(UserWarning, match="the events are only available from block"):
         assert late.events("StakeAdded") == []
-    with pytest.raises(TaonetError, match="results need all blocks"):
+    with pytest.raises(TaonetError, match="results requires all blocks"):
         late.results()
     assert late.history(epochs=1) == net.history(epochs=1)
 

@@ -120,7 +120,7 @@ def test_a_validator_may_have_no_scores_yet_and_scores_of_any_numeric_type(taone
         "chain = taonet.Chain()\n"
         "assert chain.set_weights({}) is False\n"
         "for bad in (-1, numpy.nan, None):\n"
-        "    with pytest.raises(taonet.TaonetError, match=f'UID 1 has the score {bad}'):\n"
+        "    with pytest.raises(taonet.TaonetError, match=f'UID 1 has an invalid score: {bad}'):\n"
         "        chain.set_weights({1: bad})\n"
         "for _ in chain.blocks():\n"
         "    chain.set_weights({0: -0.0, 1: True, numpy.int64(2): numpy.float32(0.25)})\n"

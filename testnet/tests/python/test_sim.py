@@ -128,7 +128,7 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
     ("arguments", "message"),
     [
         ({"functions": {"god": judge}}, "unknown neurons: god"),
-        ({"functions": {"good": 3}}, "the function of good is 3"),
+        ({"functions": {"good": 3}}, "the function for good is not callable: 3"),
         ({"overrides": {"subnet.s.miners.m": {"command": "true"}}}, "m needs a function"),
         ({"overrides": {"subnet.s.miners.god.uid": 7}}, "the entries are: good, fair"),
         ({"overrides": {"subnet.s.miners.good.count": 0}}, "count from 1 to 4096"),
@@ -137,9 +137,9 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
         ({"params": {"kapa": 0.5}}, "Did you mean `kappa`"),
         ({"params": {"kappa": 40000}}, "a fraction from 0 to 1"),
         ({"params": {"min_allowed_weights": 3}}, "the weights of judge"),
-        ({"functions": {"judge": lambda _: {"nobody": 1}}}, "judge scores 'nobody', which has no UID"),
-        ({"functions": {"judge": lambda _: [1, 2]}}, "not numbers by name or UID"),
-        ({"functions": {"judge": lambda _: {"good": float("nan")}}}, "gives UID 1 the score nan"),
+        ({"functions": {"judge": lambda _: {"nobody": 1}}}, "judge scored 'nobody', which has no UID"),
+        ({"functions": {"judge": lambda _: [1, 2]}}, "must map names or UIDs to numbers"),
+        ({"functions": {"judge": lambda _: {"good": float("nan")}}}, "gave UID 1 an invalid score: nan"),
     ],
 )
 def test_mistakes_are_named(taonet, arguments, message):

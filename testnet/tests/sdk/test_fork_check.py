@@ -190,7 +190,7 @@ def test_one_unit_is_a_difference_and_a_newer_runtime_is_named(source, key):
         result = check(source, url=url)
     [one] = result["values"][0]["largest_differences"]
     assert (differing(result), one["of"], abs(one["source"] - one["fork"])) == ({"incentives"}, "UID 4", 1)
-    assert "a newer runtime, 601" in result["causes"][0] and "SubnetTariffs" in result["causes"][1]
+    assert "a newer runtime (601)" in result["causes"][0] and "SubnetTariffs" in result["causes"][1]
 
 
 def test_what_the_source_lacks_is_not_called_equal(source, key):

@@ -127,7 +127,8 @@ def test_no_other_subnet_ends_a_fork_and_each_change_is_listed_by_netuid(extreme
     assert {subnet["tao"] for subnet in genesis["subnets"] if subnet["netuid"] not in (HUGE, DUST)} == {"10000"}
     assert genesis["subnets"][0]["history"]["identity"]["description"] == ODD
     done = fork(extreme, PLAIN)
-    assert "ran runtime 601" in done.stderr and "Subnet 18: max_allowed_uids is 257 there, and 256" in done.stderr
+    assert "ran runtime 601" in done.stderr
+    assert "Subnet 18: max_allowed_uids is 257 on the source, but 256" in done.stderr
     assert all(neuron["emission"] > 0 for neuron in run(home, done.stdout, PLAIN))
 
 
@@ -141,8 +142,8 @@ def test_a_large_subnet_keeps_and_pays_all_its_neurons(extreme, home, netuid, co
 @pytest.mark.parametrize(
     ("netuid", "says"),
     [
-        (LOW, ["2 keeps max_burn = 0", "2 keeps reveal_period = 0", "2: mechanism_count is 0 there, and 1"]),
-        (HIGH, [f"3 keeps min_burn = {U64}", "3 keeps max_allowed_uids = 65535", "3: fee_rate is 65535 there"]),
+        (LOW, ["2 keeps max_burn = 0", "2 keeps reveal_period = 0", "2: mechanism_count is 0 on the source, but 1"]),
+        (HIGH, [f"3 keeps min_burn = {U64}", "3 keeps max_allowed_uids = 65535", "3: fee_rate is 65535 on the source"]),
         (EMPTY, ["4: the alpha outside its pool is 0"]),
         (HUGE, ["5: the TAO of its pool exceeds", "5: a stake exceeds", "0: the stake of"]),
         (DUST, ["6: the alpha outside its pool is 0"]),

@@ -136,7 +136,9 @@ pub(super) fn fit_tao(source: &Source, copy: &mut Continued) {
         source.note_on(
             None,
             Effect::Markets,
-            format!("pools and stakes hold {held} TAO, so the issuance was raised from {issued} TAO to match"),
+            format!(
+                "pools and stakes hold {held} TAO, so the issuance was raised from {issued} TAO to match"
+            ),
         );
     }
     let issued =

@@ -96,8 +96,9 @@ pub(super) fn hash(value: &Value) -> Answer<Hash> {
         return Ok(Hash(bytes));
     }
 
-    let hash = slot(value)
-        .map_err(|_| RpcError::params("a hash, topic or 32-byte value must be 0x followed by 64 hex digits"))?;
+    let hash = slot(value).map_err(|_| {
+        RpcError::params("a hash, topic or 32-byte value must be 0x followed by 64 hex digits")
+    })?;
     if digits(value).is_some_and(|digits| digits.len() < 64) {
         note("a hash, topic or 32-byte value with fewer than 64 hex digits is padded with leading zeros");
     }

@@ -160,10 +160,12 @@ impl HealthSnapshot {
                 let what = "has stopped because its peers have a different history; both are kept";
                 problem(ErrorName::NodeDown, what, self.sync_again(account)).with_restart(true)
             }
-            Process::NeedsSync if has_other_copy => {
-                problem(ErrorName::NodeDown, "has stopped because it cannot use its database", self.sync_again(account))
-                    .with_restart(true)
-            }
+            Process::NeedsSync if has_other_copy => problem(
+                ErrorName::NodeDown,
+                "has stopped because it cannot use its database",
+                self.sync_again(account),
+            )
+            .with_restart(true),
             Process::Ended | Process::NeedsSync => {
                 problem(ErrorName::NodeDown, "is not running", self.restart(account)).with_restart(true)
             }

@@ -76,7 +76,9 @@ impl HealthSnapshot {
         // Do the nodes agree? They may differ while a command is changing them.
         if let Some(disagreement) = missed_revert.or_else(|| self.differing_modes(best)) {
             if self.recorded.is_changing {
-                verdict.notes.push("a command is still updating the nodes, so they may briefly disagree".into());
+                verdict
+                    .notes
+                    .push("a command is still updating the nodes, so they may briefly disagree".into());
             } else {
                 verdict.problems.push(disagreement);
             }

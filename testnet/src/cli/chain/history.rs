@@ -104,9 +104,9 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
             let remedy = "This node's history starts later. Query another node, or wait for the next epoch.";
             return Err(ApiError::not_found(format!("the epoch of block {block} is no longer kept"), remedy));
         }
-        session
-            .output
-            .note(format!("history is only available after block {block}; `taonet up --archive` keeps all epochs"));
+        session.output.note(format!(
+            "history is only available after block {block}; `taonet up --archive` keeps all epochs"
+        ));
     }
 
     if rows.is_empty() {

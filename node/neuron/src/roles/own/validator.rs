@@ -190,8 +190,9 @@ fn to_json<S: Serialize + DeserializeOwned>(state: &S) -> Result<Vec<u8>> {
     if json.len() as u64 > MAX_STATE_BYTES {
         return Err(format!("it is larger than {MAX_STATE_BYTES} bytes").into());
     }
-    serde_json::from_slice::<S>(&json)
-        .map_err(|error| format!("it cannot be read back (JSON does not support NaN or infinity): {error}"))?;
+    serde_json::from_slice::<S>(&json).map_err(|error| {
+        format!("it cannot be read back (JSON does not support NaN or infinity): {error}")
+    })?;
     Ok(json)
 }
 

@@ -200,7 +200,9 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
         }
         if !lacking.is_empty() {
             let whose = listed("UID", &lacking);
-            check.not_compared.push(format!("The {} of {whose}{place}: not stored on the source network.", kind.what));
+            check
+                .not_compared
+                .push(format!("The {} of {whose}{place}: not stored on the source network.", kind.what));
         }
     };
 

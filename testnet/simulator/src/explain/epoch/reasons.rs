@@ -157,8 +157,9 @@ impl Causes<'_> {
             earlier.map(|old| (stakes::hotkey_total(state, netuid, &old).units(), old)).max()?;
 
         let old = self.names.of(&old);
-        (stake > neuron.stake)
-            .then(|| format!("it replaced {old} in a hotkey swap, but {} α is still staked to {old}", amount(stake)))
+        (stake > neuron.stake).then(|| {
+            format!("it replaced {old} in a hotkey swap, but {} α is still staked to {old}", amount(stake))
+        })
     }
 
     /// Why a neuron has less stake weight than it seems to have.
@@ -253,7 +254,8 @@ impl Causes<'_> {
                 Some(neuron) => self.why_no_share(neuron)?,
                 None => NO_UID.into(),
             };
-            of_largest_child = format!(". It gets no share from its child key {}: {cause}", self.names.of(child));
+            of_largest_child =
+                format!(". It gets no share from its child key {}: {cause}", self.names.of(child));
         }
         Some(own + &of_largest_child)
     }

@@ -251,7 +251,8 @@ pub(super) fn inner_line(
     // These are the ids of the arguments of `Signing` in `signing.rs`, and the list must follow that struct.
     match ["key", "proxy_for", "tip", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
         Some(option) => {
-            let sentence = format!("`--{}` cannot be used in the nested transaction", option.replace('_', "-"));
+            let sentence =
+                format!("`--{}` cannot be used in the nested transaction", option.replace('_', "-"));
             Err(ApiError::invalid(sentence, "Put it before the `--`."))
         }
         None => Ok(line),

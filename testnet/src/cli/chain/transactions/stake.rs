@@ -612,7 +612,10 @@ fn set_claim_type(to: ClaimType, _: AccountId, _: &Names) -> Result<Call, ApiErr
         (ClaimChoice::Keep, _) => RootClaimType::KeepSubnets { subnets: to.netuids.into_iter().collect() },
         (ClaimChoice::Swap, _) => {
             let hint = "To keep the dividends of some subnets, use `keep --netuids 1,2`.";
-            return Err(ApiError::invalid("--netuids cannot be used with `swap`, which sells all dividends", hint));
+            return Err(ApiError::invalid(
+                "--netuids cannot be used with `swap`, which sells all dividends",
+                hint,
+            ));
         }
     };
     Ok(Call::SetRootClaimType { claim_type })

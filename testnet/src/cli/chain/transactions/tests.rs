@@ -357,7 +357,10 @@ fn invalid_arguments_are_errors() {
         ("set-weights 1 --uids 0,1 --weights .5", "got 2 UIDs but 1 weights"),
         ("set-children 1 --children //a,//b --proportions 1", "got 2 children but 1 proportions"),
         ("set-mechanism-split 1 --parts 0,0", "all parts are 0"),
-        ("set-root-claim-type swap --netuids 1", "--netuids cannot be used with `swap`, which sells all dividends"),
+        (
+            "set-root-claim-type swap --netuids 1",
+            "--netuids cannot be used with `swap`, which sells all dividends",
+        ),
         ("set-param tempo 20", "`tempo` is a per-subnet parameter"),
         (
             "set-param tempo often -u 1",

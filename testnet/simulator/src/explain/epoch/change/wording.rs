@@ -89,7 +89,8 @@ impl Pair<'_> {
             Kind::Neurons if self.has_same_neurons() => "the epochs differ for an unknown reason".into(),
             Kind::Neurons => "neurons have joined or left the subnet".into(),
             Kind::Owner => {
-                "the subnet's owner or its hotkey has changed; the owner gets a cut, but no miner rewards".into()
+                "the subnet's owner or its hotkey has changed; the owner gets a cut, but no miner rewards"
+                    .into()
             }
             Kind::Sharing if shares(&earlier.epoch, old) || shares(&later.epoch, neuron) => {
                 "child keys share different amounts with their parents, or root gets a different part".into()
