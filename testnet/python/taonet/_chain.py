@@ -118,7 +118,8 @@ def checked_score(uid: int, score: float) -> float:
     with suppress(TypeError, ValueError):
         if 0 <= float(score) < math.inf:
             return abs(float(score))
-    raise TaonetError("InvalidArgument", f"UID {uid} has an invalid score: {score}", "Use a finite number, 0 or more.")
+    sentence = f"UID {uid} has an invalid score: {score}"
+    raise TaonetError("InvalidArgument", sentence, "Use a finite number, 0 or more.")
 
 
 def _own_ip() -> str:
