@@ -326,7 +326,7 @@ def test_a_clamped_value_is_named_only_for_what_it_can_change(source, key, rule,
     with gateway(source, changing(changes)) as url:
         result, warnings = check(source, url=url), fork(source, url=url).stderr
     *causes, last = result["causes"]
-    assert "there, and" in " ".join(warnings.split()), "the fork has clamped it"
+    assert "on the source, but" in " ".join(warnings.split()), "the fork has clamped it"
     assert [cause[: len(named or "")] for cause in causes] == [named] * bool(named), result["causes"]
     start = f"The causes above do not explain all differences in: {unexplained}" if unexplained else "The source may"
     assert last.startswith(start), last
