@@ -21,15 +21,18 @@ fn archives(home: &Home, network: &str) -> [bool; 3] {
     })
 }
 
-/// Overwrites some bytes in the largest of the tables that n0 has written at its restart.
+/// Overwrites some bytes in each large table that n0 has written at its restart. One would not be enough: RocksDB
+/// compacts them one after the other, and may be about to replace that table with a sound copy.
 fn damage_n0(home: &Home) {
     let files = fs::read_dir(home.0.path().join("a/n0/db")).expect("a database").flatten();
     let tables = files.filter(|file| file.path().extension().is_some_and(|extension| extension == "sst"));
-    let sizes = tables.map(|file| (file.metadata().expect("a file").len(), file.path()));
-    let (size, path) = sizes.max().expect("a table");
 
-    let file = fs::File::options().write(true).open(path).expect("writable");
-    file.write_all_at(b"damaged!", size / 3).expect("written");
+    for table in tables.filter_map(|table| fs::File::options().write(true).open(table.path()).ok()) {
+        let size = table.metadata().expect("a file").len();
+        if size > 20_000 {
+            table.write_all_at(b"damaged!", size / 3).expect("written");
+        }
+    }
 }
 
 #[test]
