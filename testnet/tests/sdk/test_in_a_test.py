@@ -89,10 +89,22 @@ def test_the_shim_says_which_clients_read_every_notice(net):
     assert asyncio.run(of_an_asynchronous_client()) == ["reads-every-notice" if IS_11 else None]
 
 
+async def until_unsubscribed():
+    """SDK 11 leaves it to the finalizers of nested generators to unsubscribe. If the client is closed before they have
+    run, they reconnect it, and `asyncio.run` may never end. That happens without the shim too."""
+    while True:
+        await asyncio.sleep(0)
+        closing = [task for task in asyncio.all_tasks() if type(task.get_coro()).__name__ == "async_generator_athrow"]
+        if not closing:
+            return
+        await asyncio.wait(closing)
+
+
 def test_an_asynchronous_wait_gets_its_blocks(net):
     async def wait(height):
         async with (bt.Subtensor if IS_11 else bt.AsyncSubtensor)(net.sdk_url) as client:
             await client.wait_for_block(height)
+            await until_unsubscribed()
 
     asyncio.run(wait(goal := net.height + 3))
     assert net.height == goal
