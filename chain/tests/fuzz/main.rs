@@ -379,9 +379,16 @@ fn hashes_and_parameters_give_a_value_or_an_error() {
         }
         for param in Param::all() {
             if let Some(value) = param.parse(&text) {
-                // The displayed value is rounded. Parsing and displaying it again gives the same text.
                 let shown = param.show(value);
                 let read = param.parse(&shown).map(|value| param.show(value));
+
+                // Far outside its range, a value with all its decimals can have more digits than the parser takes.
+                if read.is_none() && shown.chars().filter(char::is_ascii_digit).count() > 38 {
+                    assert!(!param.allows(value), "{} = {text}", param.name);
+                    continue;
+                }
+
+                // The displayed value is rounded. Parsing and displaying it again gives the same text.
                 assert_eq!(read, Some(shown), "{} = {text}", param.name);
             }
         }
