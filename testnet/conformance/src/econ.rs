@@ -495,13 +495,13 @@ impl Tables {
             self.stake(owner.hotkey, owner.coldkey, owner.cut);
         }
 
-        let mut withheld = 0;
-        let mut total = 0;
+        let mut withheld = 0u64;
+        let mut total = 0u64;
         for paid in hotkeys {
             let Some(incentive) = paid.incentive else { continue };
-            total += incentive;
+            total = total.saturating_add(incentive);
             if owner.is_some_and(|owner| paid.coldkey == owner.coldkey || paid.hotkey == owner.hotkey) {
-                withheld += incentive;
+                withheld = withheld.saturating_add(incentive);
             } else {
                 let destination = if paid.auto_stake_to_77 { AUTO_STAKE_HOTKEY } else { paid.hotkey };
                 self.stake(destination, paid.coldkey, Alpha::new(incentive));

@@ -88,6 +88,20 @@ fn fuzzed_vectors_of_the_economy_fail_with_a_reason() {
 }
 
 #[test]
+fn a_vector_whose_incentives_overflow_is_reported() {
+    let text = include_str!("../../../vectors/econ/dividends.json");
+    let mut vectors: Value = serde_json::from_str(text).expect("JSON");
+    for hotkey in vectors["distribution"][0]["hotkeys"].as_array_mut().expect("a list") {
+        hotkey["incentive"] = u64::MAX.into();
+    }
+
+    let folder = tempfile::tempdir().expect("a folder");
+    fs::write(folder.path().join("dividends.json"), vectors.to_string()).expect("written");
+    let report = econ(folder.path()).expect("a file");
+    assert!(report.passed > 0 && !report.failures.is_empty());
+}
+
+#[test]
 fn fuzzed_vectors_of_the_epoch_fail_with_a_reason() {
     fuzzed_vectors("yuma", |dir| {
         let Comparison { mut fast, reference } = Comparison::run(dir).expect("a file");
