@@ -40,12 +40,12 @@ errors! {
         TooLarge "the transaction is longer than {MAX_TRANSACTION_BYTES} bytes";
         WrongNetwork "the transaction is signed for another network";
         NotYetValid(from: u64) "the transaction is not valid until height {from}";
-        Expired(until: u64) "the transaction was valid until height {until}";
+        Expired(until: u64) "the transaction expired after height {until}";
         BadSignature "the signature was not made with the signer's key";
         UnknownBlock "the transaction is signed for a block that is not in this chain";
-        NonceUsed(next: u64) "the nonce has been used; the next one is {next}";
+        NonceUsed(next: u64) "the nonce was already used; the next nonce is {next}";
         NonceAhead(next: u64) "the nonce is too high; the signer's next nonce is {next}";
-        CannotPayFee { needed: Tao, balance: Tao } "the fee is {needed} TAO and the signer has {balance} TAO";
+        CannotPayFee { needed: Tao, balance: Tao } "the fee is {needed} TAO, but the signer has only {balance} TAO";
         Call(error: CallError) "{}: {}", error.name(), error.sentence();
         DevelopmentRestricted "only governance may make development calls on this network, because restrict_dev is set";
     }

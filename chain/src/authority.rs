@@ -59,7 +59,7 @@ impl FromStr for ConsensusMode {
     fn from_str(text: &str) -> Result<ConsensusMode, String> {
         let known = [ConsensusMode::Authority, ConsensusMode::Stake];
         let found = known.into_iter().find(|mode| mode.name().eq_ignore_ascii_case(text.trim()));
-        found.ok_or_else(|| format!("{text:?} is not a mode: use authority or stake"))
+        found.ok_or_else(|| format!("invalid mode {text:?}: use authority or stake"))
     }
 }
 

@@ -129,7 +129,7 @@ impl Argument for Inner {
         let number = u8::deserialize_reader(reader)?;
         if DEVELOPMENT_CALLS.contains(&number) || depth >= MAX_CALL_DEPTH {
             let error = format!(
-                "a development call is inside a call, or calls nest deeper than {MAX_CALL_DEPTH} levels"
+                "a development call is nested in another call, or calls nest deeper than {MAX_CALL_DEPTH} levels"
             );
             return Err(io::Error::new(io::ErrorKind::InvalidData, error));
         }

@@ -131,7 +131,7 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
     let is_dump = is_dump(params);
     let remark = |name: &str, text: &str| match name {
         STEEPNESS if is_dump && text == "0.0" => Some(format!(
-            "{name} = 0.0 is read as 0, but the tool has probably lost this value: SDK 9 and btcli 9 can print 0.0 for \
+            "{name} = 0.0 is read as 0, but the tool has probably misreported it: SDK 9 and btcli 9 can print 0.0 for \
              any steepness. Set the subnet's real value, or remove the entry to use the default of 1000"
         )),
         _ if is_genesis => None,

@@ -71,7 +71,7 @@ impl Genesis {
         // `fork` returns `None` both if there is no table and if the table cannot be decoded.
         match self.fork() {
             Some(record) => record.restore(state),
-            None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "failed to parse the table")),
+            None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "failed to parse [fork]")),
             None => Ok(()),
         }
     }
@@ -168,7 +168,7 @@ impl ForkRecord {
         // after such a change on a running network. `self.mechanisms` does not include the first mechanism.
         if !self.mechanism_split.is_empty() && self.mechanisms.len().saturating_add(1) == usize::from(count) {
             if !is_valid_split(&self.mechanism_split, count) {
-                let sentence = "it has too many parts, or they do not add up to 65535";
+                let sentence = "the split has more shares than mechanisms, or they do not add up to 65535";
                 return Err(invalid("mechanism_split", sentence));
             }
             epochs::set_split(state, netuid, Some(&self.mechanism_split));
@@ -189,7 +189,7 @@ impl ForkRecord {
 
             for ForkBallot { uid, weights, bonds } in ballots {
                 if usize::from(*uid) >= neurons || !has_unique_uids(weights) || !has_unique_uids(bonds) {
-                    let sentence = format!("there is no UID {uid}, or it lists a UID twice");
+                    let sentence = format!("UID {uid} does not exist, or its weights or bonds repeat a UID");
                     return Err(invalid("mechanisms", sentence));
                 }
                 epochs::set_weights(state, index, *uid, weights);
@@ -206,7 +206,7 @@ impl ForkRecord {
             owner(state, "root_members", hotkey)?;
             if neurons::uid(state, ROOT, hotkey).is_none() {
                 if neurons::count(state, ROOT) >= params::subnet(state, ROOT).max_allowed_uids.into() {
-                    return Err(invalid("root_members", "root has too few slots"));
+                    return Err(invalid("root_members", "root has more members than UID slots"));
                 }
                 registration::append(state, ROOT, hotkey, *registered_at);
             }
@@ -256,7 +256,7 @@ impl UnownedAlpha {
     fn take(&mut self, state: &Overlay<'_>, netuid: u16, alpha: Alpha) -> Result<(), Error> {
         let left = self.0.entry(netuid).or_insert_with(|| burned::unowned(state, netuid));
         if netuid == ROOT || !subnets::exists(state, netuid) || alpha > *left {
-            let sentence = format!("the baskets hold more than the other_alpha of subnet {netuid}");
+            let sentence = format!("root baskets hold more alpha than subnet {netuid} has in `other_alpha`");
             return Err(invalid("baskets", sentence));
         }
         *left = left.saturating_sub(alpha);

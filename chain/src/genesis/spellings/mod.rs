@@ -130,7 +130,7 @@ fn with_line_numbers(text: &str, mut found: Vec<Remark>, others: &str) -> Vec<St
     found.sort();
     if let Some(&(at, _)) = found.get(REMARKS) {
         let more = found.split_off(REMARKS).len();
-        found.push((at, format!("from here on, {more} more {others}")));
+        found.push((at, format!("starting at this line, {more} more {others}")));
     }
 
     found.into_iter().map(|(at, remark)| format!("line {}: {remark}", line_at(text, at))).collect()
@@ -188,7 +188,7 @@ pub fn check_holdings(text: &str) -> Result<(), String> {
 
     let Some((at, key, units)) = found.into_iter().min() else { return Ok(()) };
     Err(format!(
-        "line {}: {key} = {units} could be whole tokens, written \"{units}\", or base units (RAO), written \"{}\"",
+        "line {}: {key} = {units} could be whole tokens or base units; use \"{units}\" for tokens or \"{}\" for RAO",
         line_at(text, at),
         values::show_amount(units)
     ))

@@ -24,7 +24,7 @@ impl Decode for MultiAddress {
             2 => drop(Vec::<u8>::decode(input)?),
             3 => input.read(&mut [0; 32])?,
             4 => input.read(&mut [0; 20])?,
-            _ => return Err("an address of an unknown form".into()),
+            _ => return Err("unknown address format".into()),
         }
         Ok(MultiAddress(Err(Unavailable("a call with a MultiAddress other than Id"))))
     }
