@@ -35,7 +35,7 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
 
     format!(
         "The hotkey has a stake weight of {} α, which is below stake_threshold. Its stake weight is its {} α on subnet \
-         {netuid}, plus tao_weight of its {} τ on root. Stake {} α more on the subnet{}.{lends}",
+         {netuid}, plus tao_weight times its {} τ on root. Stake {} α more on the subnet{}.{lends}",
         amount(weight),
         amount(alpha.units()),
         amount(root.units()),

@@ -102,7 +102,7 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "consensus",
-        "the highest weight for it that enough stake supports",
+        "its consensus: the highest weight backed by enough stake",
         Read::Neuron(|neuron, _| share_of_u16(neuron.consensus)),
     ),
     fact(

@@ -71,7 +71,7 @@ impl fmt::Display for Line {
             Event::Wiped => ("wiped", "disk lost, key kept".to_owned()),
             Event::Restored => ("backup", "disk replaced by an older copy".to_owned()),
             Event::Resumed => ("resume", "an operator resumes the chain, on a new branch".to_owned()),
-            Event::Mined => ("mine", "has mined blocks with the keys of a quorum".to_owned()),
+            Event::Mined => ("mine", "mined blocks by signing with a quorum's keys".to_owned()),
             Event::Reverted => ("revert", "goes back to an earlier block, on a new branch".to_owned()),
             Event::Followed => ("follow", "drops its chain for another branch".to_owned()),
             Event::Cut { to } => ("cut", format!("messages to node {to} are lost")),
@@ -101,7 +101,7 @@ fn received(from: usize, message: &Message) -> (&'static str, String) {
             (kind, format!("height {} round {} {value} from {from}", vote.height, vote.round))
         }
         Message::Abstain { height, below } => {
-            ("abstain", format!("height {height} before round {below} from {from}"))
+            ("abstain", format!("height {height}, rounds below {below}, from {from}"))
         }
         Message::Votes(votes) => ("votes", count(votes.len())),
         Message::Fetch(height) => ("fetch", format!("node {from} requests blocks from height {height} on")),

@@ -201,7 +201,7 @@ impl Ask {
                 let remedy =
                     format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
                 return Err(ApiError::invalid(
-                    "these miners only fill in missing words, so nothing was bought",
+                    "these miners only fill in missing words, so no request was sent",
                     &remedy,
                 )
                 .into());
@@ -366,7 +366,7 @@ impl SubnetSpending {
             }
             None => {
                 let price = figures::price(self.alpha_price);
-                format!("after {fees} τ in fees, the payment buys the miners about {alpha} α at {price} τ")
+                format!("after {fees} τ in fees, the miners will receive about {alpha} α at {price} τ")
             }
         };
 

@@ -232,7 +232,8 @@ fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, name
         ))
     } else if after.mode == ConsensusMode::Stake && matches!(call, Call::SetAuthorities { .. }) {
         Some(
-            "elections ignore this list. It applies after `taonet authorities set-mode authority`. An elected \
+            "this list is ignored while authorities are elected. It applies after `taonet \
+             authorities set-mode authority`. An elected \
              authority that stays offline loses its seat once it has missed too many slots (see max_missed_slots)"
                 .to_owned(),
         )

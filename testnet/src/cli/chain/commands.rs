@@ -51,7 +51,7 @@ const GROUPS: [(&str, &str); 20] = [
     ("governance|gov", "Show who governs the network; make proposals and vote on them"),
     ("proxy", "Let other keys act for an account, with limited rights"),
     ("guard", "Protect a coldkey against theft: set a daily limit, and a rescuer who can freeze the key"),
-    ("safe-mode", "Stop all movement of value for a limited time"),
+    ("safe-mode", "Freeze all funds on the network for a limited time"),
     ("query|q", "Query a node"),
     ("tx", "Sign and send any transaction"),
 ];

@@ -233,7 +233,7 @@ fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &
 
             let revoke = format!("stake child revoke -u {first} -H {}", names.argument(hotkey));
             vec![format!(
-                "{} lends all its stake weight to the owners of subnets ({} of them), and can lose its \
+                "{} lends all its stake weight to the subnet's owner on {} subnet(s), and can lose its \
                  permits there. To revoke this on subnet {first}: {}",
                 names.show(hotkey),
                 netuids.len(),

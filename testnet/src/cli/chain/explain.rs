@@ -519,7 +519,7 @@ impl Node {
         let (refusal, about_refusal) = match refusal {
             Ok(refusal) => refusal.unzip(),
             Err(error) => {
-                self.output.warn(format!("failed to read its refused calls: {error}"));
+                self.output.warn(format!("failed to read the neuron's refused calls: {error}"));
                 (None, None)
             }
         };
@@ -594,7 +594,7 @@ impl Node {
         if scores.is_empty() {
             let hint = "Your own validator reports its scores with `chain.report_scores`, or in the file \
                         $TAONET_SCORES_FILE. Built-in validators score the miners that have published an address.";
-            return Err(CliError::new("no validator of this network has matching scores yet", hint));
+            return Err(CliError::new("no validator has reported scores for this subnet or miner yet", hint));
         }
 
         self.output.result(&scores_json(&scores), || screens::scores(&scores, &self.names));

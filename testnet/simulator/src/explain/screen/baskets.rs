@@ -11,7 +11,7 @@ use taonet_chain::{AccountId, ledger::subnets::ROOT};
 pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
     let mut page = Page::new(false);
     if all.is_empty() {
-        page.line("No root dividend has entered a basket yet. Only hotkeys with a UID on root earn them.");
+        page.line("No root dividends have been paid into a basket yet. Only hotkeys with a UID on root earn them.");
     }
 
     for basket in all {
@@ -19,7 +19,7 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
         step!(
             page,
             " so far",
-            "{} τ came in, and claims paid {} τ",
+            "{} τ deposited, {} τ claimed",
             rounded(basket.deposited),
             rounded(basket.redeemed)
         );
@@ -58,12 +58,12 @@ pub fn shares_with(
                 let waiting = if held.basket.waiting.is_empty() {
                     ""
                 } else {
-                    ", plus its part of the waiting dividends,"
+                    ", plus their part of the pending dividends,"
                 };
                 step!(
                     page,
                     " a claim",
-                    "sells that part{waiting} for {} τ of root stake: `{command}`",
+                    "sells these shares{waiting} for {} τ of root stake: `{command}`",
                     rounded(claim)
                 );
             }

@@ -27,7 +27,7 @@ pub fn change(change: &Change) -> String {
         step!(
             page,
             "",
-            "its take is {new} instead of {old}, which moves alpha between its owner and its stakers"
+            "its take is {new} instead of {old}, which changes the split between its owner and its stakers"
         );
     }
 

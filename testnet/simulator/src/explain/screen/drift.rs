@@ -37,12 +37,12 @@ pub fn drift(drift: &Drift) -> String {
     // Say who has traded, and in which direction on balance.
     let net = |rao: i64| match (rao, amount(rao.unsigned_abs())) {
         (0, _) => "traded nothing".to_owned(),
-        (1.., tao) => format!("bought for {tao} τ"),
-        (_, tao) => format!("sold for {tao} τ"),
+        (1.., tao) => format!("bought {tao} τ of alpha"),
+        (_, tao) => format!("sold {tao} τ of alpha"),
     };
     match drift.accounts {
         Some(accounts) => {
-            step!(page, " 2 accounts", "{} net; registrations count as purchases", net(accounts));
+            step!(page, " 2 accounts", "{} (net); registrations count as purchases", net(accounts));
             step!(page, " 3 root", "the chain {} for the stakers on root", net(drift.root_dividends));
         }
         None => step!(page, " 2 trades", "accounts and root's stakers {}", net(drift.root_dividends)),
@@ -56,7 +56,7 @@ pub fn drift(drift: &Drift) -> String {
 
     step!(page, " chain buys", "the chain {} with new TAO", net(drift.chain_buys));
     let injected = amount(drift.injected.unsigned_abs());
-    step!(page, " liquidity", "{injected} τ entered together with new alpha, which does not move the price");
+    step!(page, " liquidity", "{injected} τ was added along with new alpha, which does not move the price");
 
     page.legend(0, &format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
     page.finish()

@@ -17,10 +17,10 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     };
 
     if gate.bar == 0.0 {
-        return page.step(" gate", "there is no bar yet, because no subnet has a share");
+        return page.step(" gate", "there is no emission bar yet, because no subnet has a share");
     }
-    step!(page, " gate", "the bar is {bar}, set from {chosen}. It is updated in block {next}");
-    page.step("", "a subnet keeps half of its share at the bar, more above it, and less below it");
+    step!(page, " gate", "the emission bar is {bar}, set from {chosen}. It is updated in block {next}");
+    page.step("", "a subnet whose share equals the bar keeps half of it; larger ones keep more, smaller ones less");
     page.formula(&format!(
         "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",
         gate.exponent
@@ -71,6 +71,6 @@ pub(super) fn reservoir(page: &mut Page, waiting: &Waiting) {
     step!(
         page,
         "",
-        "← {tao} τ and {alpha} α are held in the reservoir: the pool's weights are at their limit"
+        "← {tao} τ and {alpha} α are held in the reservoir: adding them would unbalance the pool too much"
     );
 }

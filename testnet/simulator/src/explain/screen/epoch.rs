@@ -82,7 +82,7 @@ fn footer(page: &mut Page, epoch: &Epoch) {
     let entries = grouped(epoch.entries_checked as u64);
     page.line("");
     page.line(&format!(
-        "✔ block {block} executed again: {entries} state entries and {} events and receipts match the chain's",
+        "✔ block {block} replayed: {entries} state entries and {} events and receipts match the chain's",
         epoch.events_checked
     ));
     let unearned = if epoch.sums.unearned > 0 { " + unearned" } else { "" };
@@ -260,7 +260,7 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
         let name = &neuron.name;
         let support = percent(neuron.support);
         if neuron.consensus > 0.0 {
-            step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001");
+            step!(page, "", "← {name} has enough stake behind it, but its consensus is below 0.0001");
         } else {
             step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}");
         }
@@ -272,7 +272,7 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
     let clipped = voters(epoch).filter(|voter| lost(voter) >= VISIBLE).map(|voter| {
         format!("{} lost {} → vtrust {}", voter.name, share(lost(voter)), share(voter.validator_trust))
     });
-    page.list_or(" 4 clipped", clipped, "nobody: every weight is supported");
+    page.list_or(" 4 clipped", clipped, "nobody: no weight exceeds the consensus");
     page.formula("weights are clipped to the consensus; vtrust = sum of a validator's clipped weights");
 }
 
@@ -596,7 +596,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
     let incentive = share(neuron.incentive);
     let rank = share(neuron.rank);
-    step!(page, "", "incentive {incentive} = rank {rank} / all ranks {}", share(ranks));
+    step!(page, "", "incentive {incentive} = rank {rank} / sum of ranks {}", share(ranks));
     page.formula("rank = Σ stake × clipped weight");
 }
 

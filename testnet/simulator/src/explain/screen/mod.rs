@@ -203,7 +203,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
 
     // What became of the minted TAO.
     step!(page, " became", "{} τ liquidity in pools", tokens(emission.tao_in));
-    step!(page, "", "{} τ that bought alpha for the chain", tokens(emission.spent));
+    step!(page, "", "{} τ spent by the chain to buy alpha", tokens(emission.spent));
     if emission.refused > 0 {
         step!(page, "", "{} τ kept on subnet accounts: a pool refused the trade", tokens(emission.refused));
     }
@@ -414,7 +414,7 @@ pub fn price(price: &Price) -> String {
 
     if !price.fixed {
         let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", rounded(most)));
-        step!(page, " limits", "{most} can be traded until the price is {} τ", price.limit);
+        step!(page, " limits", "{most} can be traded before the price reaches {} τ", price.limit);
         let largest = rounded(price.largest);
         let min_stake = rounded(price.min_stake);
         step!(
@@ -435,7 +435,7 @@ fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: char, get: c
 
     let fee = rounded(trade.fee);
     let fee_rate = percent(price.fee_rate);
-    step!(page, " 4 fee", "{fee} {give} ({fee_rate}) for the author of the block");
+    step!(page, " 4 fee", "{fee} {give} ({fee_rate}) to the block author");
     step!(page, " 5 in", "{} {give}: {} of the reserve", rounded(trade.paid_in), percent(trade.input_share));
 
     let at_old_price = rounded(trade.at_old_price);

@@ -102,7 +102,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         sum: |sums| sums.unearned,
         reasons: &[],
         role: None,
-        rule: "alpha that was set aside is not paid if nobody qualifies for it",
+        rule: "alpha reserved for rewards is not paid out if nobody qualifies for it",
     },
 ];
 

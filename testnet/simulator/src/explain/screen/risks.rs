@@ -127,7 +127,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         for change in &held.largest {
             page.step("", &trade(change));
         }
-        page.step("", "the chain trades too: `taonet explain price` shows how much");
+        page.step("", "the chain itself also buys and sells alpha; see `taonet explain price`");
     }
 
     if !held.hotkeys.is_empty() {
@@ -307,7 +307,7 @@ pub fn halving(halving: &Halving) -> String {
     let issuance = amount(*issuance);
     let threshold = amount(*threshold);
     let blocks = grouped(*blocks);
-    step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ exist");
+    step!(page, " when", "at a supply of {threshold} τ, in about {blocks} blocks (now {issuance} τ)");
     page.step(" effect", "the emission of the next block, without and with the halving:");
 
     let alpha =
@@ -318,7 +318,7 @@ pub fn halving(halving: &Halving) -> String {
     let rows = [
         row("τ minted", &|emission| emission.minted),
         row("τ added to pools as liquidity", &|emission| emission.tao_in),
-        row("τ with which the chain buys alpha", &|emission| emission.spent),
+        row("τ spent by the chain to buy alpha", &|emission| emission.spent),
         row("α for miners", &|emission| alpha(emission, |subnet| subnet.set_aside.miners)),
         row("α for validators and stakers", &|emission| {
             alpha(emission, |subnet| subnet.set_aside.validators + subnet.set_aside.root)

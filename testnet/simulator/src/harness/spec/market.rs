@@ -208,7 +208,7 @@ impl MarketTable {
 
         if subnet.alpha.units() >= MAX_SUPPLY / 2 {
             let sentence =
-                "the market's pool would hold half of all alpha; raise its `price`, or lower its `tao`";
+                "the market's pool would hold at least half of all alpha; raise its `price`, or lower its `tao`";
             return wrong(key_of_size, sentence);
         }
         if subnet.tao.is_zero() {
@@ -289,7 +289,8 @@ impl NetworkSpec {
             return Err(self.subnets[second].refusal("market", sentence));
         }
         if !subnet.started || subnet.shares_per_unit.is_some() {
-            let sentence = "a market needs a moving price; remove `started` and `shares_per_unit`";
+            let sentence = "`market` requires a started subnet whose price is not fixed; remove \
+             `started` and `shares_per_unit`";
             return Err(subnet.refusal(if subnet.started { "shares_per_unit" } else { "started" }, sentence));
         }
         if subnet.tao.is_zero() {

@@ -58,7 +58,7 @@ impl Transition<'_> {
         let precommits = counted(committed.block.certificate.signatures.len(), "precommit");
         let reason = match self.message() {
             Some(Message::Vote(vote)) if vote.kind == VoteKind::Prevote => {
-                format!("[has|have] enough prevotes to precommit {block}, which makes {precommits}")
+                format!("[has|have] enough prevotes to precommit {block}, for a total of {precommits}")
             }
             Some(Message::Votes(_)) => {
                 format!(
@@ -66,7 +66,7 @@ impl Transition<'_> {
                 )
             }
             Some(Message::Vote(_)) => format!("[has|have] {precommits} for {block}"),
-            _ => format!("[has|have] caught up on {block} and {precommits} for it"),
+            _ => format!("[has|have] now received {block} and {precommits} for it"),
         };
 
         let authorities = self.before.authorities().iter();
@@ -86,7 +86,7 @@ impl Transition<'_> {
         let vote = self.new_own_vote(self.after.round(), VoteKind::Prevote)?;
 
         (self.is_ahead && self.timed_out(Step::Propose))
-            .then(|| format!("is alone at height {}, so it gets no proposal and prevotes nil", vote.height))
+            .then(|| format!("is the only node at height {}, so it gets no proposal and prevotes nil", vote.height))
     }
 
     /// Who gets which block, if the node's prevotes of this round back one block for some peers and a rival for others.
@@ -279,9 +279,9 @@ impl Transition<'_> {
         } else if count < needed {
             format!("which makes {} of the {} needed for a quorum", in_words(count), in_words(needed))
         } else if vote.kind == VoteKind::Precommit && vote.value.is_none() {
-            format!("which makes {}, so this round will end without a block", in_words(count))
+            format!("bringing the count to {}, so this round will end without a block", in_words(count))
         } else {
-            format!("which makes {}, but it still lacks the proposal", in_words(count))
+            format!("bringing the count to {}, but it still lacks the proposal", in_words(count))
         };
 
         format!("{gets} for {}, {outcome}", self.value(vote.value))

@@ -65,7 +65,7 @@ impl Script {
     pub fn parse(seed: u64, nodes: u16, text: &str) -> Result<Script, ScriptError> {
         if !NODES.contains(&nodes) {
             return Err(ScriptError {
-                sentence: format!("a run with actions cannot have {nodes} nodes"),
+                sentence: format!("a scripted simulation cannot have {nodes} nodes"),
                 hint: format!("Use {} to {} nodes.", NODES.start(), NODES.end()),
             });
         }

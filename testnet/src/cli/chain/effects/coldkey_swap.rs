@@ -132,7 +132,7 @@ impl Swap {
                      first, but it has no TAO for the fee of that call.",
                     error.sentence()
                 ),
-                remedy: format!("Announce an unused coldkey, or first transfer a little TAO to {new}."),
+                remedy: format!("Swap to an unused coldkey, or first transfer a little TAO to {new}."),
                 ..error.into()
             }),
             SwapForecast::OldKeyBlocked(error) => Err(ApiError {
@@ -145,7 +145,7 @@ impl Swap {
                      fail with: {}",
                     error.sentence()
                 ),
-                remedy: "Announce an unused coldkey. `taonet wallet create NAME` creates one.".to_owned(),
+                remedy: "Swap to an unused coldkey. Create one with `taonet wallet create NAME`.".to_owned(),
                 ..error.into()
             }),
         }

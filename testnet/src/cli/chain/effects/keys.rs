@@ -141,7 +141,7 @@ fn links_left(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     ])?;
 
     Some(format!(
-        "these links stay behind with the old hotkey: {links}. The new hotkey lends and borrows no stake weight \
+        "these childkey links stay with the old hotkey: {links}. The new hotkey does not lend or receive stake weight \
          through them. To move them, swap on each of those subnets too, with --netuid"
     ))
 }

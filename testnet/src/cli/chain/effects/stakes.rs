@@ -115,7 +115,7 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
         }
         _ if allows_partial && is_less(alpha_sold, asked) => Some(partly(alpha_sold, asked, token)),
         RemoveStake { .. } | RemoveStakeLimit { .. } if is_less(asked, alpha_sold) => Some(format!(
-            "the other {} {token} were sold too: they were below the minimum nomination",
+            "the remaining {} {token} were sold too: they were below the minimum stake for nominators",
             rounded(alpha_sold - asked)
         )),
         AddCollateral { alpha, .. }

@@ -170,7 +170,7 @@ impl Context<'_> {
         let differs = |netuid: &u16| params::subnet(self.failed.state, *netuid).get(param) != Some(value);
         let netuid = self.netuids().find(differs)?;
 
-        let reason = format!("This needs `{}` to be {is_on} on subnet {netuid}.", param.name());
+        let reason = format!("This call needs `{}` to be {is_on} on subnet {netuid}.", param.name());
         Some(self.set_param(&reason, netuid, param, value))
     }
 
