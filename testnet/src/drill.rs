@@ -143,7 +143,7 @@ impl<F: Fn(Event) + Sync> Drill<F> {
     /// Runs `work` in this thread, unless the drill is cancelled first. Dropping `work` stops its network.
     fn block_on<T>(&self, work: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| system_failure("failed to start a runtime", &error))?;
+        let runtime = runtime.map_err(|error| system_failure("failed to start the async runtime", &error))?;
 
         let work = Box::pin(work);
         let mut is_cancelled = self.is_cancelled.clone();

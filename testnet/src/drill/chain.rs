@@ -68,7 +68,7 @@ pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Sto
     };
     trial.expect("weights", "it has sent no weights", is_refused).await?;
 
-    trial.let_pass("the end of the refusals", REFUSALS).await?;
+    trial.let_pass("the node to accept calls again", REFUSALS).await?;
     trial.heal().await?;
 
     let refused = trial.traffic().await?.hits.failed;
@@ -137,7 +137,7 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
             let has_noticed = !trial.counted(height).await?.is_empty() || report(trial).is_some();
             Ok((has_noticed || (has_had_time(trial) && in_vain(trial).await? >= count)).then_some(()))
         };
-        trial.wait("a reaction to the new version", is_decided).await
+        trial.wait("it to react to the new weights version", is_decided).await
     };
 
     // After its time to notice, one more refusal shows that it has not stopped.
@@ -196,7 +196,7 @@ pub(super) async fn pruned_state(trial: &mut Trial<'_>) -> Result<String, Stop> 
     trial.counted_after(counted.block).await?;
 
     Ok(match trial.traffic().await?.hits.discarded {
-        0 => format!("it asked for no state older than {KEPT_STATES} blocks"),
+        0 => format!("it did not request state older than {KEPT_STATES} blocks"),
         refused => format!("it kept working after the node refused {refused} of its reads of old state"),
     })
 }

@@ -170,7 +170,7 @@ impl Check {
             }
             Check::SlowRpc => "Allow each request several seconds, and retry it after a timeout.",
             Check::RequestLimit => {
-                "Ask for the height at most once a block, read the metagraph about once a minute, and keep the \
+                "Poll the block height at most once per block, read the metagraph about once a minute, and keep the \
                  connection open."
             }
             Check::RefusedWeights => {
@@ -195,12 +195,11 @@ impl Check {
                  you keep scores by UID, add one for each new UID, and reset it when the UID's hotkey changes."
             }
             Check::SilentMiner => {
-                "Give each request to a miner a timeout, and score a missing answer as 0. Expect a round in \
+                "Give each request to a miner a timeout, and score a missing answer as 0. Handle rounds in \
                  which all scores are 0."
             }
             Check::GarbageAnswers => {
-                "Read and score each answer inside its own error handling, check its types and its range, and score a \
-                 bad one as 0."
+                "Catch errors separately for each answer, validate its types and range, and score invalid answers as 0."
             }
             Check::Restart => {
                 "Save the scores after each round: write a temporary file, and rename it. Load them at startup, \

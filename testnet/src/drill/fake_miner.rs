@@ -26,7 +26,7 @@ pub(super) const KINDS: [&str; 9] = [
     "status 500",
     "text that is not JSON",
     "the JSON `[null]`",
-    "half of a body",
+    "a truncated body",
     "8 MB of text",
     "\"nonsense\" in each empty field",
     "-1e308 in each empty field",

@@ -201,7 +201,7 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let gives_up = async |_: &Trial| Ok((server.ended() > 0 || server.asked() > 1).then_some(()));
     trial
-        .expect("its timeout", &format!("it has not given up on silent miner {}", miner.name), gives_up)
+        .expect("its timeout", &format!("it has not stopped waiting for silent miner {}", miner.name), gives_up)
         .await?;
 
     let height = trial.height;
@@ -325,8 +325,8 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
     }
 
     Err(Stop::Flawed(format!(
-        "a restart resets its scores, even after {seconds} s of work: when {} stops answering, it keeps {} of the \
-         weights, but {} after a restart",
+        "a restart resets its scores, even after {seconds} s of work: when {} stops answering, that miner gets \
+         {} of the weight without a restart, but {} after a restart",
         miner.name,
         percent(without),
         percent(with_restart.max(0.0))

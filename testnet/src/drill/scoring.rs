@@ -122,7 +122,7 @@ impl Subnet {
         let (was_good, _) = best(before).filter(|best| best.0 > CLEAR_LEAD)?;
         let (good, miner) = best(now)?;
         if good == 0.0 {
-            return Some("no miner that answers gets any weight".into());
+            return Some("none of the responding miners gets any weight".into());
         }
 
         // Shares are compared relative to that of the best miner at the time.
@@ -261,7 +261,7 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it queries them regularly"))),
         Err(Stop::Failed(why)) => {
             let why =
-                format!("{lack}. The check cannot tell whether it normally does: after a restart, {why}");
+                format!("{lack}. The check cannot tell whether the fault is the cause: after a restart, {why}");
             Err(ApiError::invalid(
                 why,
                 "Make sure the validator survives restarts and dropped miner connections.",

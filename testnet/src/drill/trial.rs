@@ -350,7 +350,7 @@ impl<'d> Trial<'d> {
     /// Fails if the validator uses only taonet's own API, which some faults cannot reach.
     pub(super) async fn require_sdk_endpoint(&self) -> Result<(), ApiError> {
         if self.traffic().await?.json_rpc_requests == 0 {
-            let why = "it does not use the SDK's endpoint, the only one that a mainnet node serves";
+            let why = "it does not use the SDK's endpoint (Substrate JSON-RPC), which this check requires";
             return Err(ApiError::invalid(why, "Exclude this check with --skip."));
         }
         Ok(())

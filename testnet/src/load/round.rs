@@ -260,9 +260,9 @@ impl fmt::Display for Round {
             |f: &mut fmt::Formatter<'_>, name: &str, spread: Spread| writeln!(f, "{name:<46} {spread:.0}");
         row(f, "  per second, in 5 periods: min, median, max", self.per_second_of_fifths)?;
         row(f, "  per block", self.per_block)?;
-        row(f, "  ms between two blocks", self.interval_ms)?;
+        row(f, "  ms between blocks", self.interval_ms)?;
 
-        writeln!(f, "  blocks that needed another round: {} of {blocks}", self.late_blocks)?;
+        writeln!(f, "  blocks that needed extra consensus rounds: {} of {blocks}", self.late_blocks)?;
         let median = self.wait_median_ms;
         let p99 = self.wait_p99_ms;
         let max = self.wait_max_ms;

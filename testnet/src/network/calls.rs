@@ -218,7 +218,7 @@ impl Calls {
         }
         if !self.unreachable.is_empty() {
             text +=
-                &format!("\nCalls refused by {} are not listed: no response.", self.unreachable.join(", "));
+                &format!("\nNo response from {}, so calls refused there are not listed.", self.unreachable.join(", "));
         }
 
         text

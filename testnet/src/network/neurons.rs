@@ -391,7 +391,8 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
     if let Some(program) = &neuron.program
         && neuron.origin.is_empty()
     {
-        let check = "an earlier version of taonet stored the neuron's command without its folder";
+        let check = "an earlier version of taonet stored the neuron's command without recording its origin, so \
+            it is not trusted";
         let rpc = network.nodes.first().map_or("", |node| &node.rpc);
         let key = neuron.folder().key();
         let key = taonet_chain::text::quoted(&key.to_string_lossy());

@@ -138,8 +138,8 @@ impl NodeRecord {
         let remedy = match name.as_str() {
             "SIGKILL" => "The system may have run out of memory: free some, and run the command again.",
             "SIGSEGV" | "SIGBUS" => {
-                "RocksDB crashes like this when linked with jemalloc: unset LD_LIBRARY_PATH, or rebuild taonet, which \
-                 tests the library."
+                "This can happen when RocksDB is linked with jemalloc: unset LD_LIBRARY_PATH, or rebuild taonet \
+                 (the build checks for this problem)."
             }
             _ => return failure,
         };

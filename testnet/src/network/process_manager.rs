@@ -111,7 +111,7 @@ impl NeuronRecord {
     pub(crate) fn network(&self) -> Result<NetworkRecord, ApiError> {
         let gone = || {
             ApiError::not_found(
-                format!("the network of {} no longer exists", self.name),
+                format!("the network that {} belonged to no longer exists", self.name),
                 "Start a new network.",
             )
         };

@@ -177,7 +177,7 @@ fn names_of(setup: &NetworkSpec) -> Result<RemoteChain, HarnessError> {
 async fn decide(height: u64, nodes: Vec<Client>, is_partitioned: bool) -> Result<Client, ApiError> {
     let advice = "More than two thirds of the nodes must be running and connected to each other.";
     let no_block =
-        || ApiError::not_found(format!("block {height} was not decided within {BLOCK_TIME:?}"), advice);
+        || ApiError::not_found(format!("block {height} was not finalized within {BLOCK_TIME:?}"), advice);
     let first = nodes.first().ok_or_else(no_block)?;
     try_join_all(nodes.iter().map(|node| node.produce(Production::Manual, height))).await?;
 

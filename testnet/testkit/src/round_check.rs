@@ -142,7 +142,7 @@ impl RoundCheck {
 
         if epochs.ran > 0 && blocks > 0 && !self.has_given_permit {
             return Some(format!(
-                "no epoch has given {name} or any other neuron a validator permit; add more stake"
+                "neither {name} nor any other neuron has received a validator permit; add more stake"
             ));
         }
 

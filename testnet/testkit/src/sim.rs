@@ -211,7 +211,7 @@ impl SimChain {
 fn no_market<T>() -> Result<T, ApiError> {
     Err(ApiError::invalid(
         "async neurons cannot buy or sell answers",
-        "Implement the traits of `taonet_subnets`.",
+        "Implement the synchronous neuron traits in `taonet_subnets` instead.",
     ))
 }
 

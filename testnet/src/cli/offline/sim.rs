@@ -56,7 +56,7 @@ const BAR: usize = 24;
 pub(crate) enum Sim {
     /// Simulate crashes, partitions and Byzantine nodes for hours of virtual time, with many seeds
     Storm(Storms),
-    /// Run one storm again and show what happened
+    /// Replay one simulation and show what happened
     Replay(Replay),
 }
 
@@ -80,7 +80,7 @@ pub(crate) struct Storms {
 
 #[derive(Debug, Args)]
 struct Length {
-    /// The length of a storm in hours of virtual time, with 12-second slots
+    /// The length of each run in hours of virtual time, with 12-second slots
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     hours: u64,
     /// Simulate only a few seconds of virtual time, with quarter-second slots
@@ -112,7 +112,7 @@ pub(crate) struct Replay {
     /// Show everything that happened, not only what preceded a failure
     #[arg(long)]
     trace: bool,
-    /// Replay a run of `taonet playground blocks` instead of a storm: `none`, or its actions with their times in
+    /// Replay a run of `taonet playground blocks` instead of random faults: `none`, or its actions with their times in
     /// milliseconds, such as 0-crash-n1_900-restart-n1
     #[arg(long, conflicts_with_all = ["hours", "short", "consensus"])]
     actions: Option<String>,
@@ -305,7 +305,7 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
             ("simulated chain", format!("{hours:.1} hours, {blocks} blocks")),
             ("speed", format!("{speed:.0} x real time, {seconds:.0} s")),
             ("transactions", report.transactions.to_string()),
-            ("crashes", format!("{crashes} between inputs, {crashes_at_calls} during a write")),
+            ("crashes", format!("{crashes} while idle, {crashes_at_calls} during a write")),
             ("disks lost", report.wiped.to_string()),
             ("partitions", format!("{partitions} two-way, {one_way} one-way")),
             ("Byzantine nodes", format!("{twins} with a duplicate key, {byzantine} others")),

@@ -315,7 +315,7 @@ impl Simulation {
             _ => {
                 let remedy = "Use a method such as `register` or `set_weights`, or run the test on a network \
                     with real nodes.";
-                return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
+                return Err(ApiError::invalid("this command needs a node, but a Sim has no nodes", remedy));
             }
         };
         if let Some(swap) = Swap::of(&call, arguments, key.account(), &self.names) {

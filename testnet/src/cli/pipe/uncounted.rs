@@ -124,8 +124,8 @@ impl Voter {
             return None;
         }
         let sentence = format!(
-            "the weights of {name} reach min_allowed_weights = {minimum} only if zeros count. SDK 11 omits zeros, \
-             and refuses to send the rest. Give more miners a score above zero."
+            "{name} has fewer non-zero weights than min_allowed_weights = {minimum}, so SDK 11 would refuse to \
+             send them. Give more miners a score above zero."
         );
         Some(self.warning("too few", &sentence))
     }
@@ -239,8 +239,8 @@ impl Check {
         if last_update > registered_at && !has_lost_first_permit {
             let has_expired = self.occasion == Occasion::Warp && has_permit && !*vectors.active.get(uid)?;
             let sentence = format!(
-                "the weights of {name} have expired, and no longer count. A warp cannot always renew them in \
-                 time. Omit wait=False, so that the validator can set new weights."
+                "the weights of {name} have expired, and no longer count. Weights can expire while a warp skips \
+                 blocks. Omit wait=False, so that the validator can set new weights."
             );
             return has_expired.then(|| voter.warning("expired", &sentence));
         }
@@ -254,7 +254,8 @@ impl Check {
         let reason = if !has_permit {
             "it has no validator permit. Give it more stake, or check stake_threshold and max_allowed_validators."
         } else if last_update > 0 && allowed_from >= clock.last_block {
-            "the rate limit has not expired since it registered. Run more epochs, or lower weights_set_rate_limit."
+            "it is still within the rate limit that started when it registered. Run more epochs, or lower \
+             weights_set_rate_limit."
         } else {
             return None;
         };

@@ -226,7 +226,7 @@ impl TimeControl {
             return Ok(());
         }
 
-        let sentence = format!("cut or muted links separate {} from {first}", cut_off.join(" "));
+        let sentence = format!("{} cannot reach {first}, because links are cut or muted", cut_off.join(" "));
         Err(ApiError::named(
             Code::PolicyViolation,
             ErrorName::MightFork,

@@ -123,7 +123,7 @@ impl Faults {
             {
                 continue;
             }
-            done.map_err(|error| node.failure(format!("failed to change its links: {error}")))?;
+            done.map_err(|error| node.failure(format!("failed to update its link faults: {error}")))?;
         }
         Ok(absent)
     }

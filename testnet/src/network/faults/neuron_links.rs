@@ -92,7 +92,8 @@ impl NeuronChange {
         if self.kept_states.is_none() && !self.upgrade {
             return Ok(());
         }
-        let why = "it uses only taonet's own API, but pruned state and runtime upgrades affect only the SDK's endpoint";
+        let why = "it uses only taonet's own API, but simulated pruning and runtime upgrades affect only the \
+            SDK's endpoint";
         Err(cannot_apply(
             neuron,
             why,
@@ -210,7 +211,7 @@ async fn check_reach(
     if change.stall && traffic.open_connections == 0 {
         let remedy =
             "Wait until it connects, or use --mute, which also stalls connections that it opens later.";
-        return Err(cannot_apply(neuron, "it has no open connection that could stall", remedy));
+        return Err(cannot_apply(neuron, "it has no open connection to stall", remedy));
     }
 
     // Incomplete counts prove nothing.

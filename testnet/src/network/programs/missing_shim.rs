@@ -38,7 +38,7 @@ fn loss(record: &NetworkRecord, neuron: &NeuronRecord) -> Option<&'static str> {
     }
     let uses_sdk =
         imports::directly(command, &neuron.workdir) || imports::indirectly(command, &neuron.workdir);
-    uses_sdk.then_some("the SDK cannot use commit-reveal or follow a revert")
+    uses_sdk.then_some("the SDK cannot use commit-reveal or detect that the chain was reverted")
 }
 
 /// Whether a process loads the shim. `None` if it is no Python program.

@@ -141,7 +141,7 @@ impl fmt::Display for Trouble {
             (_, Kind::Waits, Some(left)) => {
                 write!(f, "it printed a traceback, and is sleeping for another {left:.0} s")
             }
-            (_, Kind::Waits, None) => write!(f, "it printed a traceback, and has been waiting since"),
+            (_, Kind::Waits, None) => write!(f, "it printed a traceback, and has been waiting ever since"),
             _ => write!(f, "it printed a traceback, and has been silent since"),
         }
     }

@@ -68,7 +68,7 @@ pub(crate) async fn prepare(
             let dir = earlier(home, name, &url);
             let dir = dir.ok_or_else(|| ApiError { remedy: remedy.to_owned(), ..error.clone() })?;
             check_stopped(&dir)?;
-            screen.line(format!(" {}; continuing with the nodes from the last run", error.sentence));
+            screen.line(format!(" {}; continuing with the peers saved from the last run", error.sentence));
             dir
         }
     };

@@ -91,8 +91,8 @@ impl Manifests {
     pub(crate) fn warning(&self, nodes: u16) -> Option<String> {
         (quorum(nodes) == nodes).then(|| {
             format!(
-                "with fewer than 4 authorities, block production needs every node, so `kubectl drain` will evict none. \
-                 Set `authorities = 4`, or accept a pause of the chain: kubectl delete pdb {}",
+                "with fewer than 4 authorities, block production needs every node, so `kubectl drain` will not \
+                 evict any. Set `authorities = 4`, or allow evictions to pause the chain: kubectl delete pdb {}",
                 self.name
             )
         })

@@ -108,7 +108,7 @@ pub(crate) fn check_free(
                 "Pass one of this computer's addresses to --listen, or 0.0.0.0 for all of them.".to_owned()
             }
             _ => format!(
-                "Each node needs two consecutive ports. Specify another first port: --listen {ip}:PORT"
+                "Each node needs two consecutive ports. Specify a different starting port: --listen {ip}:PORT"
             ),
         };
         return Err(ApiError::invalid(format!("failed to listen on {ip}:{port}: {error}"), &remedy));
@@ -138,7 +138,8 @@ impl Sharing<'_> {
     pub(crate) fn note_if_moved(self) -> Option<String> {
         let Listen { address, dir, .. } = Listen::read_for_any_folder(&self.record.dir)?;
         let note = format!(
-            "the folder was moved or copied, so it is not shared until you resume it with --listen {address}"
+            "the folder was moved or copied, so other computers cannot reach the network until you resume it \
+             with --listen {address}"
         );
         (dir != self.record.dir).then_some(note)
     }

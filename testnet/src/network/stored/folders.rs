@@ -54,7 +54,7 @@ pub(crate) fn set_aside(dir: &Path) -> io::Result<()> {
     fs::rename(dir, &aside)?;
 
     print_even_if_quiet(&format!(
-        "warning: {} was in the way, and was moved to {}",
+        "warning: {} already existed, and was moved to {}",
         dir.display(),
         aside.display()
     ));

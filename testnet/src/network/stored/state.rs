@@ -253,7 +253,8 @@ impl NetworkRecord {
             && other.place().await >= place
         {
             let warning =
-                format!("this file has only the history that {} keeps; {}", other.name, error.sentence);
+                format!("the state was saved from non-archive node {}, so older history may be missing; \
+                    {}", other.name, error.sentence);
             return Ok((self.read_chain(&other, Saved::of_database)?, Some(warning)));
         }
         Err(error)

@@ -65,7 +65,7 @@ impl Trashed {
     /// Tells the user how to get the folder back, and where the programs' files are.
     pub(crate) fn advice(&self) -> String {
         let way_back = format!(
-            "It is in the trash, which keeps only the last few networks. To restore it while its name is unused, \
+            "It is in the trash, which keeps only the last few networks. To restore it before its name is reused, \
              run:\n  {}",
             self.restore_command()
         );

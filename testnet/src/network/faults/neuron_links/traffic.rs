@@ -216,6 +216,6 @@ impl fmt::Display for Traffic {
             "{}, {requests_per_second:.1} per second, peak {peak_per_second}",
             counted(self.requests, "request")
         )?;
-        if self.is_partial { write!(f, "; a node's counts are missing") } else { Ok(()) }
+        if self.is_partial { write!(f, "; not all nodes reported") } else { Ok(()) }
     }
 }

@@ -171,7 +171,8 @@ pub(crate) fn link_warning(record: &NetworkRecord) -> Result<Option<String>, Api
         RECOMMENDATION
     };
     Ok(Some(format!(
-        "the programs can change these files of yours through links, because they are too large to copy: {}. {remedy}",
+        "these files are too large to copy and were linked instead, so the programs can modify the originals: \
+         {}. {remedy}",
         listed(&large)
     )))
 }
@@ -193,7 +194,7 @@ pub(crate) fn warn_of_changed_links(record: &NetworkRecord) {
     if !linked.is_empty() {
         let paths = listed(&linked);
         print_even_if_quiet(&format!(
-            "warning: these project files changed while the programs had links to them: {paths}"
+            "warning: these project files changed during the run (they were linked, not copied): {paths}"
         ));
     }
 }
@@ -207,14 +208,15 @@ pub(crate) fn change_warning(record: &NetworkRecord) -> Result<Option<String>, A
     let remedy = match settings.workdir {
         WorkdirKind::Watched => RECOMMENDATION,
         WorkdirKind::Copy => {
-            "The programs run in a copy, but links, absolute paths and packages from `pip install -e` or uv lead to \
-             the original. To import the copy, begin the command with `PYTHONPATH=$PYTHONPATH:.` or \
+            "The programs run in a copy of your project, but symlinks, absolute paths and editable installs \
+             (`pip install -e`, uv) still point to the original. To import from the copy, prefix the command \
+             with `PYTHONPATH=$PYTHONPATH:.` or \
              `PYTHONPATH=$PYTHONPATH:src`."
         }
     };
     Ok(Some(format!(
-        "the working folder has changed while the programs were running: {}. Later tests inherit what a program saves \
-         there. {remedy}",
+        "the working folder has changed while the programs were running: {}. Files saved there can affect later \
+         tests. {remedy}",
         listed(&changed)
     )))
 }
