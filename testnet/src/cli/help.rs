@@ -97,10 +97,10 @@ const TIPS: [(&str, &str); 14] = [
 const EXAMPLES: [(&str, &str); 11] = [
     (
         "up",
-        "up  four nodes and three subnets, until Ctrl-C
-        up -d --preset demo  the guide's network, in the background
-        up --setup subnet.toml  your own programs, from a network file
-        up --bare --nodes 1 --blocks instant  one node that makes a block for each transaction
+        "up  run four nodes and three subnets until Ctrl-C
+        up -d --preset demo  start the demo network in the background
+        up --setup subnet.toml  run your own programs from a network file
+        up --bare --nodes 1 --blocks instant  run one node, with a block per transaction
         up --until-epoch 2 --json  run two epochs, check them, and report",
     ),
     (
@@ -118,7 +118,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     ),
     (
         "net",
-        "net partition n0,n1 / n2,n3  split the network; neither half can make blocks
+        "net partition n0,n1 / n2,n3  split the network; neither half produces blocks
         net heal  reconnect the nodes
         net link n0 --latency 200ms  slow down all of a node's links
         kill n3  kill a node or a neuron; also: pause, resume, restart",
@@ -133,7 +133,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "scenario",
         "scenario run clipping  run a bundled scenario
-        scenario run clipping --broken  run its control, which must fail
+        scenario run clipping --broken  run its broken variant, which must fail
         scenario new mine  write mine.toml, to start your own",
     ),
     (
@@ -257,7 +257,7 @@ fn fit_examples(rows: &str) -> String {
 pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error) -> Option<CliError> {
     if is_bare_start(error) {
         let sentence =
-            "`taonet start` runs one member of a network on several computers, and needs --hosts or --join";
+            "`taonet start` runs one member of a multi-host network and requires --hosts or --join";
         let hint =
             "To start a network on this computer, use `taonet up`. Otherwise, see `taonet start --help`.";
         return Some(CliError::usage(sentence, hint));

@@ -17,7 +17,7 @@ const BALANCE: &str = "balance";
 
 #[derive(Args)]
 pub(super) struct Proof {
-    /// A raw key of the state in hexadecimal, or the word `balance`
+    /// A raw state key in hexadecimal, or the word `balance`
     #[arg(value_name = "KEY|balance")]
     what: String,
     /// The account whose balance is proved: an address, or a key's name, URI or file

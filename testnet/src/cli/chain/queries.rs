@@ -86,7 +86,7 @@ fn about_the_chain() -> Vec<ChainCommand> {
 fn about_governance() -> Vec<ChainCommand> {
     vec![
         query("governance|proposals", screens::governance, async |client, (), _| client.governance().await)
-            .about("Show who governs, the guardian, and the holders' proposals")
+            .about("Show the governing account, the guardian, and token holders' proposals")
             .also("governance list"),
         query("proposal", screens::proposal, async |client, Proposal { number }, _| {
             client.proposal(number).await
@@ -335,7 +335,7 @@ async fn transaction(session: &Session, wanted: TransactionId) -> Result<(), Api
 
 #[derive(Args)]
 struct Events {
-    /// The first height [default: the next block]
+    /// Start at this height [default: the next block]
     #[arg(long, value_name = "HEIGHT")]
     from: Option<u64>,
     /// Stop after this height
@@ -512,8 +512,8 @@ async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
     let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
     let Some(all) = session.read_at(Some(height), read).await? else {
         let remedy =
-            "`taonet root claims` shows its root dividends. Baskets need `taonet up --runtime latest`.";
-        return Err(ApiError::not_found("the runtime of this network has no baskets", remedy));
+            "`taonet root claims` shows root dividends. Baskets require `taonet up --runtime latest`.";
+        return Err(ApiError::not_found("this network's runtime does not support root baskets", remedy));
     };
 
     let text = || explain::screen::baskets(&all, &|key| session.names.show(key));

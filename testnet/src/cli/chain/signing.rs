@@ -174,7 +174,7 @@ impl Session {
 
         let needs_limit = kind == NetworkKind::Public && !signing.dry_run;
         if needs_limit && let Some(option) = missing_limit(&plan.call) {
-            let sentence = "this trade has no limit, and others can move the price before it is executed";
+            let sentence = "this trade has no price limit, and others can move the price before it is executed";
             let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
             return Err(ApiError::invalid(sentence, &hint));
         }
@@ -313,7 +313,7 @@ impl Session {
                 }
             };
         if let Some(file) = &stored {
-            self.output.note(format!("this file stores the weights until the reveal: {}", file.display()));
+            self.output.note(format!("saved the weights for the reveal in {}", file.display()));
         }
 
         if signing.no_wait {
@@ -395,8 +395,8 @@ impl Session {
         let loses_much = lost > whole * NOTABLE_LOSS;
         if loses_much {
             let text = format!(
-                "this trade moves the price, and therefore loses {} ({} τ) compared with the \
-                 current price, including the pool's fee. A smaller trade loses less.",
+                "this trade loses {} ({} τ) to slippage and the pool's fee, compared with the \
+                 current price. A smaller trade loses less.",
                 figures::percent(lost / whole),
                 figures::rounded_whole(lost)
             );

@@ -93,7 +93,7 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
     saved.map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
             let hint = if fs::metadata(&file).is_ok_and(|about| about.len() == 0) {
-                format!("Its file is empty. Remove {}, and try again.", file.display())
+                format!("The existing key file is empty. Remove {}, and try again.", file.display())
             } else {
                 "Choose another name. Keys are never overwritten.".to_owned()
             };

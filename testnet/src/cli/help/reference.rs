@@ -65,7 +65,7 @@ const INTERNAL: [&str; 14] = [
 ];
 
 const EXIT_CODES: [(u8, &str); 8] = [
-    (0, "success; also Ctrl-C in a command that only reads"),
+    (0, "success, or a read-only command was stopped with Ctrl-C"),
     (EXIT_FAILED, "a call, a query or a command failed, or an assertion did not hold"),
     (EXIT_USAGE, "the arguments or a file are invalid, or a scenario could not be run"),
     (EXIT_NOT_TRIED, "drill: no check failed, but at least one could not be run"),

@@ -351,7 +351,7 @@ impl Names {
 
         if uri != Some(built_in) && self.0.global.get().is_some_and(address_book::is_from_shared_network) {
             remark(&format!(
-                "`{name}` means the shared network's account; for the built-in key, use {built_in}"
+                "`{name}` refers to an account defined by the shared network; for the built-in key, use {built_in}"
             ));
         }
     }
@@ -411,7 +411,7 @@ impl Names {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
                     self.distrust(
-                        &format!("`{text}` is a name defined in a network file"),
+                        &format!("the name `{text}` from a network file cannot be trusted"),
                         "Use the address.",
                     );
                 }
@@ -582,7 +582,7 @@ impl Names {
             return Ok(0);
         };
 
-        self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
+        self.distrust(&format!("subnet names are unsafe: any owner can name a subnet `{text}`"), "Use the netuid.");
         let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
 

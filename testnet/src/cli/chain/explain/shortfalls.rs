@@ -85,7 +85,7 @@ impl Node {
 
         if let Some((netuid, _)) = subnets.get(MAX_SUBNETS) {
             all.sentences.push(format!(
-                "Subnets from {netuid} on were not checked. Run: taonet explain payment stakers -u {netuid}"
+                "Subnets {netuid} and above were not checked. Run: taonet explain payment stakers -u {netuid}"
             ));
         }
 

@@ -39,7 +39,7 @@ pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
     }
 
     let name = names.of(&account.account);
-    let stakers = legend(format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n"));
+    let stakers = legend(format!("To see who stakes with {name}: taonet explain stakers {name}\n"));
     if account.stakes.is_empty() {
         format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
     } else {
@@ -214,8 +214,8 @@ fn commitment_text(json: &str) -> String {
     let field = |field: &Value| match field.as_object().and_then(|field| field.iter().next()) {
         Some((kind, data)) => match kind.as_str() {
             "raw" | "big_raw" => bytes(data),
-            "timelocked" => format!("a timelock for round {}", data["round"]),
-            "not_revealed" => format!("a timelock for round {} that could not be decrypted", data["round"]),
+            "timelocked" => format!("data time-locked until round {}", data["round"]),
+            "not_revealed" => format!("data time-locked until round {} that could not be decrypted", data["round"]),
             _ => format!("{kind} {}", data.as_str().unwrap_or_default()),
         },
         None if field == "empty" => "nothing".into(),

@@ -64,7 +64,7 @@ const SENTENCES: [(EventKind, &str); 22] = [
     (EventKind::WeightsSet, "{hotkey} (UID {uid}) set weights on subnet {netuid}, mechanism {mechanism}"),
     (EventKind::IncentiveAlphaEmittedToMiners, "on subnet {netuid}: {earnings}"),
     (EventKind::RootClaimed, "{coldkey} got {tao} of root stake and kept {alpha}"),
-    (EventKind::BasketDeposited, "root dividends worth {tao} entered the basket of {hotkey}"),
+    (EventKind::BasketDeposited, "root dividends worth {tao} were added to the basket of {hotkey}"),
     (EventKind::BasketStakedIn, "{coldkey} paid {tao} for shares worth {value} in the basket of {hotkey}"),
     (EventKind::BasketClaimed, "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
 ];

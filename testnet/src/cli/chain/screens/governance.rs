@@ -66,12 +66,12 @@ fn with_governance(lines: Fields, answer: &proto::Governance, names: &Names) -> 
 }
 
 pub(super) fn safe_mode_state(until: Option<u64>, height: u64) -> String {
-    until.map_or_else(|| "off".into(), |until| format!("on: no value moves until {}", later(until, height)))
+    until.map_or_else(|| "off".into(), |until| format!("on: funds are frozen until {}", later(until, height)))
 }
 
 /// The line that `taonet status` and `taonet top` show during safe mode.
 pub(crate) fn safe_mode_notice(until: u64) -> String {
-    format!("safe mode: no value moves until block {}", grouped(until))
+    format!("safe mode: funds are frozen until block {}", grouped(until))
 }
 
 pub(crate) fn safe_mode(answer: &proto::Governance, names: &Names) -> String {

@@ -54,7 +54,7 @@ pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
         .add("slot", format_args!("{} ms", status.slot_ms))
         .add("safe mode", governance::safe_mode_state(status.safe_mode_until, status.height))
         .add("authorities", authorities.join(" "))
-        .add("era", format_args!("{era} in {consensus_mode} mode; the next is chosen in block {last_block}"))
+        .add("era", format_args!("{era} in {consensus_mode} mode, until block {last_block}"))
         .0
 }
 
@@ -182,7 +182,7 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
     let lines = Fields::new(names)
         .add("mode", mode)
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
-        .add("next era", format_args!("chosen in block {last} (in {left})"));
+        .add("next era", format_args!("authorities chosen in block {last} (in {left})"));
 
     let total: f64 = answer.accounts.iter().map(|account| account.power as f64).sum();
     let power = |account: &proto::Standing| match account.power {

@@ -91,7 +91,7 @@ pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
     let set_by = match (&parameter.owner_min, &parameter.owner_max) {
         (Some(min), Some(max)) if (min, max) != (&parameter.min, &parameter.max) => {
             format!(
-                "{}, from {} to {}; root can use the full range",
+                "{}, from {} to {}; sudo can use the full range",
                 parameter.who,
                 shown(parameter, min),
                 shown(parameter, max)

@@ -312,7 +312,7 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
     };
     let mut text = format!("Its average score from the validators is now {own:.4}{rank}.");
     if last.last_score == 0.0 {
-        text += &format!(" Its last round scored 0: {}.", zero_score_reason(last));
+        text += &format!(" In the last round it scored 0: {}.", zero_score_reason(last));
     }
     Some(text)
 }
@@ -320,7 +320,7 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 /// Why a miner's last answers scored 0.
 fn zero_score_reason(score: &MinerScore) -> String {
     if score.why.contains(BASELINE_LABEL) {
-        "its answers were no better than guessing, or than the subnet's simplest method".into()
+        "its answers were no better than guessing or the subnet's baseline method".into()
     } else {
         printable(&score.why)
     }

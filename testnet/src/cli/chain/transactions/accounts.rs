@@ -126,7 +126,7 @@ struct Commitment {
     /// The hash of data that is published elsewhere; can be repeated
     #[arg(long, value_name = "HASH", value_parser = hash)]
     hash: Vec<Hash>,
-    /// Timelock the texts and bytes until this block. They are not secret: the key is public
+    /// Time-lock the data until this block. This does not hide it: the decryption key is public
     #[arg(long, value_name = "BLOCK", conflicts_with = "hash")]
     reveal_at: Option<u64>,
     /// Clear all bonds to this miner, if the subnet allows it
@@ -295,7 +295,7 @@ pub(super) fn channels() -> Vec<ChainCommand> {
             let limit = limit_price.units();
             Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
         })
-        .about("Collect a customer's voucher and buy alpha with it; the miner's hotkey signs")
+        .about("Redeem a customer's payment voucher and buy alpha with it; the miner's hotkey signs")
         .also("channel collect"),
         tx("close-channel", |Close { subnet, hotkey }, _, names| {
             Ok(Call::CloseChannel { payee: names.account(&hotkey)?, netuid: subnet.netuid() })

@@ -27,7 +27,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 
 #[derive(Args)]
 struct Claim {
-    /// One to five subnets, separated by commas. Runtime 425 needs them; a runtime with baskets ignores them
+    /// Subnets to claim from (1 to 5, comma-separated). Required on runtime 425; ignored on runtimes that
+    /// claim per validator
     #[arg(long, visible_alias = "netuid", short = 'u', value_delimiter = ',')]
     netuids: Vec<u16>,
     /// Claim only from the basket of this hotkey

@@ -40,7 +40,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("join-authorities", |hotkey: Hotkey, signer, names| {
             Ok(Call::JoinAuthorities { hotkey: hotkey.or(signer, names)? })
         })
-        .about("Make a hotkey a candidate for authority; the hotkey or its coldkey signs")
+        .about("Register a hotkey as an authority candidate; the hotkey or its coldkey signs")
         .also("authorities join"),
         tx("leave-authorities", |hotkey: Hotkey, signer, names| {
             Ok(Call::LeaveAuthorities { hotkey: hotkey.or(signer, names)? })
@@ -50,7 +50,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("unjail-authority", |hotkey: Hotkey, signer, names| {
             Ok(Call::UnjailAuthority { authority: hotkey.or(signer, names)? })
         })
-        .about("Free a jailed authority; the authority or its coldkey signs")
+        .about("Unjail an authority; the authority or its coldkey signs")
         .also("authorities unjail"),
         tx("set-authorities", |SetAuthorities { authorities }, _, names| {
             let authorities =
@@ -113,10 +113,10 @@ struct AlphaValues {
     /// The subnet
     #[arg(long, short = 'u')]
     netuid: u16,
-    /// The lowest rate: 0.7, 70%, or an integer where 65535 means 1
+    /// The lowest bond update rate: 0.7, 70%, or an integer where 65535 means 1
     #[arg(long, value_parser = bond_rate)]
     low: u16,
-    /// The highest rate
+    /// The highest bond update rate
     #[arg(long, value_parser = bond_rate)]
     high: u16,
 }
@@ -146,7 +146,7 @@ fn authority(text: &str, names: &Names) -> Result<Authority, ApiError> {
 
 #[derive(Args)]
 struct SetMode {
-    /// `authority` (governance names the authorities) or `stake` (they are elected by root stake)
+    /// `authority` (governance appoints the authorities) or `stake` (they are elected by root stake)
     #[arg(value_name = "MODE")]
     mode: ConsensusMode,
 }
@@ -294,7 +294,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
         tx("set-guardian", |Guardian { guardian, .. }, _, names| {
             Ok(Call::SetGuardian { guardian: names.optional(guardian.as_ref())? })
         })
-        .about("Name the key that can veto proposals and enter safe mode; governance signs")
+        .about("Set the key that can veto proposals and enter safe mode; governance signs")
         .also("governance set-guardian"),
     ]
 }
@@ -303,7 +303,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
 pub(super) fn protection() -> Vec<ChainCommand> {
     vec![
         tx("enter-safe-mode", |(), _, _| Ok(Call::EnterSafeMode))
-            .about("Stop all calls that move value, for a limited time; governance or the guardian signs")
+            .about("Temporarily block all calls that move funds; governance or the guardian signs")
             .also("safe-mode enter"),
         tx("leave-safe-mode", |(), _, _| Ok(Call::LeaveSafeMode))
             .about("End safe mode early; governance signs")
@@ -314,7 +314,7 @@ pub(super) fn protection() -> Vec<ChainCommand> {
             )
             .also("guard set"),
         tx("remove-guard", |(), _, _| Ok(Call::SetGuard { daily: None, rescuer: None }))
-            .about("Remove the signer's limit and rescuer, after a delay")
+            .about("Remove the signer's spending limit and rescuer key after a delay")
             .also("guard remove"),
         tx("freeze-coldkey", |Freeze { coldkey }, _, names| {
             Ok(Call::FreezeColdkey { coldkey: names.account(&coldkey)? })
@@ -378,7 +378,7 @@ struct Number {
 
 #[derive(Args)]
 struct HandOver {
-    /// An account, or `holders`; name the signer's own account to withdraw an offer
+    /// An account, or `holders`; pass the signer's own account to withdraw an offer
     to: String,
 }
 

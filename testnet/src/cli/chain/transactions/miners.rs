@@ -42,7 +42,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         plan_tx("pow-register", async |session: &Session, ByWork { on, threads }, signer| {
             register_by_work(session, &on, threads, signer).await
         })
-        .about("Register a hotkey of the signer by proof of work, without any TAO"),
+        .about("Register one of the signer's hotkeys by proof of work, without any TAO"),
         tx("trim-null|sudo-trim-null-uids-batch", |Trim { subnet, target }, _, _| {
             Ok(Call::TrimNullUids { netuid: subnet.netuid(), target })
         })

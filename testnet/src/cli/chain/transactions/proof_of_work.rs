@@ -196,7 +196,7 @@ fn progress(tried: u64, elapsed: Duration, difficulty: u64, threads: usize, head
     } else {
         "starting".into()
     };
-    format!("block {head}: {:.2} million hashes a second on {threads} threads, {expected}", rate / 1e6)
+    format!("block {head}: {:.2} million hashes per second on {threads} threads, {expected}", rate / 1e6)
 }
 
 #[cfg(test)]
@@ -232,7 +232,7 @@ mod tests {
     #[test]
     fn progress_shows_speed_and_expected_time() {
         let text = progress(2_000_000, Duration::from_secs(2), 10_000_000, 2, 77);
-        assert_eq!(text, "block 77: 1.00 million hashes a second on 2 threads, expected time 10 s");
+        assert_eq!(text, "block 77: 1.00 million hashes per second on 2 threads, expected time 10 s");
         assert!(progress(0, Duration::ZERO, 1, 1, 7).ends_with("starting"));
     }
 }

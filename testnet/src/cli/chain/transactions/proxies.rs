@@ -60,7 +60,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Pay the fees of the calls that a proxy makes for the signer")
         .also("proxy pay-fees"),
         plan_tx("announce", announce)
-            .about("Announce a transaction; a proxy with a delay must do so")
+            .about("Announce a transaction in advance; required for proxies with a delay")
             .also("proxy announce"),
         plan_tx("proxy-announced", execute)
             .about("Execute an announced transaction after the delay; anybody can sign")
@@ -68,12 +68,12 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("remove-announcement", |Announced { other, call_hash }, _, names| {
             Ok(Call::RemoveAnnouncement { real: names.account(&other)?, call_hash })
         })
-        .about("Withdraw an announcement; the proxy signs and names the real account")
+        .about("Withdraw an announcement; the proxy signs and specifies the real account")
         .also("proxy withdraw"),
         tx("reject-announcement", |Announced { other, call_hash }, _, names| {
             Ok(Call::RejectAnnouncement { delegate: names.account(&other)?, call_hash })
         })
-        .about("Reject an announcement; the real account signs and names the proxy")
+        .about("Reject an announcement; the real account signs and specifies the proxy")
         .also("proxy reject"),
         tx("create-pure", |Create { proxy_type, delay, index }, _, _| {
             Ok(Call::CreatePure { proxy_type, delay, index })
@@ -108,10 +108,10 @@ struct Add {
     /// The account that may act for the signer
     #[arg(value_name = "ACCOUNT")]
     delegate: String,
-    /// What it may do, such as staking; see `taonet proxy types`
+    /// The type of calls that the proxy may make, such as staking; see `taonet proxy types`
     #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type)]
     proxy_type: ProxyType,
-    /// How long in advance it must announce each call
+    /// How long in advance the proxy must announce each call
     #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
     delay: u32,
 }
@@ -121,10 +121,10 @@ struct Remove {
     /// The proxy
     #[arg(value_name = "ACCOUNT")]
     delegate: String,
-    /// Its type, if it has several
+    /// The proxy type, if the account was added as a proxy more than once
     #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type)]
     proxy_type: Option<ProxyType>,
-    /// Its delay, if it has several
+    /// The announcement delay, if the account was added as a proxy more than once
     #[arg(long, value_name = "BLOCKS")]
     delay: Option<u32>,
 }
@@ -179,7 +179,7 @@ struct Execute {
 
 #[derive(Args)]
 struct Announced {
-    /// The other party of the announcement
+    /// The real account (when withdrawing) or the proxy (when rejecting)
     #[arg(value_name = "ACCOUNT")]
     other: String,
     /// The hash that `taonet proxy list` shows
@@ -373,7 +373,7 @@ fn types(output: Output, (): (), _: &Names) -> Result<(), ApiError> {
         };
         let small = exact(SMALL_TRANSFER);
         format!(
-            "{}\nSmallTransfer moves less than {small} τ or α in a call.\n",
+            "{}\nSmallTransfer allows transfers of less than {small} τ or α per call.\n",
             String::from_iter(rows.iter().map(line))
         )
     });

@@ -154,7 +154,7 @@ struct AddStake {
 /// A price limit in TAO per alpha.
 #[derive(Args)]
 struct Limit {
-    /// The worst acceptable price of the pool, in TAO per alpha; the pool's fee comes on top
+    /// The worst acceptable pool price, in TAO per alpha, excluding the pool's fee
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     price: Option<Tao>,
     /// Instead of failing, execute the part of the order that fits the limit
@@ -176,7 +176,7 @@ struct Stake {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The amount, in alpha of the subnet
+    /// The amount, in the subnet's alpha
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
 }
@@ -188,7 +188,7 @@ struct RemoveStake {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The amount, in alpha of the subnet
+    /// The amount, in the subnet's alpha
     #[arg(long, value_name = "ALPHA", required_unless_present = "all")]
     amount: Option<Alpha>,
     /// Sell the whole stake
@@ -236,13 +236,13 @@ struct AddStakeBurn {
 
 #[derive(Args)]
 struct Route {
-    /// The subnet that the stake leaves
+    /// The subnet to move the stake from
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
     /// The subnet that receives the stake [default: the origin subnet]
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: Option<u16>,
-    /// The amount, in alpha of the origin subnet
+    /// The amount, in the origin subnet's alpha
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
     /// Move nothing if the move would yield less than this amount of the destination's alpha
@@ -269,7 +269,7 @@ impl Route {
 
 #[derive(Args)]
 struct MoveStake {
-    /// The hotkey that the stake leaves [default: the signer]
+    /// The hotkey to move the stake from [default: the signer]
     #[arg(long, value_name = "ACCOUNT")]
     origin_hotkey: Option<String>,
     /// The destination hotkey
@@ -328,19 +328,19 @@ fn transfer_stake(to: TransferStake, signer: AccountId, names: &Names) -> Result
                             --amount <ALPHA> --limit-price <RATIO>"
 )]
 struct MoveStakeLimit {
-    /// The hotkey that the stake leaves [default: the signer]
+    /// The hotkey to move the stake from [default: the signer]
     #[arg(long, value_name = "ACCOUNT")]
     origin_hotkey: Option<String>,
     /// The destination hotkey
     #[arg(long = "dest-hotkey", visible_alias = "destination-hotkey", value_name = "ACCOUNT")]
     destination_hotkey: String,
-    /// The subnet that the stake leaves
+    /// The subnet to move the stake from
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
     /// The subnet that receives the stake
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: u16,
-    /// The amount, in alpha of the origin subnet
+    /// The amount, in the origin subnet's alpha
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
     /// The lowest ratio of the origin's price to the destination's price
@@ -372,13 +372,13 @@ fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: &Names) -> Res
 struct SwapStake {
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The subnet that the stake leaves
+    /// The subnet to move the stake from
     #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
     origin_netuid: u16,
     /// The subnet that receives the stake
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: u16,
-    /// The amount, in alpha of the origin subnet
+    /// The amount, in the origin subnet's alpha
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
     /// The lowest acceptable rate, in destination alpha per origin alpha
@@ -446,7 +446,7 @@ struct LockMode {
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Decay {
-    /// The locks keep their amount
+    /// The locks never decay
     Perpetual,
     /// The locks decay, and the released stake can be unstaked
     Decaying,

@@ -190,7 +190,7 @@ impl From<IdentityArgs> for SubnetIdentity {
 struct Symbol {
     #[command(flatten)]
     subnet: Subnet,
-    /// One of the known symbols that no other subnet has
+    /// The new symbol; it must be a predefined symbol that no other subnet uses
     #[arg(long, value_name = "SYMBOL")]
     symbol: String,
 }
@@ -230,7 +230,7 @@ struct MechanismSplit {
 pub(super) struct Register {
     #[command(flatten)]
     on: HotkeyOnSubnet,
-    /// The highest price, in TAO [default: the current price]
+    /// The maximum registration cost to pay, in TAO [default: the current cost]
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
     /// Pay with a proof of work instead of TAO, if the subnet allows it

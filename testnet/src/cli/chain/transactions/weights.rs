@@ -89,7 +89,7 @@ pub(super) struct Weights {
     /// A score for each UID; only the ratios between the scores matter
     #[arg(long, value_delimiter = ',', required = true, value_name = "W", value_parser = score)]
     weights: Vec<f64>,
-    /// The version of the validator's rules
+    /// The version of the validator's scoring code
     #[arg(long, default_value_t = 0)]
     version_key: u64,
 }
@@ -225,7 +225,7 @@ impl Secret {
         let mechanism = weights.mechanism.unwrap_or_default();
         let storage_index = storage_index(mechanism, netuid).ok_or_else(|| {
             let hint = &format!("List the mechanisms with `taonet subnets mechanisms show -u {netuid}`.");
-            ApiError::invalid(format!("subnet {netuid} cannot have mechanism {mechanism}"), hint)
+            ApiError::invalid(format!("mechanism {mechanism} is out of range for subnet {netuid}"), hint)
         })?;
 
         let uids = weights.uids()?;
@@ -350,7 +350,7 @@ pub(super) struct RevealArgs {
     /// The salt of the hash, as comma-separated numbers
     #[arg(long, value_delimiter = ',', requires = "uids", value_name = "NUMBER")]
     salt: Vec<u16>,
-    /// The version of the validator's rules, as committed
+    /// The version of the validator's scoring code, as committed
     #[arg(long, default_value_t = 0)]
     version_key: u64,
 }
@@ -465,7 +465,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             let last = commits.by_hash.iter().map(reveal_epoch).max().unwrap_or(0);
             let now = commits.epoch;
             let sentence =
-                format!("the last commit could be revealed only in epoch {last}; the current epoch is {now}");
+                format!("the last commit expired at the end of epoch {last}; the current epoch is {now}");
             let remedy = "Commit again, or use `taonet weights set`, which needs no reveal.".into();
             ApiError { sentence, remedy, ..CallError::ExpiredWeightCommit.into() }
         }
