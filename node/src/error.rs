@@ -141,7 +141,7 @@ impl Error {
                 );
             }
             Error::OtherFormat { .. } => {
-                "use the program version that wrote the database, or move the directory away and sync again"
+                "use the program version that wrote the database, or move the directory aside and sync again"
             }
             Error::InUse { .. } => "stop that node, or start this one from another directory",
             Error::Corrupt { dir, .. } => {
@@ -169,7 +169,7 @@ impl Error {
                  --check-invariants a node keeps running"
             }
             Error::Halted { reason: taonet_chain::Error::NotTrusted, .. } => {
-                "check --trust; if that block is correct, a peer sent a false history: move the database away and \
+                "check --trust; if that block is correct, a peer sent a false history: move the database aside and \
                  sync from other peers"
             }
             Error::Halted { reason: taonet_chain::Error::NotNext, .. } => {
@@ -181,7 +181,7 @@ impl Error {
                 "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of \
                  the node's directory and start the node again: it will sync the chain from its peers"
             }
-            Error::Internal(_) => "keep the log for a bug report, move the database away and sync again",
+            Error::Internal(_) => "keep the log for a bug report, move the database aside and sync again",
         };
         remedy.into()
     }

@@ -145,7 +145,7 @@ pub(crate) fn read_payload(bytes: &[u8]) -> io::Result<Payload> {
             2..=BATCH_TRANSACTIONS => Ok(Payload::Batch(borsh::from_slice(messages)?)),
             _ => Err(invalid("a batch has too few or too many transactions")),
         },
-        _ => Err(invalid("expected a short message, an announcement or a batch")),
+        _ => Err(invalid("expected a short gossip message, an announcement or a transaction batch")),
     }
 }
 

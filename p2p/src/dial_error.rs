@@ -29,7 +29,7 @@ pub(crate) enum Cause {
     OtherProtocol,
     #[error("it belongs to another network, or to another copy of this network")]
     OtherCopy,
-    #[error("the link is cut or muted")]
+    #[error("the link is cut or muted by an injected fault")]
     LinkClosed,
     #[error("the node at that address has a different key, with peer id {0}")]
     OtherKey(PeerId),

@@ -38,7 +38,7 @@ impl SwarmLoop {
     pub(crate) fn start_discovery(&mut self, discovery: Discovery) {
         let Discovery { bootnodes, remembered, external_address } = discovery;
         if let Some(address) = external_address.map(Address::tcp) {
-            tracing::info!("telling peers to dial {address}");
+            tracing::info!("advertising the external address {address}");
 
             // The peer id tells an external address from a listener.
             let me = Protocol::P2p(*self.swarm.local_peer_id());

@@ -645,7 +645,7 @@ impl SwarmLoop {
             return;
         }
 
-        tracing::warn!(%node, ?violation, "peer banned for a minute: too many violations");
+        tracing::warn!(%node, ?violation, "peer banned for a minute: too many protocol violations");
         self.metrics.refused(RefusalReason::Banned);
         self.dialer.set_pause(peer, REFUSED_RETRY);
 

@@ -28,7 +28,7 @@ impl LastSigned {
     pub(crate) fn load(dir: &Path, syncs: Syncs) -> Result<LastSigned, Error> {
         let path = dir.join(LAST_SIGNED);
         let unreadable = |why: String| {
-            let remedy = "delete the file, unless the database was restored from a backup; in that case, move the \
+            let remedy = "delete the file; if the database was restored from a backup, move the \
                           database aside too";
             Error::config(&path, why, remedy)
         };

@@ -21,7 +21,7 @@ pub(super) async fn read(config: &NodeConfig) -> Result<Option<SocketAddr>, Erro
 
     let address = text.parse::<Address>().map_err(|error| invalid(error.to_string()))?;
     if address.socket().port() == 0 {
-        return Err(invalid("no node can dial port 0".into()));
+        return Err(invalid("other nodes cannot connect to port 0".into()));
     }
     if address.node().is_some_and(|node| node != config.key.account()) {
         return Err(invalid("the id after /p2p/ belongs to another node".into()));

@@ -76,7 +76,7 @@ pub fn check(faults: &NeuronFaults) -> Result<(), ApiError> {
     } else if faults.limit.is_some() && !PERIODS_MS.contains(&faults.period_ms) {
         "the rate limit period must be between one second and one hour".to_owned()
     } else if faults.upgrades.len() > MAX_UPGRADES {
-        let sentence = format!("at most {MAX_UPGRADES} runtime versions can be announced to a neuron");
+        let sentence = format!("at most {MAX_UPGRADES} runtime upgrades can be simulated for a neuron");
         return Err(ApiError::invalid(sentence, "Clear them with `taonet net heal`."));
     } else {
         return Ok(());
@@ -131,7 +131,7 @@ impl NeuronLinks {
         for link in &links {
             link.faults.iter().try_for_each(check)?;
             if link.api_port.max(link.sdk_port) > u16::MAX.into() {
-                let sentence = format!("a port of `{}` is invalid", quoted(&link.name));
+                let sentence = format!("invalid port for neuron `{}`", quoted(&link.name));
                 return Err(ApiError::invalid(sentence, "Choose a port below 65536."));
             }
         }
@@ -327,7 +327,7 @@ impl NeuronLink {
         let Some(kept) = kept.filter(|kept| age > u64::from(*kept)) else { return Ok(()) };
 
         self.refuse(|hits| &mut hits.discarded);
-        Err(format!("Ask for one of the last {kept} blocks. {}", self.remedy()))
+        Err(format!("Request one of the last {kept} blocks. {}", self.remedy()))
     }
 
     /// By how much the runtime version after a block is above the real one.

@@ -42,21 +42,21 @@ impl Permission {
         Err(match (kind, self) {
             (NetworkKind::Restricted, _) => {
                 let sentence =
-                    format!("time and faults cannot be controlled on {network}: restrict_dev is set");
+                    format!("time controls and fault injection are disabled on {network}: restrict_dev is set");
                 let remedy = "Governance can open the network to everybody with \
                               `taonet dev set-param restrict_dev false`. If you started it with `taonet up`, you can \
                               also revert it to a checkpoint.";
                 ApiError::named(Code::NotAuthorized, ErrorName::DevelopmentRestricted, sentence, remedy)
             }
             (_, Permission::RemoveFaults | Permission::InjectFaults) => {
-                let sentence = "link faults exist only on development networks";
+                let sentence = "link faults can be injected only on development networks";
                 let remedy = "Start a network with: taonet up --preset dev";
                 ApiError::named(Code::NotAuthorized, ErrorName::NotDev, sentence, remedy)
             }
             _ => {
                 let name = ErrorName::Call(CallError::NotADevelopmentNetwork);
                 let sentence =
-                    format!("time cannot be controlled on {network}: it is not a development network");
+                    format!("time controls are disabled on {network}: it is not a development network");
                 let remedy = taonet_consensus::Error::NotDevelopment.remedy();
                 ApiError::named(Code::PolicyViolation, name, sentence, remedy)
             }

@@ -140,19 +140,19 @@ fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
     let last = view.head()?.height;
     if height == 0 {
         let sentence = "height 0 is the genesis, which has no stored block";
-        return Ok(ApiError::not_found(sentence, "Ask for the genesis instead."));
+        return Ok(ApiError::not_found(sentence, "Run `taonet query genesis` instead."));
     }
     if height > last {
         return Ok(future_block(height, last));
     }
 
-    let remedy = "Ask an archive node ([storage] archive = true). A fork does not include the \
+    let remedy = "Query an archive node ([storage] archive = true). A fork does not include the \
         original network's blocks.";
     let first = view.complete_from()?;
     let reason = if height < first {
         format!("this node's history begins at block {first}")
     } else {
-        "it had no transactions and no epoch".to_owned()
+        "it had no transactions, and no epoch ran in it".to_owned()
     };
     Ok(ApiError::not_found(format!("block {height} is no longer kept: {reason}"), remedy))
 }

@@ -28,7 +28,7 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
         return next.run(request).await;
     }
 
-    let sentence = "only the owner of a shared network can control its time and links";
+    let sentence = "only the owner of a shared network can use time controls or inject faults";
     let remedy = "Ask the owner to run the command on the computer that ran `taonet up`.";
     let error = ApiError::named(Code::NotAuthorized, ErrorName::OwnerOnly, sentence, remedy);
     Protocol::of(request.headers()).reject(error, StatusCode::FORBIDDEN)

@@ -164,7 +164,7 @@ impl Saved {
         if !MAGIC.starts_with(&old) {
             return Err(Error::config(
                 file,
-                "this file exists, and is not a state file",
+                "this file already exists and is not a state file",
                 "Choose another name.",
             ));
         }
@@ -208,7 +208,7 @@ impl Saved {
             Error::config(file, "the state file is truncated or damaged", remedy)
         };
         let newer =
-            || Error::config(file, "a newer version of taonet wrote this state file", "Upgrade taonet.");
+            || Error::config(file, "this state file was written by a newer version of taonet", "Upgrade taonet.");
 
         if !bytes.starts_with(MAGIC.trim_ascii_end()) {
             return Err(Error::config(
@@ -291,7 +291,7 @@ fn open_source(dir: &Path) -> Result<Database, Error> {
     let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
     if !matches!(database.get(Column::Meta, meta::FORMAT)?, Some(FORMAT | FORMAT_4)) {
         let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
-        return Err(Error::config(dir, "another version of taonet wrote the database", remedy));
+        return Err(Error::config(dir, "the database was written by another version of taonet", remedy));
     }
     Ok(database)
 }

@@ -287,7 +287,7 @@ where
             self.ratings = Ratings::default();
             for neuron in &self.view.neurons {
                 let Some(&weight) = weights.get(&neuron.hotkey) else { continue };
-                let verdict = Verdict::new(Score(weight), "the weight of the last round");
+                let verdict = Verdict::new(Score(weight), "weight from the last round");
                 self.ratings.record(neuron.uid, neuron.registered_at, verdict, false);
             }
             self.has_own_weights = true;

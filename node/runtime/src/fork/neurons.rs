@@ -103,7 +103,7 @@ fn hotkeys(source: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
         source.note_on(
             netuid,
             Effect::Epoch,
-            format!("UID {uid} has no hotkey of its own; it was assigned one with no stake"),
+            format!("UID {uid} has no hotkey of its own; using a placeholder hotkey with no stake"),
         );
         let mut bytes = *b"taonet/placeholder/of/the/uid/..";
         bytes[30..].copy_from_slice(&uid.to_be_bytes());
@@ -214,7 +214,7 @@ fn children(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisC
         source.note_on(
             netuid,
             Effect::Epoch,
-            format!("{} is its own child; that link was skipped", link.child),
+            format!("hotkey {} is listed as its own child; skipping that entry", link.child),
         );
     }
     all

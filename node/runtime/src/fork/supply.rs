@@ -60,7 +60,7 @@ impl Budget {
     /// Takes the TAO of a subnet's pool and of its reservoir from the budget, and shrinks them if they do not fit.
     fn take_subnet(&mut self, source: &Source, subnet: &mut GenesisSubnet) {
         let theirs = subnet.tao.units();
-        let granted = self.take(source, subnet.netuid, Effect::Pool, "the TAO of its pool", theirs);
+        let granted = self.take(source, subnet.netuid, Effect::Pool, "the TAO in its pool", theirs);
         if granted < theirs {
             // Shrink the alpha by the same factor, so that the price stays. The result is smaller, so it fits a `u64`.
             let alpha =
@@ -68,7 +68,7 @@ impl Budget {
             source.note_change(
                 subnet.netuid,
                 Effect::Pool,
-                "the alpha of its pool",
+                "the alpha in its pool",
                 subnet.alpha,
                 Alpha::new(alpha),
             );
@@ -80,7 +80,7 @@ impl Budget {
             source,
             subnet.netuid,
             Effect::Pool,
-            "the TAO of its reservoir",
+            "the TAO waiting to enter its pool",
             reservoir(subnet).units(),
         );
         TAO_RESERVOIR.write(&mut subnet.params, waiting);
@@ -171,7 +171,7 @@ pub(super) fn fit_alpha(source: &Source, genesis: &mut Genesis, record: &mut For
                     source,
                     netuid,
                     Effect::Pool,
-                    "the alpha of a basket",
+                    "the alpha in a basket",
                     alpha.units(),
                 ));
                 owed = owed.saturating_add(*alpha);

@@ -122,7 +122,7 @@ pub(super) fn unknown_block(hash: Hash) -> RpcError {
     let message =
         format!("Client error: UnknownBlock: Header was not found in the database: {}", hex_text(&hash.0));
     let advice =
-        "This node has no block with this hash. Ask for a newer block. After a revert, connect again.";
+        "This node has no block with this hash. Request a newer block. If the chain was reverted, reconnect.";
     RpcError::new(CLIENT_ERROR, message).with_data(advice.into())
 }
 
@@ -143,7 +143,7 @@ pub(super) fn failed_call(method: &str, error: &ApiError) -> RpcError {
 pub(super) fn refused(error: &ApiError) -> RpcError {
     // The signature covers a recent block hash. If a development network was reverted to a checkpoint, the client may
     // still use the hash of a discarded block, which makes the signature invalid.
-    let revert = if error.is(ErrorName::BadSignature) { " After a revert, connect again." } else { "" };
+    let revert = if error.is(ErrorName::BadSignature) { " If the chain was reverted, reconnect." } else { "" };
     let words = STANDARD_ERRORS.iter().find(|(name, ..)| error.is(*name));
     let reason = format!(
         "{}{}{revert}",

@@ -53,7 +53,7 @@ pub(super) fn check(era: Option<Era>, ciphertext: &[u8]) -> Result<(), ApiError>
 
     if era.is_none_or(|era| era.period > MAX_SHIELD_ERA) {
         let sentence = format!("an encrypted extrinsic must expire within {MAX_SHIELD_ERA} blocks");
-        let mut error = ApiError::invalid(sentence, "Sign it with a shorter period.");
+        let mut error = ApiError::invalid(sentence, "Sign it with a shorter era period.");
         error.name = ErrorName::ShieldEraTooLong.as_str().into();
         return Err(error);
     }

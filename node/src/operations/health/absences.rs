@@ -24,7 +24,7 @@ pub fn describe_quorum((reached, power): (usize, u128), (all, all_power): (usize
         all_power.checked_rem(all as u128) == Some(0) && power * all as u128 == all_power * reached as u128;
     let needed = match (power * 100).checked_div(all_power) {
         Some(percent) if !has_equal_powers => {
-            format!(" with {percent} % of the power, more than 66 % needed")
+            format!(" with {percent} % of the voting power, more than 66 % needed")
         }
         _ => format!(", {} needed", all * 2 / 3 + 1),
     };
@@ -219,7 +219,7 @@ impl HealthSnapshot {
         if !cut.is_empty() {
             let names = self.names_of(&cut);
             let name = self.name(&node.account);
-            let sentence = format!("links are cut or muted, which separates {names} from {name}");
+            let sentence = format!("injected link faults (cut or mute) separate {names} from {name}");
             problems.push(Problem::injected(ErrorName::LinksCut, sentence, self.heal()));
         }
 

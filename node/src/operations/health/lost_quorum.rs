@@ -106,7 +106,7 @@ impl HealthSnapshot {
         let Facts { branch, height, .. } = first;
         let names = self.yet_to_move(first, *branch, &[]).join(" ");
         let sentence = format!(
-            "too few authorities have moved to branch {branch} to resume the chain after block {height}"
+            "too few authorities have moved to recovery branch {branch} to resume the chain after block {height}"
         );
         let remedy = format!("run taonet net recover on the computers of {names}, until a quorum has moved");
         Some(Problem::passing(ErrorName::Disagreement, sentence, remedy))

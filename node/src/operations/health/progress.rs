@@ -74,7 +74,7 @@ impl HealthSnapshot {
         }
         let name = self.name(&node.account);
         let mut sentence =
-            format!("the authority {name} is only observing, because it has no record of what it has signed");
+            format!("the authority {name} cannot vote yet, because it has no record of what it has signed");
 
         // Its questions are not forwarded, so it needs a direct link to every other authority.
         let has_closed_link =

@@ -113,7 +113,7 @@ impl HealthSnapshot {
             1 => "1 more authority is not a direct peer".to_owned(),
             count => format!("{count} more authorities are not direct peers"),
         };
-        verdict.notes.push(format!("{unasked}; only links, votes and blocks were checked"));
+        verdict.notes.push(format!("{unasked}; health was inferred from connections, votes and blocks"));
     }
 
     /// A note if a guest is connected to both ends of a link that was cut or muted. Injected faults do not cover it.
@@ -124,8 +124,8 @@ impl HealthSnapshot {
 
         let [name, from, to] = [&guest.account, from, to].map(|account| self.name(account));
         Some(format!(
-            "the peer {name} bridges the closed link from {from} to {to}; stop that peer to keep the two nodes \
-             partitioned"
+            "the peer {name} relays messages from {from} to {to}, bypassing the link fault; stop that \
+             peer to keep the two nodes partitioned"
         ))
     }
 
@@ -221,7 +221,7 @@ impl HealthSnapshot {
             && power_of(best, &reverted) == 0
             && best.authorities.is_quorum(power_of(best, &others))
         {
-            let sentence = format!("{} reverted, but the authorities did not", self.names_of(&reverted));
+            let sentence = format!("the chain was reverted on {} but not on the authorities", self.names_of(&reverted));
             return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
         }
 

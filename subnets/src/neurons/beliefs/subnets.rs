@@ -157,7 +157,7 @@ impl BuiltIn {
         };
 
         read.map(drop).ok_or_else(|| {
-            Error::expected("one hex digit for each measurement: 64 for see, 104 for hear, 30 for health")
+            Error::expected("one hex digit per feature: 64 digits for the `see` task, 104 for `hear`, 30 for `health`")
         })
     }
 
