@@ -51,7 +51,7 @@ struct Taonet {
 enum Command {
     /// Start or resume a network: nodes, subnets, validators and miners
     Up(up::Up),
-    /// Run a program that uses the official SDK against a network, with timelocks
+    /// Run a program that uses the official SDK against a network, with timelock support
     Run(run::Run),
     /// Print the folder to add to PYTHONPATH so that the SDK's timelocks work; needs no running network
     Shim,
@@ -94,7 +94,7 @@ enum Command {
     Explain(explain::Explain),
     /// Create your own subnet, with a miner, a validator and tests
     Init(init::Init),
-    /// Test whether your validator survives the faults of mainnet
+    /// Test whether your validator survives the failures that occur on mainnet
     Drill(drill::DrillCommand),
     /// Explore rewards and consensus in a browser, without a network
     Playground(playground::Playground),
@@ -137,14 +137,14 @@ enum Command {
         /// A command line for the shell
         command: String,
     },
-    /// Answer the requests of the Python package, one JSON document in each line
+    /// Serve requests from the Python package, one JSON document per line
     #[command(hide = true)]
     Pipe {
-        /// Run whole commands instead
+        /// Treat each request as a taonet command line
         #[arg(long)]
         commands: bool,
     },
-    /// Send the sales of a market's miners and validators
+    /// Sell the alpha that miners and validators earn, in a network with `market = true`
     #[command(hide = true)]
     Sell {
         /// The folder of the network

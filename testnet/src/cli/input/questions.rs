@@ -56,7 +56,7 @@ fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, (String, 
 
     // The questions become a part of the network file, so they have its limit.
     let text = files::read_text(&file, files::MAX_FILE_BYTES).map_err(|error| {
-        let missing = "Specify a file relative to this file. If the text is a question and not a path, end it \
+        let missing = "Specify a path relative to this file. If the text is a question and not a path, end it \
             with \\n.";
         (error.to_string(), if file.exists() { error.remedy() } else { missing.to_owned() })
     })?;

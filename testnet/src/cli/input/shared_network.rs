@@ -47,7 +47,7 @@ pub(crate) fn directory(global: &Global) -> Option<Directory> {
 
         if answer.is_err() && earlier.is_none() {
             remark(
-                "the node did not send its account names, so a name such as m1 means a development key here. \
+                "the node did not send its account names, so names such as m1 resolve to development keys. \
                  If the network has names of its own, try again or use addresses.",
             );
         }

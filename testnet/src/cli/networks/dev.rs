@@ -77,7 +77,7 @@ pub(crate) enum Dev {
     Checkpoint {
         /// Letters, digits, dashes and underscores
         name: String,
-        /// Replace a checkpoint that has this name, as the Python package does
+        /// Overwrite an existing checkpoint with this name, as the Python package does
         #[arg(long, hide = true)]
         replace: bool,
     },
@@ -173,7 +173,7 @@ impl Dev {
                     let before = amount(2 * emission);
                     value["block_emission"] = emission.into();
                     text += &format!(
-                        "\nthe halving has happened: a block now mints {now} τ instead of {before} τ"
+                        "\nhalving reached: a block now mints {now} τ instead of {before} τ"
                     );
                 }
                 Ok((value, text))
@@ -196,7 +196,7 @@ impl Dev {
                 }
                 let to =
                     restoring_mode(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
-                let text = format!("back at {name}: block {}, root {}…", to.height, prefix(&to.state_root));
+                let text = format!("reverted to {name}: block {}, root {}…", to.height, prefix(&to.state_root));
 
                 let mut value = json!(to);
                 let warnings = seat_warnings(time_control, record).await?;
@@ -549,7 +549,7 @@ impl MiningGoal {
                     mint(time_control, minted).await?;
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
-                        "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
+                        "the next halving is {blocks} blocks away, but it is triggered by total issuance:\n\
                          minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; pass --no-mint to skip this"
                     ));
                     return Ok(MiningGoal { blocks: LAST, minted, epochs });

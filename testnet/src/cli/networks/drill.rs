@@ -50,7 +50,7 @@ pub(crate) struct DrillCommand {
     /// Run only these checks
     #[arg(long, value_name = "CHECKS", value_delimiter = ',')]
     only: Vec<Check>,
-    /// Leave out these checks
+    /// Skip these checks
     #[arg(
         long,
         value_name = "CHECKS",
@@ -62,7 +62,7 @@ pub(crate) struct DrillCommand {
     /// How many checks run at once, each with its own network [default: three per core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
-    /// How long to wait for each step of the validator, on top of three of its intervals between weights
+    /// Timeout for each step; three of the validator's weight-setting intervals are added to it
     #[arg(long, value_name = "TIME", default_value = "2min", value_parser = timeout)]
     timeout: Duration,
 }
@@ -167,7 +167,7 @@ impl DrillCommand {
             (Some(name), _) => candidates
                 .iter()
                 .find(|candidate| candidate.name == *name)
-                .ok_or_else(|| wrong(format!("there is no validator {name} with a program"), &hint)),
+                .ok_or_else(|| wrong(format!("no validator named {name} runs a custom program"), &hint)),
         }?;
         let name = validator.name.clone();
         let netuid = validator.netuid;

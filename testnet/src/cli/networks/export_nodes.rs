@@ -230,7 +230,7 @@ impl ExportNodes {
     fn hosts(&self, nodes: usize) -> Result<Vec<String>, CliError> {
         if nodes > MAX_NODES {
             let message = format!("the network has {nodes} nodes, and the limit is {MAX_NODES}");
-            return Err(CliError::usage(message, "Choose fewer with --nodes or --hosts."));
+            return Err(CliError::usage(message, "Lower --nodes, or pass fewer --hosts."));
         }
         if self.hosts.is_empty() {
             return Ok(vec![Ipv4Addr::LOCALHOST.to_string(); nodes]);

@@ -129,7 +129,7 @@ impl Load {
         let nodes = target.nodes.len();
         let engine = Engine::prepare_on(netuid, target, &payers, self.accounts.into(), &self.mix).await?;
         let accounts = engine.accounts();
-        screen.done("accounts", format!("{accounts} with a balance, on {nodes} nodes; {}", self.mix));
+        screen.done("accounts", format!("{accounts} funded, on {nodes} nodes; {}", self.mix));
         let count = engine.neurons();
         if count > 0 {
             screen.done(

@@ -31,7 +31,7 @@ use taonet_simulator::layout;
 
 #[derive(Debug, Args)]
 pub(crate) struct Localnet {
-    /// True for a block every 250 ms and short waiting times, False for a block every 12 s. Other words are ignored
+    /// True for a block every 250 ms and short waiting times, False for a block every 12 s. Other values are ignored
     #[arg(value_name = "FAST", default_value = "True", value_parser = ["True", "False"])]
     fast: String,
     /// Keep the chain from the previous run
@@ -53,7 +53,7 @@ pub(crate) struct Localnet {
     /// The Bittensor runtime whose rules apply: a version number, or `latest` [default: 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// Exit at once, because there is nothing to build
+    /// Exit immediately; accepted for compatibility with subtensor-localnet
     #[arg(long, hide = true)]
     build_only: bool,
     /// An ignored argument
@@ -111,10 +111,10 @@ impl Localnet {
                 "to accept clients from containers and other computers, pass --insecure"
             }
             "--nodes" | "--blocks" | "--detach" | "-d" | "--consensus" | "--sdk-port" | "--no-sync" => {
-                "`taonet up --preset localnet` starts nearly the same chain, and has this option"
+                "`taonet up --preset localnet` starts nearly the same chain and supports this option"
             }
             "--preset" | "--setup" | "--subnets" | "--bare" | "--fork" | "--state" => {
-                "`taonet up` has this option"
+                "to use this option, run `taonet up`"
             }
             _ => return None,
         })

@@ -192,7 +192,7 @@ impl Kubernetes {
                 let text = error.to_string();
                 let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
                 CliError::usage(
-                    format!("the Job could not run: {why}"),
+                    format!("invalid command for the Job: {why}"),
                     "After `--`, pass a command such as `sim storm` or `lab consensus-map`.",
                 )
             })?;
@@ -212,7 +212,7 @@ impl Kubernetes {
 pub(crate) struct Join {
     /// Files with the output of the shards [default: the standard input]
     files: Vec<PathBuf>,
-    /// Write the picture of an experiment to this file as SVG
+    /// Write the experiment's chart to this file as SVG
     #[arg(long, value_name = "FILE.svg")]
     out: Option<PathBuf>,
 }
@@ -243,7 +243,7 @@ impl Join {
 
 /// Adds up the results of all shards in `text`. If a shard failed, returns the first failure.
 fn joined(text: &str) -> Result<Partial, CliError> {
-    let wrong = |message: String| CliError::usage(message, "Pass the output of every shard of one command.");
+    let wrong = |message: String| CliError::usage(message, "Pass the output of all shards, from the same command.");
     let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
         return Err(wrong(format!(
@@ -283,7 +283,7 @@ fn joined(text: &str) -> Result<Partial, CliError> {
     results
         .into_values()
         .reduce(add)
-        .ok_or_else(|| wrong("the input contains no result from any shard".to_owned()))
+        .ok_or_else(|| wrong("the input contains no shard results".to_owned()))
 }
 
 #[cfg(test)]
@@ -314,7 +314,7 @@ mod tests {
     #[test]
     fn missing_and_foreign_shards_are_refused() {
         for (text, says) in [
-            (String::new(), "no result"),
+            (String::new(), "no shard results"),
             (storm(0, "a"), "shard 1/2 is missing"),
             (storm(0, "a") + &storm(1, "b"), "different commands"),
         ] {

@@ -82,7 +82,7 @@ pub(crate) struct Add {
     /// Do not wait for the neuron's first transaction, and do not hold up mined blocks for it
     #[arg(long, requires = "neuron")]
     no_wait: bool,
-    /// Take the UID of this neuron, as a newcomer does on a full subnet; `taonet net heal NAME` gives it back
+    /// Take over this neuron's UID, like a new registration on a full subnet; `taonet net heal NAME` gives it back
     #[arg(long, value_name = "NAME", requires = "neuron")]
     replace: Option<String>,
 }
@@ -123,7 +123,7 @@ impl Add {
         let role = if has_seat { "authority" } else { "node" };
 
         let value = json!({ "id": record.id, "name": name, "role": role, "rpc": node.rpc, "height": height });
-        let what = if has_seat { "an authority" } else { "a node that follows the authorities" };
+        let what = if has_seat { "an authority" } else { "a non-authority node" };
         output.result(&value, || format!("added: {name}, {what}, at block {height}; RPC {}", node.rpc));
         Ok(())
     }
@@ -194,7 +194,7 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
     }
     if let Some(old) = &added.replaced {
         lines.push(if record.member_names().any(|name| name == old) {
-            format!("it replaced {old}, which stays in the network without a UID: taonet net remove {old}")
+            format!("it replaced {old}, which now has no UID; remove it with: taonet net remove {old}")
         } else {
             format!("it replaced {old}")
         });

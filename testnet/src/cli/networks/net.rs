@@ -79,7 +79,7 @@ pub(crate) enum Net {
     ///
     /// The nodes continue from the longest chain that any of them has, on a new branch. If a known node does not
     /// answer, or no node has a block, the command asks first; --yes skips the question. For nodes on other computers,
-    /// name the authorities with --rpc, or run the command on each computer in turn.
+    /// specify the authorities with --rpc, or run the command on each computer in turn.
     Recover,
 }
 
@@ -121,7 +121,7 @@ pub(crate) struct LinkArgs {
     /// Cut the connection
     #[arg(long, group = "status")]
     cut: bool,
-    /// Hold back the messages that FROM sends; a node still receives messages, and a neuron does not
+    /// Hold back messages sent by FROM. A muted node can still receive messages; a muted neuron cannot
     #[arg(long, group = "status")]
     mute: bool,
     /// Reopen a link that is cut or muted
@@ -396,7 +396,7 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
     let to = select_nodes(record, &[args.to])?;
     if from.iter().all(|node| to == [*node]) {
         let hint = "Specify two nodes: taonet net link n0 n1 --cut";
-        return Err(CliError::new("a node has no link to itself", hint));
+        return Err(CliError::new("both ends of the link are the same node", hint));
     }
 
     let mut faults = read(record)?;

@@ -93,9 +93,9 @@ pub(crate) struct Up {
     /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
     #[arg(long, value_name = "MODE", default_value_t)]
     consensus: ConsensusMode,
-    /// When blocks are made: manual (by `taonet dev`), instant (for each transaction), an interval such as 12s, or sdk.
-    /// `sdk` means one block per second and tempo 100, which suits programs that use the official SDK. A forked
-    /// subnet keeps its own tempo [default: 250ms]
+    /// When blocks are produced: manual (by `taonet dev`), instant (for each transaction), an interval such as 12s,
+    /// or sdk. `sdk` means one block per second and tempo 100, which suits programs that use the official SDK.
+    /// A forked subnet keeps its own tempo [default: 250ms]
     #[arg(long, value_name = "WHEN", value_parser = Pace::parse)]
     blocks: Option<Pace>,
     /// Start nodes only, without miners and validators
@@ -504,7 +504,7 @@ fn announce_subnets(record: &NetworkRecord, options: &plan::Options, names: &[St
             numbered.iter().find(|(number, _)| *number == netuid).and_then(|(_, name)| BuiltIn::named(name));
         let text = match built_in {
             Some(subnet) => format!("{}, {neurons} neurons: {}", subnet.name, subnet.question),
-            None => format!("{neurons} neurons serving, emission on"),
+            None => format!("{neurons} neurons serving, emissions enabled"),
         };
         screen.done(&format!("subnet {netuid}"), text);
     }

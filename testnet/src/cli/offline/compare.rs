@@ -55,7 +55,7 @@ pub(crate) struct Compare {
     /// Override the seed of a scenario
     #[arg(long)]
     seed: Option<u64>,
-    /// Write index.html and comparison.json to this folder, and the reports of a scenario's two runs
+    /// Write index.html, comparison.json and, for a scenario, both runs' reports to this folder
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
 }

@@ -270,7 +270,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     let own = genesis.runtime().number;
     let Some(record) = genesis.fork() else {
         let unknown = format!(
-            "This file does not say which runtime its source ran. The fork follows runtime {own}. To get the \
+            "This file does not record the source chain's runtime. The fork follows runtime {own}. To get the \
              source's rules, fork the subnet again."
         );
         return if genesis.height > 0 { vec![unknown] } else { Vec::new() };
@@ -300,7 +300,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         } else {
             String::new()
         };
-        sentences.push(format!("These storage items of the source are not modelled: {named}{more}."));
+        sentences.push(format!("These source storage items are not modelled: {named}{more}."));
     }
 
     sentences.extend(record.notes);

@@ -26,7 +26,7 @@ pub(crate) struct ConsensusMap {
     /// The values of kappa to try; kappa is the share of stake that must support a weight
     #[arg(long, value_delimiter = ',', default_value = "0.4,0.5,0.6", value_parser = fraction)]
     kappa: Vec<f64>,
-    /// The shares of the stake to try for the cabal, in percent [default: 5 to 70 in steps of 5]
+    /// The cabal's stake percentages to try [default: 5 to 70 in steps of 5]
     #[arg(long, value_delimiter = ',', value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
     cabal: Vec<u32>,
     /// The number of trials for each combination of parameters
@@ -50,7 +50,7 @@ pub(crate) struct ConsensusMap {
     /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
     #[arg(long, value_name = "I/N", conflicts_with = "out")]
     shard: Option<Shard>,
-    /// Write the picture to this file as SVG
+    /// Write the chart to this file as SVG
     #[arg(long, value_name = "FILE.svg")]
     out: Option<PathBuf>,
 }

@@ -86,7 +86,7 @@ pub(crate) struct Run {
     /// Override the runtime of the scenario file: its number, or `latest`
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// Run each scenario's control: apply the change in its `fails_if` table, and expect it to fail
+    /// Break each scenario on purpose: apply the change in its `fails_if` table, and expect it to fail
     #[arg(long)]
     broken: bool,
     /// Write a JUnit report for continuous integration to this file

@@ -66,7 +66,7 @@ impl Monitor {
             Event::Postponed(check) => {
                 let time = self.stop(check);
                 self.postponed.insert(check, time);
-                self.note(check, "has no verdict yet, and will run again at the end");
+                self.note(check, "was inconclusive and will run again at the end");
             }
             Event::Ended(check, mut finding) => {
                 let time = self.stop(check) + self.postponed.remove(&check).unwrap_or_default();

@@ -44,14 +44,14 @@ fn missing_shim_warning(event: &Event, height: u64) -> Option<String> {
             if matches!(Due::of(fields()["round"].as_u64()?, height), Due::Time(_)) =>
         {
             format!(
-                "the weights of {} on subnet {} will never count",
+                "the weights of {} on subnet {} will never take effect",
                 fields()["hotkey"].as_str()?,
                 event.netuid?
             )
         }
         EventKind::CommitmentRevealFailed if fields()["error"] == "Decrypt" => {
             format!(
-                "the commitment of {} on subnet {} stays hidden",
+                "the commitment of {} on subnet {} could not be revealed",
                 fields()["who"].as_str()?,
                 event.netuid?
             )

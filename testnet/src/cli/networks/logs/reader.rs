@@ -145,7 +145,7 @@ impl Reader {
         }
         if self.waited == PATIENCE {
             let begun = text(&self.line[..self.line.len().min(COMPARED_BYTES)]);
-            emit(Item::Note(format!("waiting for the end of a line that begins with: {begun}")));
+            emit(Item::Note(format!("incomplete line (no newline yet): {begun}")));
         }
 
         Ok(())
@@ -323,7 +323,7 @@ mod tests {
         assert_eq!(read(&mut reader), ["split τ \\xff", &long]);
         assert_eq!(
             Vec::from_iter((0..3 * PATIENCE).flat_map(|_| read(&mut reader))),
-            ["[waiting for the end]"]
+            ["[incomplete line (no newline]"]
         );
         assert_eq!(reader.unfinished_line(), Some(Item::Line("waiting".into())));
     }

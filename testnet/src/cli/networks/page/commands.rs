@@ -153,7 +153,7 @@ fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
     if is_in(&controls::all()) {
         if !is_dev {
             return Err(refusal(
-                "only a development network can be changed from here, and only on its own computer",
+                "this view can only modify a development network running on the same computer",
             ));
         }
     } else if !is_in(&READS) {

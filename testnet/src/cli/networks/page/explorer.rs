@@ -85,7 +85,7 @@ pub(super) fn view(live: &Live, path: &str) -> Result<View, ApiError> {
 }
 
 fn no_view(path: &str) -> ApiError {
-    ApiError::not_found(format!("the explorer has no view {}", quoted(path)), PATHS)
+    ApiError::not_found(format!("unknown explorer view {}", quoted(path)), PATHS)
 }
 
 fn number<T: FromStr>(word: &str) -> Result<T, ApiError> {

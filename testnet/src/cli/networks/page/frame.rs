@@ -51,7 +51,7 @@ l            return to the live view
 arrows       select a row or a cell; scroll
 Enter        explain the selection; toggle a node or link
 x, w         explain the epoch, or the miners' scores
-g            show the guard of a coldkey
+g            show a coldkey's theft protection
 q            quit
 
 On local development networks:

@@ -289,7 +289,7 @@ impl Live {
     pub(super) fn blocks(&self, netuid: u16, from: u64, to: u64) -> Result<Blocks, ApiError> {
         if to.checked_sub(from).is_none_or(|more| more >= MAX_BLOCKS) {
             let remedy = format!("Request 1 to {MAX_BLOCKS} blocks.");
-            return Err(ApiError::invalid(format!("cannot read blocks {from} to {to}"), &remedy));
+            return Err(ApiError::invalid(format!("invalid block range: {from} to {to}"), &remedy));
         }
 
         let client = self.client()?;

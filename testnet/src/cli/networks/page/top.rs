@@ -75,7 +75,7 @@ impl Top {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
         if self.netuid == Some(0) {
             return Err(CliError::new(
-                "root has no epochs to show",
+                "the root subnet has no epochs to show",
                 "See its members with `taonet subnets show -u 0`.",
             ));
         }

@@ -31,7 +31,7 @@ pub(super) fn show(global: &Global) -> CommandResult {
             global.rpc.iter().find_map(|address| suggested_limit(global, address).ok()).flatten()
     {
         verdict.notes.push(format!(
-            "an absent authority keeps being re-elected because max_missed_slots is 0. Governance can unseat it \
+            "an absent authority keeps being re-elected because max_missed_slots is 0. Governance can remove it \
              with `taonet hparams set max_missed_slots {limit}`"
         ));
     }

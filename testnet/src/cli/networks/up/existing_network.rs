@@ -114,7 +114,7 @@ impl Up {
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
             screen.line(
-                " --workdir has no effect: it applies to the file's programs, and none is being started",
+                " --workdir has no effect: no programs from the --setup file are being started",
             );
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
@@ -346,7 +346,7 @@ impl Up {
         }
 
         if self.setup.is_some() && !is_from_file {
-            screen.line(" the chain already exists, so only the file's programs are used");
+            screen.line(" the chain already exists, so --setup only sets which programs run");
         }
         screen.done("resumed", if was_running { "it was already running" } else { "from its stored blocks" });
         self.remark(&network.record, &options, screen);

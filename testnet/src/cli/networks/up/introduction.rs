@@ -64,7 +64,7 @@ impl Up {
         screen.line(format!(" Try      {}", rows.trim_start()));
 
         if record.preset == Preset::Dev.name() && !start.resumed {
-            screen.line(format!(" Demo     to see prices steer emissions: {program} up --preset demo"));
+            screen.line(format!(" Demo     to see prices drive emissions: {program} up --preset demo"));
         }
 
         let has_name = self.name.is_some();

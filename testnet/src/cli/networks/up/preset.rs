@@ -21,7 +21,7 @@ fn help(preset: PresetName) -> &'static str {
     match preset {
         PresetName::Demo => {
             "For learning: like dev, with runtime 495, and prices that steer emissions within seconds. With --setup, \
-             the file's network under that runtime"
+             runs the file's network on runtime 495"
         }
         PresetName::Dev => {
             "A block every 250 ms and active subnets; weights and parameters can be set at any time"

@@ -49,7 +49,7 @@ impl<'a> Inputs<'a> {
                 Ok(value) if range.contains(&value) => value,
                 _ => {
                     let kind = if Into::<Value>::into(default).is_f64() { "number" } else { "whole number" };
-                    let message = format!("the input `{name}` cannot be {}", quoted(text));
+                    let message = format!("invalid value for `{name}`: {}", quoted(text));
                     return Err(ApiError::invalid(message, &format!("Use a {kind} from {min} to {max}.")));
                 }
             },
@@ -73,7 +73,7 @@ impl<'a> Inputs<'a> {
 
         let known = Vec::from_iter(self.read.keys().map(String::as_str)).join(", ");
         Err(ApiError::invalid(
-            format!("this view has no input {}", quoted(name)),
+            format!("unknown URL parameter {}", quoted(name)),
             &format!("Use one of: {known}."),
         ))
     }

@@ -135,7 +135,7 @@ fn older(calls: &Calls, path: &str) -> Text {
         // The list may have only some calls of its oldest block, so the next list begins with that block.
         Some((oldest, newest)) if calls.is_cut && oldest.block < newest.block => until(oldest.block),
         Some((oldest, _)) if calls.is_cut => {
-            let rest = text("Further calls may be in block ") + to_block(oldest.block);
+            let rest = text("There may be more calls in block ") + to_block(oldest.block);
             rest + ". " + until(oldest.block.saturating_sub(1))
         }
         Some(_) => text(format!("The history starts at block {}.", grouped(calls.first_block))),

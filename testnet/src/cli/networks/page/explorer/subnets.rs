@@ -97,7 +97,7 @@ impl Explorer<'_> {
             ("Pool", pool.map(|pool| tao(pool.tao) + " and " + alpha(&subnet, pool.alpha))),
             ("Emission per block", pool.map(|_| new_tao(&subnet))),
             ("No emission", (!stopped.is_empty()).then(|| text(&stopped))),
-            ("Last epoch in block", has_had_epoch(&subnet).then(|| to_block(last) + epoch)),
+            ("Last epoch block", has_had_epoch(&subnet).then(|| to_block(last) + epoch)),
             ("Tempo", pool.map(|_| text(subnet.tempo) + " blocks")),
             ("As of block", Some(to_block(subnet.height))),
         ]);

@@ -188,7 +188,7 @@ fn governance(overview: &Overview) -> Vec<Line> {
     let mut lines = vec![
         row("governance list", cell("governed by") + if *holders_govern { "the holders" } else { "one key" }),
         row("safe-mode show", cell("safe mode") + safe_mode_until.map_or("off", |_| "on")),
-        plain(cell("guards") + "press g to show the guard of a coldkey"),
+        plain(cell("guards") + "press g to show a coldkey's theft protection"),
         plain(""),
         heading("PROPOSAL    STATUS              AYES(τ)        NAYS(τ)  CALLS"),
     ];
