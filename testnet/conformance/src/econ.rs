@@ -111,7 +111,7 @@ const LISTS: &[(&str, Option<&str>, Check)] = &[
 ];
 
 fn check_file(cases: &mut Cases<'_>, root: &Value) -> Fallible {
-    let root = root.as_object().ok_or("it is not an object of lists")?;
+    let root = root.as_object().ok_or("expected a JSON object whose values are lists")?;
     if root.contains_key("steps") {
         return run::run(cases, root);
     }

@@ -369,7 +369,7 @@ mod tests {
     fn malformed_files_are_failures() {
         let table = [
             ("{", "EOF"),
-            ("[]", "not an object"),
+            ("[]", "expected a JSON object"),
             ("{}", "no list"),
             (r#"{"unit": "rao"}"#, "no list"),
             (r#"{"riddles": []}"#, "unknown list"),
@@ -378,7 +378,7 @@ mod tests {
             (r#"{"steps": []}"#, "no steps"),
             (r#"{"steps": [{}]}"#, "missing field"),
             (r#"{"steps": [{"block": 1}, {"block": 0}]}"#, "ascending"),
-            (r#"{"steps": [{"block": 0}], "riddle": 1}"#, "neither the list of steps nor"),
+            (r#"{"steps": [{"block": 0}], "riddle": 1}"#, "only `steps` and comment"),
             (r#"{"price": [{}]}"#, "missing field"),
             (r#"{"decay_factor_q32_by_half_life": [[1, 2, 3]]}"#, "invalid length"),
             (r#"{"boundaries": [{"first_issuance_with_new_emission": 1.5}]}"#, "invalid type"),

@@ -93,7 +93,7 @@ fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Valu
 
     if version.is_reference && matches!(rule, Rule::Single(_)) {
         let unit = if items.len() == 1 { "case" } else { "cases" };
-        cases.skip(&format!("{} {unit}, because this rule has one version", items.len()));
+        cases.skip(&format!("{} {unit}, because this rule has only one implementation", items.len()));
         return Ok(());
     }
 

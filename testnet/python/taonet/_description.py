@@ -177,5 +177,5 @@ def drop_functions(description: Mapping[str, Any]) -> None:
     for subnet in description.get("subnet", []):
         for _, entry in entries(subnet):
             if entry.pop("function", None) and "command" not in entry:
-                sentence = f"{entry.get('name')} has only a function, which a network of processes cannot run"
+                sentence = f"{entry.get('name')} has a function but no command, so it can run only in a Sim"
                 raise invalid(sentence, "Set its `command` too, or use `taonet.sim`.")

@@ -322,7 +322,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         except ModuleNotFoundError as error:
             if error.name != "bittensor":
                 raise
-            raise TaonetError("NotFound", "a wallet needs the official SDK", "pip install bittensor") from None
+            raise TaonetError("NotFound", "wallets require the Bittensor SDK", "pip install bittensor") from None
         return sdk.Wallet(name=name, hotkey="default", path=str(self._dir))
 
     def logs(self, *names: str, lines: int = 20) -> str:
@@ -393,7 +393,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     def _program(self, name: str, command: str | None, function: Function | None, sdk: bool) -> list[str]:
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
         if command is None and function is not None:
-            sentence = f"{name} has only a function, which a network of processes cannot run"
+            sentence = f"{name} has a function but no command, so it can run only in a Sim"
             raise invalid(sentence, "Set its `command` too, or use `taonet.sim`.")
         return ([] if command is None else ["--run", command, "--workdir", str(self._folder)]) + ["--sdk"] * bool(sdk)
 

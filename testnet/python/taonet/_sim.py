@@ -284,7 +284,7 @@ class Sim(AnyNetwork):
     ) -> Neuron:
         netuid = self._netuid(netuid)
         if not callable(function) and not commit_method(function):
-            raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
+            raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
         self._join(name, coldkey, netuid)
         self._enlist(name, netuid, function, None)
         self._follow(timeout)
@@ -304,7 +304,7 @@ class Sim(AnyNetwork):
     ) -> Neuron:
         netuid = self._netuid(netuid)
         if command and not function:
-            raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
+            raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
         self._join(name, None, netuid)
         self._enlist(name, netuid, function, policy)
         self.fund(name, tao)
@@ -614,7 +614,7 @@ def take_functions(
                 raise invalid(f"the function for {name} is not callable: {function!r:.80}", "Pass the function itself.")
             if not function and (command or has_functions and role == "miner" and command is None):
                 remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'
-                raise invalid(f"{name} needs a function, because a Sim runs no programs", remedy)
+                raise invalid(f"{name} needs a function, because a Sim cannot run programs", remedy)
             if function and role == "miner" and policy:
                 raise invalid(f"the miner {name} has a function and a policy", "Omit one of the two.")
 

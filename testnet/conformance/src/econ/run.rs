@@ -70,7 +70,7 @@ struct Step {
 /// Replays a file of blocks.
 pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible {
     if let Some((name, _)) = root.iter().find(|(name, content)| *name != "steps" && !content.is_string()) {
-        return Err(format!("{name:?} is neither the list of steps nor a comment").into());
+        return Err(format!("unexpected key {name:?}: only `steps` and comment strings are allowed").into());
     }
 
     let steps = Vec::<Step>::deserialize(&root["steps"])?;

@@ -162,7 +162,7 @@ mod tests {
             ("upscale", 30),
         ];
         let once = once.map(|(kind, count)| {
-            format!("aux_{kind}.json: {count} cases, because this rule has one version")
+            format!("aux_{kind}.json: {count} cases, because this rule has only one implementation")
         });
         let versions = json!({
             "fast": { "passed": 619, "failed": 0, "skipped": [] },

@@ -391,7 +391,7 @@ class Plan:
         # What is asked for by name has a row, so that a test can compare two designs.
         unfit = [name for name in unfit if name in wanted and name not in (only or [])]
         left_out = [name for name in groups if name not in wanted]
-        for why, names in {"Left out by you": left_out, "Not applicable to your subnet": unfit}.items():
+        for why, names in {"Skipped at your request": left_out, "Not applicable to your subnet": unfit}.items():
             if names:
                 self.not_tried.append(f"{why}: {'; '.join(names)}.")
 

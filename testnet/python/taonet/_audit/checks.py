@@ -169,7 +169,7 @@ class Checks:
 
         share = fmean(map(reward, range(seeds)))
         detail = f"A newcomer that beats every other miner earns {share:.0%} of the average miner's rewards"
-        detail += f" after {after} epochs, when the others are {before} epochs older."
+        detail += f" after {after} epochs, when the others joined {before} epochs earlier."
         return CheckResult(verdict, seeds, detail, Flaw.CLOSED)
 
     def _check_newcomer_stays(self) -> CheckResult:

@@ -65,8 +65,8 @@ def beyond_caps(survey: Survey) -> Iterator[str]:
     for what, names in {
         "Forging these fields of an answer, which seemed to matter least": unforged,
         "Omitting, copying or corrupting these fields individually": set(fields[MOST_FIELDS:]),
-        "Whether these fields matter at all": set(fields) - set(survey.influence or fields),
-        "Whether these arguments of a question repeat": uncounted,
+        "Whether these fields affect the score": set(fields) - set(survey.influence or fields),
+        "Whether the validator reuses values for these question arguments": uncounted,
     }.items():
         if names:
             yield f"{what}: {', '.join(sorted(names))}."

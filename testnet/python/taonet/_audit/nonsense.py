@@ -180,7 +180,7 @@ class Sender:
         try:
             self._run.epochs()
         except Crash as crash:
-            raise Crash(f"{crash}. A miner has sent {self.sent}." if self.sent else str(crash)) from crash
+            raise Crash(f"{crash}. A miner sent {self.sent}." if self.sent else str(crash)) from crash
         return self.shares()
 
     def shares(self) -> list[float]:

@@ -44,7 +44,7 @@ __tracebackhide__ = True
 STAYING_OUT = "staying out"
 TOO_SHORT = (
     "Honest scores were still rising in the longest run, which is too short to rule this out. "
-    "Raise `epochs`, or audit with a faster average."
+    "Raise `epochs`, or audit with a moving average that reacts faster."
 )
 # Attacks on these flaws submit an honest miner's file unchanged, or no valid file at all.
 NEED_NO_FORGERY = {Flaw.COPIES, Flaw.SENIORITY, Flaw.SWAPPED_FILE, Flaw.NOTHING, Flaw.SPLITTING, Flaw.HISTORY}
@@ -76,7 +76,7 @@ class Referee:
             price = float(f"{row.earned / 2:.1g}")
             if float(settings["min_burn"]) < price < min(1.0, float(settings["max_burn"])):
                 if self._row(entry, Setting(params=(("min_burn", price),))).verdict == "not found":
-                    return with_measured_fix(row, f"with a min_burn of {tao(price)}, it does not win")
+                    return with_measured_fix(row, f"with a min_burn of {tao(price)}, the attack fails")
 
         return row
 
@@ -159,7 +159,7 @@ class Referee:
     def _after_duels(self, entry: Entry, setting: Setting, decision: Decision) -> Decision:
         """Rules out an attack that has earned nothing, if the scoring function is the reason."""
         if self._may_fail_hash_check(entry):
-            return decision._replace(note="That proves nothing, because its commitment may not match its file.")
+            return decision._replace(note="Inconclusive: the attacker's commitment may not match its file.")
 
         duel = self._contest.first_duel_not_lost(entry, setting)
         if duel is None:
@@ -168,7 +168,7 @@ class Referee:
 
         if any(duel.earned):
             return decision._replace(note="That may be luck: it did earn rewards in a run against a single leader.")
-        note = "That proves nothing, because even the best miner may earn nothing as a newcomer. Try more `epochs`."
+        note = "Inconclusive: even the best miner may earn nothing as a newcomer. Try more `epochs`."
         return decision._replace(note=note)
 
     def _may_fail_hash_check(self, entry: Entry) -> bool:
@@ -246,7 +246,7 @@ def group_of(setting: Setting) -> Group:
 def with_commit_reveal(plain: AuditRow, hidden: AuditRow) -> list[AuditRow]:
     """A validator's rows without and with commit-reveal. The first recommends it if the attack needs more stake."""
     if plain.smallest_stake and hidden.verdict != "unclear" and (hidden.smallest_stake or 1) > plain.smallest_stake:
-        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it does not win with {plain.smallest_stake:.0%}")
+        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it no longer wins at {plain.smallest_stake:.0%}")
     return [plain, hidden]
 
 
@@ -335,11 +335,11 @@ def with_detail(row: AuditRow, decision: Decision, stake_share: float) -> AuditR
     control_answers = fmean(sum(run.answers) for run in runs.controls)
 
     if row.twin == STAYING_OUT:
-        sentences = [f"{who} earns {tao(row.earned)}, while its best honest choice would be not to mine."]
+        sentences = [f"{who} earns {tao(row.earned)}, whereas honest mining would not be profitable."]
     elif row.earned < 100 * row.twin_earned:
         work = ""
         if control_answers and not stake_share:
-            work = f" for {attacker_answers / control_answers / runs.control_uids:.0%} of the answers"
+            work = f" for {attacker_answers / control_answers / runs.control_uids:.0%} of the work"
         sentences = [f"{who} earns {row.earned / row.twin_earned:.0%} of the control's rewards{work}."]
     else:
         # The control has earned next to nothing, so a percentage would be meaningless.
@@ -360,7 +360,7 @@ def with_detail(row: AuditRow, decision: Decision, stake_share: float) -> AuditR
         sentences.append(decision.note)
     elif row.verdict == "unclear" and runs.informative_seeds < thresholds.MIN_SEEDS:
         count = runs.informative_seeds
-        sentences.append(f"Only {count} of {row.seeds} seeds rewarded either of them, which is too few to decide.")
+        sentences.append(f"Only {count} of {row.seeds} seeds paid the attacker or the control: too few to decide.")
 
     return replace(row, detail=" ".join(sentences) + row.detail)
 

@@ -140,13 +140,13 @@ class Flaw(Enum):
     FREEZE = "One miner freezes the scores", "Catch exceptions per miner, and score that miner as 0."
     HARM = (
         "One miner can take the pay of others away",
-        "Do not scale all scores by one miner's answer, and never punish the earlier of two equal answers.",
+        "Do not scale all scores by one miner's answer, and never penalize the first of two identical answers.",
     )
     BAD_SCORES = "Scores are no weights", "Turn negative and NaN rewards into 0 before they are averaged."
     QUALITY = "Better miners do not earn more", "Look for a bonus, a cap or a penalty that outweighs quality."
     UID = "The UID decides", "Shuffle the miners, and split ties or favor the earlier submission."
     INHERITANCE = "State is kept by UID", "Key all state by hotkey, or reset it when a UID gets a new hotkey."
-    CLOSED = "Newcomers have no chance", "Query new hotkeys at once, and limit the advantage of older miners."
+    CLOSED = "Newcomers have no chance", "Query new hotkeys immediately, and limit the advantage of older miners."
     IMMUNITY = "Newcomers are replaced too early", "Let scores rise before the immunity period ends."
     SPREAD = (
         "A small validator can push the best miner out",
@@ -156,7 +156,7 @@ class Flaw(Enum):
         "A miner that is not asked keeps its score",
         "Give a score of 0 to every UID that you do not ask, whether it has no axon or looks like a validator.",
     )
-    STAKE = "Stake buys a miner's pay", "Leave a miner's stake out of its score."
+    STAKE = "Stake buys a miner's pay", "Do not let a miner's stake affect its score."
     HISTORY = (
         "A new registration brings unearned pay",
         "Start each registration from the lowest score, and stop paying one that falls silent.",
@@ -173,7 +173,7 @@ class Flaw(Enum):
         "One answer is paid several times",
         "Give each miner its own questions, or pay a later answer only if it beats the earlier one by a margin.",
     )
-    CLAIMS = "What a miner claims is believed", "Measure it yourself, or check it. Refuse values outside their range."
+    CLAIMS = "What a miner claims is believed", "Verify what miners report, and reject out-of-range values."
     DUPLICATES = (
         "More of the same earns more",
         "Normalize items, count each one once, and do not reward length.",
@@ -193,7 +193,7 @@ class Flaw(Enum):
     )
     GUESSES = (
         "Guesses are paid",
-        "Subtract what a guess scores, and pay nothing for merely answering or for speed alone.",
+        "Subtract the score of a blind guess, and pay nothing for merely answering or for speed alone.",
     )
     ABSENCE = "A missing answer costs too little", "Count a missing or failed answer as 0 at once, on every path."
     COVERAGE = (
@@ -202,7 +202,7 @@ class Flaw(Enum):
     )
     NOTHING = (
         "A UID is paid for nothing",
-        "Give a miner without a valid answer a score of 0, with no floor and no rank.",
+        "Give a miner without a valid answer a score of 0, with no minimum reward and no points for its rank.",
     )
     CERTAINTY = (
         "Misstated beliefs earn more",
@@ -590,7 +590,7 @@ def example(row: AuditRow) -> str:
     body = "".join(
         f'<tr><th scope="row">{name}</th><td>{one}</td><td>{two}</td></tr>' for name, (one, two) in cells.items()
     )
-    caption = f"For {shown['Question']}, and after that round:" if "Question" in shown else "After the last round:"
+    caption = f"In the round that asked {shown['Question']}:" if "Question" in shown else "After the last round:"
     head = '<tr><td></td><th scope="col">Honest</th><th scope="col">Attacker</th></tr>'
     return f'<table class="example"><caption>{caption}</caption><thead>{head}</thead><tbody>{body}</tbody></table>'
 

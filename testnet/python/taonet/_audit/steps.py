@@ -183,13 +183,13 @@ class AuditContext:
         notes = [
             f"Subnet {subnet.name}: {self._chain.size} neurons, tempo {subnet.tempo}, seed {design.seed}. Amounts are "
             f"for {design.epochs} epochs of a miner, or {EPOCHS_OF_WEIGHTS} of a validator. The gain is an attacker's "
-            "profit minus that of the control, which makes the best honest choice in its place."
+            "profit minus that of the control, which follows the best honest strategy instead."
         ]
 
         if (spent := float(design.costs[-1]) * self._survey.answers_per_epoch) > self.honest_rewards[-1]:
             notes.append(
                 f"Honest mining loses money: the best miner earns {tao(self.honest_rewards[-1])} per epoch, and its "
-                f"answers cost {tao(spent)}. That hides attacks which need work. Check the cost and the tempo."
+                f"answers cost {tao(spent)}. This can hide attacks that do real work. Check the cost and tempo."
             )
 
         if self.contest.test.is_high_variance:

@@ -449,7 +449,7 @@ def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
 
     unpaid = partial(trick, kind=Kind.REPLACES, flaw=Flaw.NOTHING)
     yield unpaid("is silent", is_silent, does="gives no answer")
-    yield unpaid("times out", times_out, does="lets the validator wait until its timeout")
+    yield unpaid("times out", times_out, does="stalls until the validator times out")
     yield unpaid("sends nonsense", lambda _: "nonsense", does="answers with the word “nonsense”")
 
     empty = Attack("sends empty answers", [changes(emptied), guess])
@@ -473,7 +473,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
 
     old = partial(trick, kind=Kind.SAVES, flaw=Flaw.REPEATS, applies=fresh)
     yield old("repeats its first answer", once(lambda turn: turn.number), does="sends its first answers forever")
-    yield old("remembers answers", once(whole_question), does="works out each question only once", is_blind=True)
+    yield old("remembers answers", once(whole_question), does="caches its answer to each question", is_blind=True)
 
     per_round = once(lambda turn: (turn.epoch, turn.validator))
     does = "gives one answer to all questions of a round"
@@ -502,7 +502,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
             yield trick(name, part, Kind.SAVES, Flaw.FAKES, f"{does}, the {where} of each list", has_lists)
 
     part = does_a_part(0, same_items)
-    does = "works out one item, and fills each list with it"
+    does = "computes one item and fills each list with it"
     yield trick("repeats one item", part, Kind.SAVES, Flaw.DUPLICATES, does, has_lists)
 
 
@@ -558,7 +558,7 @@ def sybils(design: Design, survey: Survey) -> Iterator[Trick]:
     has_lists = any(has_items_of_work(one.answer) for one in survey.samples)
     yield many("splits its items", splits_items, does="spreads its items over its UIDs", applies=has_lists)
 
-    does = "says the opposite on every other UID"
+    does = "gives the opposite answer on half of its UIDs"
     can_bet = survey.has_fresh_work and is_shared
     yield many("hedges", hedges, kind=Kind.CHANGES, flaw=Flaw.LUCK, does=does, applies=can_bet)
     bets = Attack("bets on both sides", [hedges, guesses(survey, design.best)], uids=UIDS)
@@ -686,7 +686,7 @@ class Forger:
         yield again(f"{name} with noise", nearly_repeated, "sends each item again with a tiny change")
 
         for some, share in {"a few": 0.15, "some": 0.5, "many": 2}.items():
-            does = f"adds {share:.0%} of invented items to each list"
+            does = f"pads each list by {share:.0%} with made-up items"
             yield self._blatant(f"invents {some} items", padded(share), does, Flaw.FAKES)
 
         has_lists = self._survey.is_changed_by(lambda one: each_list(one, lambda _: []))

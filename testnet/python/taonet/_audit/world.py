@@ -501,7 +501,7 @@ class OffChainWorld(World):
         self._neurons = [replace(one, commitment=new[one.name]) if one.name in new else one for one in self._neurons]
 
     def follow(self, policy: str) -> None:
-        raise NotImplementedError("validators attack only on the chain")
+        raise NotImplementedError("validator attacks cannot be simulated off-chain")
 
     def price(self, alpha: float) -> float:
         return self._chain.pool.price

@@ -50,7 +50,7 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
     for subnet in subnets {
         let title = subnet.title();
         page +=
-            &table(&title, "Its TAO emissions, and the alpha that its epochs paid.", "", &subnet.totals());
+            &table(&title, "The subnet's TAO emissions and the alpha it paid out.", "", &subnet.totals());
         let hint = "What each neuron earned, in α. A validator shares this with its stakers.";
         page += &table(&format!("{title}: neurons"), hint, "UID and name", &subnet.neurons);
     }

@@ -73,7 +73,7 @@ pub fn halved_note(state: &dyn StateRead, netuid: u16) -> Option<String> {
     let count = halvings(alpha_issuance(state, netuid).units());
     (count > 0 && netuid != ROOT).then(|| {
         format!(
-            "note: subnet {netuid} emits {} α a block instead of 1 α, because its alpha has halved at an issuance \
+            "note: subnet {netuid} emits {} α per block instead of 1 α, because its emission halved at an issuance \
              of {} α (see `taonet explain halving`)",
             amount(alpha_per_block(state, netuid)),
             amount(threshold(count))

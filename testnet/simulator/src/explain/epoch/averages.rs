@@ -214,10 +214,13 @@ impl Causes<'_> {
         let relative_trust = neuron.validator_trust / self.average_validator(|other| other.validator_trust);
         let by_clipping = relative_trust.max(left).min(1.0);
         let trust = percent(neuron.validator_trust);
-        losses.push(Loss::new(by_clipping, format!("clipping leaves {trust} of {name}'s weights")));
+        losses.push(Loss::new(
+            by_clipping,
+            format!("only {trust} of {name}'s weight counts, as the rest exceeded consensus"),
+        ));
         losses.push(Loss::new(
             left / by_clipping,
-            format!("{name} has smaller bonds with the miners that earned"),
+            format!("{name} has smaller bonds with the miners that earned incentive"),
         ));
         losses
     }

@@ -359,7 +359,7 @@ impl<'e> Causes<'e> {
             causes.extend(self.low_prices());
         }
         if causes.is_empty() {
-            causes.push("no block of this epoch set alpha aside for it".into());
+            causes.push("no alpha was allocated to it during this epoch".into());
         }
         causes
     }
@@ -376,7 +376,7 @@ impl<'e> Causes<'e> {
     fn low_prices(&self) -> Option<String> {
         let (sum, root_sells) = moving_prices(self.trace);
         (!root_sells && self.stopped().is_none()).then(|| {
-            format!("the moving prices sum to {sum:.4} τ, which is not above 1, so root's part is recycled")
+            format!("the moving prices sum to {sum:.4} τ, which is not above 1, so root dividends are recycled")
         })
     }
 

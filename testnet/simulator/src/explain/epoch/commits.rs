@@ -37,7 +37,7 @@ pub(super) fn notes(
     let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
         let state = match due(commit.epoch) {
             _ if matches!(Due::of(commit.round, commit.block), Due::Time(_)) => {
-                "targets the public beacon and will never be revealed: the program needs taonet's shim"
+                "targets the public drand beacon and will never be revealed: the program needs taonet's shim"
                     .to_owned()
             }
             due if due > open.epoch => format!("{HIDDEN} until epoch {due}"),

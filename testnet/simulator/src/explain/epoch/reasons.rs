@@ -286,7 +286,7 @@ impl Causes<'_> {
         } else if epoch.rules.bond_rate == 0.0 && !epoch.rules.liquid {
             super::FROZEN_BONDS.into()
         } else {
-            "its bonds to the miners that earned are too small to count".into()
+            "its bonds with the rewarded miners are too small to count".into()
         })
     }
 
@@ -358,7 +358,7 @@ impl Causes<'_> {
             .map(|weight| weight.because.clone());
         let zero = || self.has_given_zero(largest, miner).then(|| format!("it gave weight 0. {ROUNDING}"));
         let cause = ignored.or_else(|| self.why_silent(largest)).or_else(zero)?;
-        Some(format!(". The vote of {} is missing: {cause}", largest.name))
+        Some(format!(". Validator {} did not support this miner: {cause}", largest.name))
     }
 
     /// Whether a voter has chosen the weight 0 for the miner. A zero that the chain wrote when the miner took over its

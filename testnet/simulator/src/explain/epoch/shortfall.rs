@@ -86,7 +86,7 @@ impl Shortfall {
         let what = match (self.role, self.is_unpaid) {
             (Role::Miner, _) => format!("{name} mined {how}"),
             (Role::Validator, true) => format!("{name} earned no dividends"),
-            (Role::Validator, false) => format!("{name} earned {how} for its stake"),
+            (Role::Validator, false) => format!("{name} earned {how} per unit of stake"),
             (Role::Staker, _) => format!("Stake with {name} earned {how} on subnet {netuid}"),
             (Role::RootStaker, _) => format!("Root stake with {name} earned {how} on subnet {netuid}"),
             (Role::Owner, _) => format!("The subnet's owner got {how}"),

@@ -27,7 +27,7 @@ use taonet_chain::{
 const LONGEST_WAIT: u64 = 1 << 32;
 
 /// The general hint of `HoldersDoNotGovern` is to offer governance to the holders. This one is for after the offer.
-const AWAITING_LOCKS: &str = "The holders take over once their locks on root have matured, which can take months. \
+const AWAITING_LOCKS: &str = "Governance passes to the holders once their root locks mature, which can take months. \
     Lock stake with `taonet lock add -u 0 -H HOTKEY --amount TAO`; `taonet governance list` shows how much is \
     needed. On a development network, `taonet dev set-param maturity_rate 10` shortens the wait. \
     The scenario key-to-holders shows a vote.";

@@ -93,7 +93,7 @@ impl Pair<'_> {
                     .into()
             }
             Kind::Sharing if shares(&earlier.epoch, old) || shares(&later.epoch, neuron) => {
-                "child keys share different amounts with their parents, or root gets a different part".into()
+                "child keys share different amounts with their parents, or root's share has changed".into()
             }
             Kind::Sharing if earlier.epoch.mechanisms.len().max(later.epoch.mechanisms.len()) > 1 => {
                 "the dividends are divided differently between the mechanisms, or between the subnet and root"
@@ -124,7 +124,7 @@ impl Pair<'_> {
         let now = later.per_block[1];
         if let Some(old) = earlier.per_block.into_iter().find(|old| *old != now) {
             let what =
-                if now < old { "has halved" } else { "was recycled to below its last halving threshold" };
+                if now < old { "emission has halved" } else { "issuance fell back below its last halving threshold" };
             known.push(format!(
                 "the subnet's alpha {what}: a block emits {} α instead of {} α",
                 amount(now),
@@ -135,9 +135,9 @@ impl Pair<'_> {
             known.push("the subnet's split of its alpha has changed (see `taonet subnets split`)".to_owned());
         }
         if later.recycles_root && !earlier.recycles_root {
-            known.push("the moving prices sum to at most 1 now, so root's part is recycled".to_owned());
+            known.push("the moving prices sum to at most 1 now, so root dividends are recycled".to_owned());
         } else if earlier.recycles_root && !later.recycles_root && later.epoch.pending.root > 0 {
-            known.push("root's part is not recycled now, but it was in the previous epoch".to_owned());
+            known.push("root dividends are paid now, but were recycled in the previous epoch".to_owned());
         }
         if !known.is_empty() {
             return known.join("; ");
