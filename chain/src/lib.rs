@@ -119,18 +119,18 @@ error::errors! {
         // Addresses and secret URIs.
         NotBase58 "the address is not valid base58; an address looks like 5FA9nQDV…";
         NotAnAccount "not an address with SS58 prefix 42";
-        Checksum "the address has a wrong checksum; check it for typos";
+        Checksum "the address has an invalid checksum; check it for typos";
         Phrase "the part before // must be a seed of 64 hex digits, or empty for a development key";
-        SoftJunction "taonet derives keys only with hard junctions: use // instead of /";
-        EmptyJunction "a junction is empty; add a name or a number after each //";
+        SoftJunction "taonet supports only hard key derivation: use // instead of /";
+        EmptyJunction "the derivation path has an empty segment; add a name or number after each //";
 
         // Extrinsics, and the bytes that an Ethereum wallet sent.
         ExtrinsicFormat
             "the extrinsic is unsigned, is truncated, lacks a signed extension, or has a version other than 4";
         ExtrinsicTooLong(max: usize) "the extrinsic is longer than the limit of {max} bytes";
         PaddedCall "the call contains redundant bytes, such as duplicate members of a set; remove them";
-        UnusableSigner "nobody can sign for this account";
-        Era(max: u64) "the extrinsic's era is malformed, or its birth block is not among the last {max}";
+        UnusableSigner "the signer is a keyless account, which cannot sign transactions";
+        Era(max: u64) "the extrinsic's era is malformed, or did not start within the last {max} blocks";
         UndecodableCall "the extrinsic's call cannot be decoded; reconnect to fetch the current metadata";
         Unavailable(call: &'static str)
             "{call} cannot be called on this network: it is not modelled, although subtensor has this call";
@@ -179,8 +179,8 @@ error::errors! {
         Proof "the proof of the value does not match the state root";
 
         // Violated state invariants.
-        AboveCap { issued: Tao } "{issued} TAO exist, which is above the cap";
-        Issuance { issued: Tao, held: Tao } "{issued} TAO are issued, but accounts hold {held}";
+        AboveCap { issued: Tao } "total issuance of {issued} TAO exceeds the supply cap";
+        Issuance { issued: Tao, held: Tao } "total issuance is {issued} TAO, but accounts hold {held}";
         Backing { netuid: u16, held: Tao, reserve: Tao }
             "the account of subnet {netuid} holds {held} TAO, but its pool's reserve is {reserve} TAO";
         AlphaOut { netuid: u16, owed: Alpha, alpha_out: Alpha }

@@ -128,7 +128,7 @@ pub enum Error {
     #[error("cannot mine while block production is running")]
     InProgress,
     /// The keys that are available for mining do not hold more than two thirds of the power.
-    #[error("the authorities with development keys have no quorum")]
+    #[error("the authorities with development keys lack the voting power for a quorum")]
     NoQuorum,
     /// The transaction must fail after one that waits already, such as a second commit within the rate limit.
     #[error("a weight commit or proof of work from this hotkey is already waiting for a block")]

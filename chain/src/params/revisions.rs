@@ -35,38 +35,49 @@ macro_rules! corrections {
 corrections! {
     2 ContractsSeeReservoirs "`getSwapState` returns a pool's reservoirs, and `getAlphaIssuance` counts their alpha.";
     2 StorageWritesParams "`System.set_storage` writes parameters, and takes several items.";
-    2 PublicTimelocks "With `public_timelocks`, as on `taonet localnet`, timelocks without the shim are accepted.";
-    2 StartedSubnetsEmit "With the preset `mainnet`, the started subnets of a network file get TAO emission.";
+    2 PublicTimelocks
+        "With `public_timelocks`, as on `taonet localnet`, timelocks for the public drand beacon are accepted.";
+    2 StartedSubnetsEmit "With the `mainnet` preset, started subnets in a network file get TAO emission.";
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
     2 PublicExtrinsics "Extrinsics have mainnet's signed extensions, with `CheckMetadataHash`.";
     2 Create2Deployer "A development network starts with the CREATE2 deployer.";
     2 SetterChecks "Parameter setters use subtensor's permissions, freeze windows, bounds and errors.";
-    2 SubnetChecks "Registrations, addresses and the calls of a subnet's owner have subtensor's checks and errors.";
+    2 SubnetChecks "Registration, serving and subnet owner calls use subtensor's checks and errors.";
     2 FreeCertificates "`serve_axon_tls` has no fee even if its certificate is too long.";
     2 LoopbackAxons "Without `loopback_axons`, as on `taonet localnet`, an axon at 127.0.0.1 is refused.";
-    2 ContractsSeeOwnerCut "Under 495, `getSubnetCapacityConfig` reads from the split whether the owner has a cut.";
-    2 RootProportionWithReservoir "`RootProp` and `getSubnetEconomicState` count a reservoir's alpha as issued.";
-    2 WeightPrechecks "All calls about weights first check the stake, the round, the commit and the rate limit.";
-    2 TakeRange "`increase_take` and `decrease_take` first check both ends of the take's range.";
-    2 KeySwapChecks "Key swaps use subtensor's delays and errors. Under 495, a coldkey can merge into a used one.";
-    2 WeightProxies "Under 495, `Weights` and `Validate` proxies cannot use `batch_all`.";
-    2 ChildKeyChecks "Under 495, a parent's stake counts when its cool-down ends, and a child has up to 100 parents.";
-    2 RootLending "Under 495, stake lent by root validators follows the owner hotkey; they can opt out early.";
-    2 StakeChecks "Under 495, `unstake_all` stops after 16 stakes, and a transferred lock follows the stake.";
-    2 NewSubnetsEmit "Under 495, a new subnet gets TAO emission.";
-    2 SmallNetworkBar "Under 495, a small network's emission gate skips any threshold that would overflow.";
-    2 MainnetSettings "Under 495, the preset `mainnet` has the public `maturity_rate` and the parameters of root.";
+    2 ContractsSeeOwnerCut
+        "Under runtime 495, the owner cut flag in `getSubnetCapacityConfig` reflects the emission split.";
+    2 RootProportionWithReservoir
+        "`RootProp` and `getSubnetEconomicState` count the alpha in a pool's reservoir as issued.";
+    2 WeightPrechecks "All weight calls check the stake, reveal round, commit and rate limit up front.";
+    2 TakeRange "`increase_take` and `decrease_take` check both the minimum and the maximum take up front.";
+    2 KeySwapChecks
+        "Key swaps use subtensor's delays and errors. Under runtime 495, the new coldkey may already be in use.";
+    2 WeightProxies "Under runtime 495, `Weights` and `Validate` proxies cannot use `batch_all`.";
+    2 ChildKeyChecks
+        "Under runtime 495, a parent hotkey's stake is checked after the cooldown; a child can have up to 100 parents.";
+    2 RootLending
+        "Under runtime 495, root validators' auto-delegation moves to a subnet's new owner hotkey; they can opt \
+         out before registering.";
+    2 StakeChecks
+        "Under runtime 495, `unstake_all` handles at most 16 positions, and a lock moves with transferred stake.";
+    2 NewSubnetsEmit "Under runtime 495, a new subnet gets TAO emission.";
+    2 SmallNetworkBar "Under runtime 495, a small network's emission gate skips any threshold that would overflow.";
+    2 MainnetSettings
+        "Under runtime 495, the `mainnet` preset uses mainnet's `maturity_rate` and root subnet parameters.";
     2 SubstrateChecks "In extrinsics, the calls of `Balances` and `SafeMode` have Substrate's checks and errors.";
     2 PoolChecks "The mempool checks an extrinsic's signer, fee, commitment and MEV shield as subtensor does.";
     2 ShieldedSwaps "A coldkey whose announced swap is due can use the MEV shield, as `btcli` does by default.";
-    2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
-    3 Records "The chain records the dividends of stakers, the lineage of keys and burned alpha, for clients to read.";
-    3 MinAlpha "Under 495, `alpha_low` and `alpha_high` must be at least 1,639.";
+    2 ProxyChecks
+        "Under runtime 495, only `Any` proxies can change who pays fees, and a proxy call cannot nest `batch_all`.";
+    3 Records "The chain records staker dividends, key swap history and burned alpha, so clients can query them.";
+    3 MinAlpha "Under runtime 495, `alpha_low` and `alpha_high` must be at least 1,639.";
     3 AccountTypes "With `wrapped_balances`, `System.Account` has the same types as on today's mainnet.";
     3 FreeFailures "A fee-free extrinsic that subtensor's mempool accepts is included in a block even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
-    3 IdlePools "Under 495, a pool's weights are recomputed even in blocks that add no liquidity.";
-    3 DefaultSplitRounding "Under 495, an epoch with the default split rounds each amount down, as under 425.";
+    3 IdlePools "Under runtime 495, a pool's weights are recomputed even in blocks that add no liquidity.";
+    3 DefaultSplitRounding
+        "Under runtime 495, epochs with the default emission split round each amount down, as under runtime 425.";
     4 SeededDraws "Simulated validators draw their questions from the seed and the height, not from a block's hash.";
 }
 

@@ -222,10 +222,10 @@ params! {
         "Whether a miner can publish a ResetBonds commitment, which clears all bonds to that miner.";
     38 reveal_period u64 = 1, 1..=100 Epochs Subnet Owner(1, 100), Frozen Setting, ValueNotInBounds
         as "RevealPeriodEpochs" emits "CommitRevealPeriodsSet"
-        "Epochs between the commitment of weights and their reveal.";
+        "Epochs between committing weights and revealing them.";
     39 transfers_enabled bool = true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         as "TransferToggle" emits "TransferToggle"
-        "Whether stake of this subnet can be transferred to another coldkey.";
+        "Whether stake on this subnet can be transferred to another coldkey.";
     40 owner_cut_auto_lock bool = false, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Free, ValueNotInBounds
         as "OwnerCutAutoLockEnabled" "Whether the owner's cut is locked as it is paid.";
     41 min_childkey_take u16 = 0, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, InvalidValue
@@ -243,7 +243,7 @@ params! {
     46 min_difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "MinDifficulty"
         "The minimum proof-of-work difficulty. Owners can set it under runtime 495.";
     47 max_difficulty u64 = 4_611_686_018_427_387_904, 0..=U64_MAX Count Subnet Owner(0, U64_MAX), Frozen Setting,
-        ValueNotInBounds as "MaxDifficulty" "The maximum difficulty of a proof of work.";
+        ValueNotInBounds as "MaxDifficulty" "The maximum proof-of-work difficulty.";
     48 adjustment_interval u16 = 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds
         as "AdjustmentInterval"
         "Blocks between two adjustments of price and difficulty; used only if registration_rule is interval.";
@@ -264,7 +264,7 @@ params! {
     1_001 tao_weight u64 = 971_718_665_099_567_868, 0..=U64_MAX Part64 Network Fixed, Open Free, ValueNotInBounds
         as "TaoWeight" "The stake weight of one TAO on root, relative to one alpha.";
     1_002 subnet_owner_cut u16 = 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds as "SubnetOwnerCut"
-        "The owner's part of a subnet's alpha.";
+        "The owner's share of a subnet's alpha emission.";
     1_003 max_delegate_take u16 = 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         as "MaxDelegateTake"
         "The highest take (share of dividends) that a validator can set. The default take is 11,796 (18 %).";
@@ -320,9 +320,9 @@ params! {
     1_026 num_root_claims u64 = 5, 0..=50 Count Network Root, Open Free, InvalidNumRootClaim as "NumRootClaim"
         "The maximum number of automatic root claims per block.";
     1_027 unlock_rate u64 = 934_866, 1..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds as "UnlockRate"
-        "The time constant with which a lock decays, unless it is perpetual.";
+        "The decay time constant for stake locks. Perpetual locks do not decay.";
     1_028 maturity_rate u64 = 934_866, 1..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds as "MaturityRate"
-        "The time constant with which a lock gains conviction.";
+        "How slowly locked stake gains conviction, as a time constant.";
     1_029 coldkey_swap_delay u64 = 36_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "ColdkeySwapAnnouncementDelay" emits "ColdkeySwapAnnouncementDelaySet"
         "How many blocks must pass before an announced coldkey swap or a looser spending limit can take effect.";
@@ -348,7 +348,7 @@ params! {
     1_038 flow_exponent u128 = 18_446_744_073_709_551_616,
         18_446_744_073_709_551_616..=36_893_488_147_419_103_232 Fixed64 Network Root, Open Free, InvalidValue
         as "FlowNormExponent"
-        "The power to which flows are raised before they are compared; used only if share_rule is flow.";
+        "The power to which subnets' net TAO flows are raised; used only if share_rule is flow.";
     1_039 flow_smoothing u64 = 29_597_889_189_277, 0..=U64_MAX Part63 Network Root, Open Free, ValueNotInBounds
         as "FlowEmaSmoothingFactor"
         "The smoothing factor per block for the moving averages of TAO flows; used only if share_rule is flow.";
@@ -360,7 +360,7 @@ params! {
         as "Commitments.MaxSpace" emits "MaxSpaceSet"
         "How many bytes of commitments a hotkey can publish per subnet and epoch.";
     1_050 share_rule u8 = 0, 0..=(Share::LAST) ShareRule Network Root, Open Free, ValueNotInBounds
-        "How subnets share the TAO of a block: price_and_miners (current), price (2025) or flow (2025/26).";
+        "How TAO emission is split among subnets: price_and_miners (current), price (2025) or flow (2025/26).";
     1_051 injection_rule u8 = 0, 0..=(Injection::LAST) InjectionRule Network Root, Open Free, ValueNotInBounds
         "The cap on injected alpha: root_proportion (current), block_emission (2025) or alpha_emission (2025/26).";
     1_052 pow_registration bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
@@ -374,9 +374,9 @@ params! {
     1_061 max_authorities u16 = 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds
         "The maximum number of authorities that are elected in stake mode.";
     1_062 min_authorities u16 = 4, 1..=128 Count Network Root, Open Free, ValueNotInBounds
-        "The minimum number of candidates for an election. With four authorities, the chain survives one failure.";
+        "The minimum number of candidates in an authority election. Four authorities can tolerate one failure.";
     1_063 authority_min_stake u64 = 1_000_000_000_000, 1..=ALL_RAO Rao Network Root, Open Free, ValueNotInBounds
-        "The minimum root stake of a candidate.";
+        "The minimum root stake required to stand for election as an authority.";
     1_064 jail_blocks u64 = 7_200, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         "The minimum number of blocks that an authority stays jailed.";
     1_065 max_missed_slots u32 = 0, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
@@ -392,7 +392,7 @@ params! {
     1_073 guardian_term u64 = 2_628_000, 0..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "The length of a guardian's term. The guardian can veto proposals and enter safe mode.";
     1_074 safe_mode_duration u64 = 7_200, 1..=216_000 Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks after which safe mode ends by itself.";
+        "Blocks until safe mode ends automatically.";
     1_075 guard_period u64 = 7_200, 1..=2_628_000 Blocks Network Fixed, Open Free, ValueNotInBounds
         "The length of a day for the daily spending limits of coldkeys.";
 
@@ -401,20 +401,20 @@ params! {
     struct AddedSubnetParams ADDED_SUBNET
     54 max_timelocked_commits u8 = 10, 0..=255 Count Subnet Root, Open Free, ValueNotInBounds
         as "MaxTimelockedCommitsPerHotkey"
-        "How many timelocked commits of weights a hotkey can make per mechanism and epoch.";
+        "How many timelocked weight commits a hotkey can make per mechanism and epoch.";
     57 voting_power_ema_alpha u64 = 3_570_000_000_000_000, 0..=1_000_000_000_000_000_000 Count Subnet Root, Open Free,
         InvalidVotingPowerEmaAlpha as "VotingPowerEmaAlpha"
         "How far an epoch moves a validator's voting power towards its stake; 10^18 is all the way.";
     60 split_burn u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
-        if owner_split "The part of the subnet's alpha that is burned. Set it with `taonet subnets set-split`.";
+        if owner_split "The share of alpha emission that is burned. Set it with `taonet subnets set-split`.";
     61 split_recycle u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
-        if owner_split "The part of the subnet's alpha that is recycled. Set it with `taonet subnets set-split`.";
+        if owner_split "The share of alpha emission that is recycled. Set it with `taonet subnets set-split`.";
     62 split_owner u64 = 3_320_329_489_486_196_244, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free,
         ValueNotInBounds if owner_split
-        "The owner's part of the subnet's alpha. Set it with `taonet subnets set-split`.";
+        "The owner's share of alpha emission. Set it with `taonet subnets set-split`.";
     63 split_validator u64 = 7_563_207_292_111_677_685, 1..=9_223_372_036_854_775_807 Part64 UserSubnet Fixed,
         Open Free, ValueNotInBounds if owner_split
-        "The part of the subnet's alpha for validators and root. Miners get whatever the split leaves unassigned.";
+        "The share of alpha emission for validators and root. Miners get what remains after all other shares.";
     65 epoch_consensus u8 = 0, 0..=(EpochConsensus::LAST) EpochConsensus UserSubnet Owner(0, EpochConsensus::LAST),
         Frozen Setting, ValueNotInBounds as "SubnetEpochConsensus" if null_consensus
         "Who decides what miners earn: yuma (all validators) or null (the one with the most stake).";
@@ -438,7 +438,7 @@ params! {
     1_080 evm_chain_id u64 = 0, 0..=U64_MAX Count Network Root, Open Free, ValueNotInBounds
         "The chain id for Ethereum transactions; 0 uses the id from the genesis.";
     1_081 evm_whitelist_disabled bool = true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether everybody may deploy contracts; always on.";
+        "Whether anyone can deploy contracts; always on.";
     1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
         "The version of Bittensor's rules that this network follows.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
@@ -463,9 +463,9 @@ params! {
     1_102 emission_gate_exponent u128 = 55_340_232_221_128_654_848,
         18_446_744_073_709_551_616..=147_573_952_589_676_412_928 Fixed64 Network Root, Open Free, InvalidValue
         as "EmissionGateExponent" if emission_gate
-        "How sharply the emission gate separates the subnets above its bar from those below.";
+        "How sharply the emission gate reduces the emission of subnets below its bar (threshold).";
     1_103 max_mechanism_count u8 = 2, 1..=16 Count Network Root, Open Free, InvalidValue as "MaxMechanismCount"
-        "How many mechanisms an owner can give a subnet.";
+        "The maximum number of mechanisms per subnet.";
     1_104 split_rate_limit u64 = 360, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "SubnetEmissionWeightsRateLimit" if owner_split
         "How many blocks an owner must wait between changes to how the subnet's alpha is split.";

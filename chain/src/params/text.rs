@@ -219,7 +219,7 @@ impl Param {
         let hint = if self.accepts(&alternative) {
             // Double quotes work in a shell, in a file and in Python.
             let quote = if alternative.contains(' ') { "\"" } else { "" };
-            format!("; if you meant more, use `{quote}{alternative}{quote}`")
+            format!("; if you meant a larger value, use `{quote}{alternative}{quote}`")
         } else {
             String::new()
         };

@@ -172,7 +172,7 @@ impl Seller {
             return Err("the channel is closing; finish closing it, then fund it again");
         }
         if voucher.total < view.total(last.as_ref()).saturating_add(price) {
-            return Err("the total is too low; sign the last total plus the price");
+            return Err("the voucher's total is too low; it must cover the previous total plus the price");
         }
         if view.deposit_for(voucher.total).is_some() {
             return Err("the channel has too little TAO; transfer more to its account");
@@ -181,7 +181,7 @@ impl Seller {
             return Err("invalid voucher; sign it for this request, channel, network and branch");
         }
         if last.is_none() && self.vouchers.len() >= MAX_PAYERS {
-            return Err("this miner has too many customers; ask another one");
+            return Err("this miner has too many customers; try another miner");
         }
 
         // A further voucher does not postpone the next collection.
@@ -255,7 +255,7 @@ mod tests {
         }
 
         assert_eq!(pay(&mut seller, "//Charlie"), Ok(()));
-        assert_eq!(pay(&mut seller, "//Eve"), Err("this miner has too many customers; ask another one"));
+        assert_eq!(pay(&mut seller, "//Eve"), Err("this miner has too many customers; try another miner"));
         assert_eq!(pay(&mut seller, "//Bob"), Ok(()));
     }
 }

@@ -53,7 +53,7 @@ macro_rules! wrapper {
 macro_rules! newer {
     ($(fn $name:ident($($argument:ty),*) $(-> $result:ty)?;)*) => { $(
         pub unsafe fn $name($(_: $argument),*) $(-> $result)? {
-            panic!("{} does not exist in this form in every RocksDB since 7.8", stringify!($name))
+            panic!("{} is unavailable: it is missing or differs in some supported RocksDB versions", stringify!($name))
         }
     )* };
 }

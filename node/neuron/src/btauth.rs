@@ -234,7 +234,7 @@ impl Verifier {
             Some(receiver) if receiver == self.own_hotkey => Ok(()),
             Some(receiver) => {
                 let message = format!(
-                    "the request is for {receiver}, not for this server; read its hotkey from the metagraph again"
+                    "the request is for {receiver}, not for this server; look up the server's hotkey in the metagraph"
                 );
                 Err(unauthorized("other_receiver", message))
             }

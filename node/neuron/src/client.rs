@@ -481,7 +481,7 @@ pub struct Access {
     /// A PEM file with the node's certificate or its issuer's certificate; needed for https://
     #[arg(long, global = true, env = "TAONET_CA", value_name = "FILE", hide_env_values = true)]
     pub ca: Option<PathBuf>,
-    /// Send the token unencrypted to other computers, too
+    /// Allow sending the token unencrypted to remote hosts
     #[arg(long, global = true, env = "TAONET_INSECURE", hide_env_values = true)]
     pub insecure: bool,
 }

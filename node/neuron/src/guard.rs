@@ -237,7 +237,7 @@ fn foreign_host<T>(request: &http::Request<T>, remedy: &str) -> ApiError {
 }
 
 fn foreign_page() -> ApiError {
-    let remedy = "Connect from a program, and use 127.0.0.1 or localhost in the address.";
+    let remedy = "Connect from outside the browser, and use 127.0.0.1 or localhost in the address.";
     ApiError::named(
         Code::NotAuthorized,
         ErrorName::ForeignName,

@@ -81,7 +81,7 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
             format!("a mnemonic has 12, 15, 18, 21 or 24 words, not {count}")
         }
         bip39::Error::UnknownWord(at) => {
-            format!("word {} is not in the English list of mnemonic words", at + 1)
+            format!("word {} is not in the English BIP-39 word list", at + 1)
         }
         _ => "the checksum of the mnemonic is wrong: a word is mistyped or out of order".to_owned(),
     })?;
@@ -122,7 +122,7 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     }
 
     let invalid =
-        |sentence| Error::config_at(file, Some(1), sentence, "write 64 hex digits or a mnemonic into it");
+        |sentence| Error::config_at(file, Some(1), sentence, "the file must contain 64 hex digits or a mnemonic");
     // A bare URI such as `//Alice` is public, so it does not count as a secret in a key file.
     if split(&text).0.is_empty() || !is_secret(&text) {
         return Err(invalid("not a secret seed".to_owned()));

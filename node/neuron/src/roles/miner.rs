@@ -160,7 +160,7 @@ pub(super) async fn own_source(
     for (method, miner) in miners {
         if policy.methods().any(|used| used == method) {
             let miner = miner.start(hotkey).await.map_err(|error| {
-                let remedy = "Check the function that creates its state.";
+                let remedy = "Check the function that initializes the miner's state.";
                 invalid(format!("the method `{method}` failed to start: {error}"), remedy)
             })?;
             started.insert(method, miner);

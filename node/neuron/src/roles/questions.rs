@@ -218,7 +218,7 @@ impl Lines {
             (_, sentence) if self.are_sentences => self.add_line(number, sentence),
             ("", _) => return Err(format!("line {number}: the answer is missing")),
             (answer, _) if answer.contains('\t') => {
-                return Err(format!("line {number}: the answer has a tab"));
+                return Err(format!("line {number}: the answer contains a tab"));
             }
             (answer, input) => self.add_line(number, &format!("{answer}\t{input}")),
         }

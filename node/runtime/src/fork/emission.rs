@@ -47,7 +47,7 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
     let miners_part = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
 
     if Split::from_parts([burn, recycle, owner, validator, miners_part]).check_copy().is_err() {
-        let clause = "its split is outside the allowed limits; the fork uses the default";
+        let clause = "its emission split is outside the allowed limits; the fork uses the default";
         return source.note_on(subnet.netuid, Effect::Rewards, clause);
     }
 
@@ -65,7 +65,7 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
         source.note_change(
             subnet.netuid,
             Effect::Rewards,
-            "the miners' part of its split",
+            "the miners' share of its emission",
             miner,
             miners_part,
         );

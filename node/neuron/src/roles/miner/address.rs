@@ -63,7 +63,7 @@ pub(super) async fn to_publish(address: SocketAddr, args: &MinerArgs, chain: &im
     reachable.unwrap_or_else(|| {
         let local = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), address.port());
         tracing::warn!(
-            "no remote hosts are known, so this miner is publishing {local}; if validators run elsewhere, pass \
+            "no external address was found, so this miner is publishing {local}; if validators run elsewhere, pass \
              --listen with an address that they can reach"
         );
         local

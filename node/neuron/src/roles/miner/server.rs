@@ -287,7 +287,7 @@ impl Server {
     async fn wait_for_subnet(&self) -> Result<(), ErrorReply> {
         let mut knows_subnet = self.knows_subnet.subscribe();
         let waited = timeout(CATCH_UP_TIME, knows_subnet.wait_for(|knows| *knows)).await;
-        waited.map(drop).map_err(|_| busy("this miner is starting, and has not read its subnet yet"))
+        waited.map(drop).map_err(|_| busy("this miner is starting and has not loaded the metagraph yet"))
     }
 
     /// Authenticates a validator's request, and updates the counters that the rate limit and the policy use.
@@ -326,7 +326,7 @@ impl Server {
         let quota = subnet.asker(sender).and_then(|caller| quotas.get_mut(&caller.uid));
 
         let Some(left) = quota.filter(|left| **left > 0) else {
-            let message = "you have no free answers left; wait, or pay as a customer";
+            let message = "your quota of free requests is used up; try again later, or pay per request";
             return Err(ErrorReply::new(StatusCode::TOO_MANY_REQUESTS, "no_quota", message));
         };
         *left -= 1;
@@ -448,7 +448,7 @@ impl Server {
         let turn = timeout(question.timeout() / 10, self.learning.lock()).await.ok();
         if turn.is_none() {
             tracing::warn!(
-                "the mining method is busy, so a clone of it is answering instead; anything the clone learns is \
+                "the miner is busy, so this request uses a copy of its state; any changes to the copy are \
                  discarded"
             );
         }

@@ -40,8 +40,8 @@ impl Mode {
     pub(super) fn reason(self) -> Option<&'static str> {
         match self {
             Mode::Plain => None,
-            Mode::WithoutThoughts => Some("it thinks by default, so the miner turns thinking off"),
-            Mode::WithThoughts => Some("its thinking cannot be turned off, so answers will be slow"),
+            Mode::WithoutThoughts => Some("the miner disabled the model's thinking mode (on by default)"),
+            Mode::WithThoughts => Some("its thinking mode cannot be disabled, so answers will be slow"),
         }
     }
 }

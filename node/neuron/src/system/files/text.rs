@@ -124,7 +124,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (String, Option<String>) {
     let (pairs, rest) = bytes.as_chunks::<2>();
     let text: String = char::decode_utf16(pairs.iter().copied().map(unit)).map_while(Result::ok).collect();
     let is_whole = rest.is_empty() && text.encode_utf16().count() == pairs.len();
-    (text, (!is_whole).then(|| "the file begins as UTF-16, but this line is not UTF-16".to_owned()))
+    (text, (!is_whole).then(|| "the file appears to be UTF-16, but this line is not valid UTF-16".to_owned()))
 }
 
 #[cfg(test)]
@@ -154,7 +154,7 @@ mod tests {
     fn other_encodings_are_named_with_their_line() {
         let table: [(&[u8], &str); 5] = [
             (b"a\r\nZo\xeb\r\n", "f, line 2: the byte 0xeb is not UTF-8"),
-            (b"\xff\xfea\0\n\0b", "f, line 2: the file begins as UTF-16"),
+            (b"\xff\xfea\0\n\0b", "f, line 2: the file appears to be UTF-16"),
             (b"\xff\xfe\0\0a\0\0\0", "f: the file is text in UTF-32"),
             (b"PK\x03\x04", "f: the file is a zip archive"),
             (b"ab\n\n\0", "f, line 3: the file contains a NUL byte"),
