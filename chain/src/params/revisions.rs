@@ -69,7 +69,7 @@ corrections! {
     2 PoolChecks "The mempool checks an extrinsic's signer, fee, commitment and MEV shield as subtensor does.";
     2 ShieldedSwaps "A coldkey whose announced swap is due can use the MEV shield, as `btcli` does by default.";
     2 ProxyChecks
-        "Under runtime 495, only `Any` proxies can change who pays fees, and a proxy call cannot nest `batch_all`.";
+        "Under runtime 495, only `Any` proxies can enable `real_pays_fee`, and `batch_all` cannot nest via a proxy.";
     3 Records "The chain records staker dividends, key swap history and burned alpha, so clients can query them.";
     3 MinAlpha "Under runtime 495, `alpha_low` and `alpha_high` must be at least 1,639.";
     3 AccountTypes "With `wrapped_balances`, `System.Account` has the same types as on today's mainnet.";
