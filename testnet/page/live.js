@@ -117,7 +117,7 @@ async function poll() {
   if (answers && !isWarping && state.cursor === undefined && !state.view) reading ??= catchUp(loaded, height);
   else loaded.problem = undefined;
   const until = network.safe_mode_until;
-  const safeMode = until && `safe mode: no value moves until block ${until.toLocaleString('en')}`;
+  const safeMode = until && `safe mode: funds are frozen until block ${until.toLocaleString('en')}`;
   return verdict(network) ?? network.problem ?? loaded.problem ?? safeMode;
 }
 

@@ -322,7 +322,7 @@ mod tests {
     fn an_invalid_transaction_is_explained_with_a_remedy() {
         let error = ApiError::from(Status::from(ApiError::from(InvalidTransaction::NonceUsed(7))));
         assert_eq!((error.name.as_str(), error.code), ("NonceUsed", Kind::InvalidArgument));
-        assert_eq!(error.sentence, "the nonce has been used; the next one is 7");
+        assert_eq!(error.sentence, "the nonce was already used; the next nonce is 7");
         assert!(!error.remedy.is_empty());
     }
 

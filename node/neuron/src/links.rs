@@ -75,7 +75,10 @@ pub fn from_proto(message: &proto::LinkConditions) -> Result<NodeFaults, ApiErro
     let entry = |link: &proto::LinkCondition| {
         let status = usize::try_from(link.status).ok().and_then(|number| STATUSES.get(number).copied());
         let status = status.ok_or_else(|| {
-            ApiError::invalid(format!("invalid status {}", link.status), "Set the link status to OPEN, MUTE or CUT.")
+            ApiError::invalid(
+                format!("invalid status {}", link.status),
+                "Set the link status to OPEN, MUTE or CUT.",
+            )
         })?;
         let proto::LinkCondition { peer, latency_ms, jitter_ms, loss_ppm, .. } = link.clone();
         Ok(LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm })

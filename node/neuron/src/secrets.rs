@@ -121,8 +121,9 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
         });
     }
 
-    let invalid =
-        |sentence| Error::config_at(file, Some(1), sentence, "the file must contain 64 hex digits or a mnemonic");
+    let invalid = |sentence| {
+        Error::config_at(file, Some(1), sentence, "the file must contain 64 hex digits or a mnemonic")
+    };
     // A bare URI such as `//Alice` is public, so it does not count as a secret in a key file.
     if split(&text).0.is_empty() || !is_secret(&text) {
         return Err(invalid("not a secret seed".to_owned()));

@@ -41,8 +41,9 @@ impl Permission {
 
         Err(match (kind, self) {
             (NetworkKind::Restricted, _) => {
-                let sentence =
-                    format!("time controls and fault injection are disabled on {network}: restrict_dev is set");
+                let sentence = format!(
+                    "time controls and fault injection are disabled on {network}: restrict_dev is set"
+                );
                 let remedy = "Governance can open the network to everybody with \
                               `taonet dev set-param restrict_dev false`. If you started it with `taonet up`, you can \
                               also revert it to a checkpoint.";

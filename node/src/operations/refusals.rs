@@ -242,7 +242,8 @@ fn error_of(cause: Cause) -> ApiError {
         }
         Cause::Evicted => taonet_consensus::Error::MempoolFull.into(),
         Cause::LeftOut => {
-            let sentence = "earlier transactions in the block made it invalid, or too many fee-free calls failed";
+            let sentence =
+                "earlier transactions in the block made it invalid, or too many fee-free calls failed";
             let remedy = "Wait for the result of the signer's earlier transactions, and send it again.";
             ApiError::named(Code::PolicyViolation, ErrorName::LeftOut, sentence, remedy)
         }

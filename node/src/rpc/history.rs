@@ -121,9 +121,10 @@ fn not_kept(height: u64) -> ApiError {
 /// Checks that the block at `height` was not made before a migration of the database.
 fn require_current_rules(view: &View<'_>, height: u64) -> Result<(), ApiError> {
     let Some(last) = view.migrated_at()?.filter(|last| height <= *last) else { return Ok(()) };
-    let sentence =
-        format!("an earlier version of taonet produced block {height}, so explanations and proofs are \
-                 not available for it");
+    let sentence = format!(
+        "an earlier version of taonet produced block {height}, so explanations and proofs are \
+                 not available for it"
+    );
     let remedy = format!("The network was migrated at block {last}. Choose a later block, or wait for one.");
     Err(ApiError::not_found(sentence, &remedy))
 }

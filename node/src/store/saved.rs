@@ -207,8 +207,9 @@ impl Saved {
                  endings.";
             Error::config(file, "the state file is truncated or damaged", remedy)
         };
-        let newer =
-            || Error::config(file, "this state file was written by a newer version of taonet", "Upgrade taonet.");
+        let newer = || {
+            Error::config(file, "this state file was written by a newer version of taonet", "Upgrade taonet.")
+        };
 
         if !bytes.starts_with(MAGIC.trim_ascii_end()) {
             return Err(Error::config(

@@ -175,7 +175,9 @@ impl TryFrom<BTreeMap<String, Number>> for Belief {
     fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, Error> {
         let weights: Option<Vec<_>> =
             numbers.iter().map(|(guess, number)| Some((guess.as_str(), billionths(number)?))).collect();
-        weights.map(Belief::new).ok_or_else(|| Error::expected("a weight from 0 to 10^10 for each candidate answer"))
+        weights
+            .map(Belief::new)
+            .ok_or_else(|| Error::expected("a weight from 0 to 10^10 for each candidate answer"))
     }
 }
 

@@ -277,8 +277,11 @@ impl Part<'_> {
         let value = value.ok_or_else(|| invalid(self.text, example))?;
 
         if *field != unset {
-            let error = format!("`{}` repeats or contradicts an earlier part of the policy; remove one \
-                                 of them", self.text);
+            let error = format!(
+                "`{}` repeats or contradicts an earlier part of the policy; remove one \
+                                 of them",
+                self.text
+            );
             return Err(Error::Parse(error));
         }
 

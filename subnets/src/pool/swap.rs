@@ -89,10 +89,16 @@ pub enum PoolError {
 impl fmt::Display for PoolError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::SwapInputTooLarge => "the amount exceeds 1000 times the pool's reserve; trade a smaller amount",
-            Self::ReservesTooLow => "the pool is too small for this trade; add liquidity or trade a larger amount",
+            Self::SwapInputTooLarge => {
+                "the amount exceeds 1000 times the pool's reserve; trade a smaller amount"
+            }
+            Self::ReservesTooLow => {
+                "the pool is too small for this trade; add liquidity or trade a larger amount"
+            }
             Self::PriceLimitExceeded => "the price is already beyond the limit; change the limit or wait",
-            Self::InsufficientLiquidity => "the pool holds less than the trade would pay out; trade a smaller amount",
+            Self::InsufficientLiquidity => {
+                "the pool holds less than the trade would pay out; trade a smaller amount"
+            }
         })
     }
 }

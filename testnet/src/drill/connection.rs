@@ -85,8 +85,11 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
 pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     trial.require_sdk_endpoint().await?;
     if env::var_os(sleeps::VARIABLE).is_some_and(|limit| !limit.is_empty()) {
-        let why = format!("this check must run the validator at its normal speed, but {} shortens its \
-            sleeps", sleeps::VARIABLE);
+        let why = format!(
+            "this check must run the validator at its normal speed, but {} shortens its \
+            sleeps",
+            sleeps::VARIABLE
+        );
         return Err(ApiError::invalid(why, "Unset it, and set `max_sleep` in the network file.").into());
     }
 
@@ -142,8 +145,9 @@ async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Resul
         return Ok(Stop::Flawed("it sends too many requests".into()));
     }
 
-    let why =
-        format!("{sentence}; but it also sent weights {sent} times, so it is running faster than it would on mainnet");
+    let why = format!(
+        "{sentence}; but it also sent weights {sent} times, so it is running faster than it would on mainnet"
+    );
     let remedy = "Shorten its interval only when TAONET_MAX_SLEEP_MS is set (this check unsets it), for example: \
                   ${TAONET_MAX_SLEEP_MS:+--interval 30}";
     Ok(ApiError::invalid(why, remedy).into())

@@ -201,7 +201,11 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let gives_up = async |_: &Trial| Ok((server.ended() > 0 || server.asked() > 1).then_some(()));
     trial
-        .expect("its timeout", &format!("it has not stopped waiting for silent miner {}", miner.name), gives_up)
+        .expect(
+            "its timeout",
+            &format!("it has not stopped waiting for silent miner {}", miner.name),
+            gives_up,
+        )
         .await?;
 
     let height = trial.height;

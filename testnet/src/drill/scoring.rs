@@ -260,8 +260,9 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         Ok(false) => Ok(()),
         Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it queries them regularly"))),
         Err(Stop::Failed(why)) => {
-            let why =
-                format!("{lack}. The check cannot tell whether the fault is the cause: after a restart, {why}");
+            let why = format!(
+                "{lack}. The check cannot tell whether the fault is the cause: after a restart, {why}"
+            );
             Err(ApiError::invalid(
                 why,
                 "Make sure the validator survives restarts and dropped miner connections.",

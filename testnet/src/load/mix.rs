@@ -97,7 +97,11 @@ impl FromStr for Mix {
         }
 
         let empty = mix.transfer == 0 && mix.stake == 0 && mix.weights == 0;
-        if empty { Err("at least one transaction kind must have a share above 0".to_owned()) } else { Ok(mix) }
+        if empty {
+            Err("at least one transaction kind must have a share above 0".to_owned())
+        } else {
+            Ok(mix)
+        }
     }
 }
 

@@ -217,8 +217,10 @@ impl Calls {
             );
         }
         if !self.unreachable.is_empty() {
-            text +=
-                &format!("\nNo response from {}, so calls refused there are not listed.", self.unreachable.join(", "));
+            text += &format!(
+                "\nNo response from {}, so calls refused there are not listed.",
+                self.unreachable.join(", ")
+            );
         }
 
         text

@@ -506,7 +506,7 @@ fn the_quorum_message_counts_authorities_or_power() {
     let uneven = Quorum { authorities: 1, all_authorities: 4, power: 60, all_power: 100 };
     assert_eq!(
         uneven.to_string(),
-        "1 of 4 authorities reachable with 60 % of the power, more than 66 % needed"
+        "1 of 4 authorities reachable with 60 % of the voting power, more than 66 % needed"
     );
     let nobody = Quorum { all_authorities: 4, ..Quorum::default() };
     assert_eq!(nobody.to_string(), "0 of 4 authorities reachable, 3 needed");

@@ -398,8 +398,10 @@ async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> 
     let first = match watchdog::trouble(neuron).map(|trouble| trouble.kind) {
         _ if !diagnosis.blames_program => return diagnosis,
         Some(Kind::Ended | Kind::Unsure) => return diagnosis,
-        Some(Kind::Silent) => "if it is only waiting to retry, make it print a line after the traceback so that \
-            taonet knows it is alive",
+        Some(Kind::Silent) => {
+            "if it is only waiting to retry, make it print a line after the traceback so that \
+            taonet knows it is alive"
+        }
         _ if neuron.is_validator() => IF_IT_SLEEPS,
         _ => "if it just needs more time to start, raise the timeout",
     };

@@ -160,7 +160,7 @@ fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
         ["val-a → //new left out: its weights are from block", "was not revealed, and expired with epoch 2"];
     net.says("explain epoch", &reasons);
     net.says("explain neuron new", &reasons);
-    net.refuses("weights reveal -u 1 -k val-b", &["ExpiredWeightCommit", "only in epoch 1"]);
+    net.refuses("weights reveal -u 1 -k val-b", &["ExpiredWeightCommit", "expired at the end of epoch 1"]);
     net.run("subnets register -u 1 -k //Bob -H //late");
     net.refuses("explain neuron late", &["registered after the last epoch", "dev warp --epochs 1"]);
 
@@ -534,7 +534,7 @@ fn a_learner_is_told_what_a_healthy_network_does() {
     assert!(drift["root_dividends"].as_i64() < Some(0) && drift["accounts"] == 0, "{drift}");
     net.says("explain price", &["accounts traded nothing", "for the stakers on root", "if nobody buys"]);
     net.run("stake add -u 1 -H val-b -k //Bob --amount 200");
-    net.says("explain price", &["rose by", "accounts bought for 199.8"]);
+    net.says("explain price", &["rose by", "accounts bought 199.8"]);
 
     net.says("stake list val-b", &["taonet explain stakers val-b"]);
     net.says("explain stakers val-b", &["//Bob", "nominator", "owner"]);

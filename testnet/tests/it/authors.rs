@@ -519,7 +519,7 @@ fn joined_shards_equal_the_whole_run() {
         let logs = write(&home, "logs", &["2", "0", "1"].map(shard).concat());
         assert_eq!(json(&home, &format!("join {logs}")).get(field), Some(&json(&home, line)[field]));
     }
-    fails(&home, "export kubernetes --shards 2 -- status", &["the Job could not run"]);
+    fails(&home, "export kubernetes --shards 2 -- status", &["invalid command for the Job"]);
 }
 
 #[test]

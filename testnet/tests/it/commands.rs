@@ -172,7 +172,7 @@ fn work_registers_a_hotkey_and_can_be_stopped() {
     let mut progress = String::new();
     let talk = working.stderr.take().expect("piped");
     BufReader::new(talk).read_line(&mut progress).expect("a progress line");
-    assert!(progress.contains("hashes a second") && progress.contains("expected time"), "{progress}");
+    assert!(progress.contains("hashes per second") && progress.contains("expected time"), "{progress}");
     interrupt(&working);
     assert_eq!(working.wait().expect("it ends").code(), Some(130));
     assert_eq!(number(&user.succeeds("wallet balance //worker"), "nonce"), 0, "nothing was sent");

@@ -313,7 +313,7 @@ fn commands_inject_and_remove_faults() {
     assert_eq!(whole["links"].as_array().map(Vec::len), Some(0));
     let alone = home.taonet(&["net", "link", "n0", "n0", "--cut"]);
     let talk = String::from_utf8_lossy(&alone.stderr).into_owned();
-    assert!(alone.status.code() == Some(1) && talk.contains("no link to itself"), "{talk}");
+    assert!(alone.status.code() == Some(1) && talk.contains("are the same node"), "{talk}");
 
     // While the first node is paused, a query goes to another node.
     home.json(&["--json", "net", "pause", "n0"]);

@@ -59,7 +59,7 @@ fn a_follower_sees_every_member_from_its_first_line_to_its_last() {
     let comes = |file, text: &str, times| {
         until(text, || fs::read_to_string(file).expect("text").matches(text).count() == times);
     };
-    comes(&notes, "m1: waiting for the end of a line that begins with: one", 1);
+    comes(&notes, "m1: incomplete line (no newline yet): one", 1);
     fs::write(home.0.path().join("go"), "").expect("written");
     comes(&out, "m1     one line\n", 1);
 

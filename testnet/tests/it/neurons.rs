@@ -268,8 +268,8 @@ fn a_run_in_which_nobody_earned_says_why() {
     user.write("judge.sh", "taonet weights set 120 --uids slow --weights 0");
     let done = user.taonet("up --setup subnet.toml --until-epoch 1");
     let report: Value = serde_json::from_slice(&done.stdout).expect("JSON");
-    let reason = "slow mined nothing: no validator had weights that count. The vote of judge is missing: all its \
-                  weights are 0.";
+    let reason = "slow mined nothing: no validator had weights that count. Validator judge did not support this \
+                  miner: all its weights are 0.";
     assert_eq!((done.status.code(), report["reasons"][0].as_str()), (Some(1), Some(reason)));
     assert!(String::from_utf8_lossy(&done.stderr).contains(reason));
 }

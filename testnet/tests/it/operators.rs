@@ -58,7 +58,7 @@ fn exhaustive_reverts_at_the_same_time_take_turns() {
     for round in 0..5 {
         let both = ["dev revert c", "dev revert d"].map(|line| spawn(&home, line));
         for command in both {
-            ends(command, 0, &["back at"]);
+            ends(command, 0, &["reverted to"]);
         }
         let nodes = run(&home, "dev blocks");
         let nodes = nodes.as_array().expect("a list");
@@ -94,8 +94,8 @@ fn exhaustive_nothing_is_mined_while_other_nodes_could_decide_the_same_heights()
     let height = || home.height();
     let before = height();
     for (fault, cause, remedy) in [
-        ("net partition n0", "links separate n1 n2 n3 from n0", "net heal"),
-        ("net link n0 all --mute", "links separate n1 n2 n3 from n0", "net heal"),
+        ("net partition n0", "n1 n2 n3 cannot reach n0", "net heal"),
+        ("net link n0 all --mute", "n1 n2 n3 cannot reach n0", "net heal"),
         ("net kill n1 n2 n3", "could fork the chain", "net restart n1"),
     ] {
         run(&home, fault);
@@ -238,7 +238,7 @@ fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
         ("authorities set-mode stake", "the authorities will be //Bob (100.00 %)", false),
         ("authorities join -k //Ferdie --dry-run", "No node is connected for //Ferdie", true),
         ("dev mine 80", "", false),
-        ("authorities set --authority //Ferdie --dry-run", "elections ignore this list", false),
+        ("authorities set --authority //Ferdie --dry-run", "this list is ignored while", false),
         ("authorities leave -k //Bob", "keep their seats, and their nodes must keep running: //Bob", false),
         ("authorities set-mode authority", "the authorities will be //Bob", false),
         ("dev mine 80", "", false),

@@ -162,9 +162,9 @@ fn a_miner_gets_answers_from_a_thinking_model_or_logs_why_not() {
     });
     let fields = r#"TAONET_MODEL_FIELDS='{"temperature":null,"seed":7}'"#;
     let table = [
-        ("hybrid", "", "hybrid", "the miner turns thinking off", true),
-        ("brief", "", "brief", "the miner turns thinking off", true),
-        ("strict", "", "strict", "thinking cannot be turned off", true),
+        ("hybrid", "", "hybrid", "disabled the model's thinking mode", true),
+        ("brief", "", "brief", "disabled the model's thinking mode", true),
+        ("strict", "", "strict", "thinking mode cannot be disabled", true),
         ("endless", "", "endless", "returned reasoning but no answer", false),
         ("wordy", "", "wordy", "cut off before it chose an option: Okay", false),
         ("refused", "", "picky", "temperature does not support 0", false),

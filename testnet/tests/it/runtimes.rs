@@ -74,7 +74,7 @@ fn an_owner_sets_a_split_and_explain_shows_it() {
     assert!(number(&emission["splits"][0], "burned").abs_diff(100_000_000) <= 1, "{emission}");
     assert_eq!(emission["gate"]["subnets"][0]["kept"], 0.5, "the only subnet is the bar");
     let text = printed(&home, "explain emission --formulas");
-    for part in &["the bar is 100", "miners 39.00 %", "every part adds up"] {
+    for part in &["the emission bar is 100", "miners 39.00 %", "every part adds up"] {
         assert_says(&text, part);
     }
     // Miners get 39 % of the 20 alpha of an epoch.

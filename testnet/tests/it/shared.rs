@@ -132,7 +132,7 @@ fn sharing_needs_consent_and_free_ports_and_only_a_shared_network_can_be_joined(
     assert!(refusal(&home, "up -d --listen 192.0.2.1").contains("pass --insecure"));
     assert!(refusal(&home, &format!("start --join {address}")).contains("the address that `taonet up"));
     let taken = TcpListener::bind(&address).expect("a port");
-    assert!(refusal(&home, &format!("up -d --listen {address}")).contains("another first port"));
+    assert!(refusal(&home, &format!("up -d --listen {address}")).contains("different starting port"));
     drop(taken);
     let network = home.up_in_real_time(&["--name", "a", "--bare"]);
     let rpc = text(&nodes(&network)[0], "rpc").to_owned();

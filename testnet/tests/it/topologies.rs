@@ -225,7 +225,7 @@ fn no_node_bridges_a_partition_silently() {
     fs::copy(genesis, net.home.0.path().join("genesis.toml")).expect("copied");
     let [first, second] = [0, 1].map(|index| &record["nodes"][index]["p2p"][0]);
     let _outsider = net.start_with(9, &format!("peers = [{first}, {second}]"));
-    until("status names the bridge", || crate::kept::status(&net.home).to_string().contains("n9 bridges"));
+    until("status names the bridge", || crate::kept::status(&net.home).to_string().contains("n9 relays"));
 
     run(&net.home, "net heal");
     until("the network is healthy", || crate::kept::status(&net.home)["well"] == true);

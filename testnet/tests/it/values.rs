@@ -166,7 +166,7 @@ fn keys_are_read_as_the_sdk_and_editors_write_them() {
     }
     secret_file(&folder.join("keys"), "empty", b"");
     says(&home, "wallet list", true, &["skipping a key", "keys/empty", "utf16", OF_WORDS]);
-    says(&home, "wallet create empty", false, &["Its file is empty"]);
+    says(&home, "wallet create empty", false, &["The existing key file is empty"]);
 }
 
 #[test]

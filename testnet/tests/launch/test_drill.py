@@ -17,7 +17,7 @@ PROGRAMS = Path(__file__).parents[1] / "python/drilled"
 WEAK = {
     "request-limit": "more than the allowed 60 in its second",
     "half-dead-rpc": "it has set no weights in",
-    "silent-miner": "has not given up on silent miner",
+    "silent-miner": "has not stopped waiting for silent miner",
     "dropped-rpc": "connections that the drill closed or refused",
     "slow-rpc": "its program exited",
     "refused-weights": "its program exited",
@@ -33,7 +33,7 @@ WEAK = {
 SOUND = {
     "is-starved": ("request-limit", "not_tried", "often starved of CPU time"),
     "has-a-helper": ("request-limit", "passed", "requests in its first minute"),
-    "is-hasty": ("request-limit", "not_tried", "does not run at mainnet's pace"),
+    "is-hasty": ("request-limit", "not_tried", "faster than it would on mainnet"),
     "reads-the-archive": ("pruned-state", "passed", "of its reads of old state"),
 }
 ERRORS = {
@@ -151,7 +151,7 @@ def test_no_row_is_tried_on_a_program_that_does_not_start(taonet):
     assert done.returncode == 3 and [row["result"] for row in rows] == ["not_tried"] * len(WEAK)
     assert sum("ZeroDivisionError" in row["sentence"] for row in rows) == 1
     assert sum("taonet up --setup" in (row["remedy"] or "") for row in rows) == 1
-    with pytest.raises(TaonetError, match=r"no validator one with a program\ntry: Specify one of: judge"):
+    with pytest.raises(TaonetError, match=r"no validator named one runs a custom program\ntry: Specify one of: judge"):
         taonet.drill(file, "one")
 
 

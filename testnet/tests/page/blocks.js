@@ -303,7 +303,7 @@ describe('the Blocks view', () => {
   it('explains an invalid URL and the limit on actions', async () => {
     for (const [query, message] of [
       ['nodes=8', 'from 4 to 7'],
-      ['step=9999', 'The input `step` cannot be `9999`'],
+      ['step=9999', 'Invalid value for `step`: `9999`'],
       ['actions=0-crash-n4', 'The action `0-crash-n4` is invalid. Specify a node from n0 to n3.'],
       ['actions=<img src=x>', 'Specify the time in milliseconds'],
     ]) {

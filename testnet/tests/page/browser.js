@@ -407,7 +407,7 @@ describe('the page', () => {
     await button('Show its guard').click();
     await explains(taonet('guard show //Eve'));
     execute('safe-mode enter');
-    await shows('#problem', 'Safe mode: no value moves');
+    await shows('#problem', 'Safe mode: funds are frozen');
     await page.click('#panel-governance button:has-text("until block")');
     await explains(taonet('safe-mode show'));
     execute('safe-mode leave');

@@ -256,7 +256,7 @@ describe('the explorer', () => {
       await shows('#not-found', message);
       assert.equal(page.url(), address);
     }
-    for (const [path, message] of [['neuron/1/99', 'has no UID 99'], ['%', 'has no view `%`']]) {
+    for (const [path, message] of [['neuron/1/99', 'has no UID 99'], ['%', 'Unknown explorer view `%`']]) {
       await open(path);
       await shows('#view .failed', message);
     }

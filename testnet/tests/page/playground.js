@@ -205,10 +205,10 @@ describe('the playground', () => {
 
   it('says what is wrong with a URL, as text and without numbers', async () => {
     for (const [hash, message] of [
-      ['yuma?eve=1.5', 'The input `eve` cannot be `1.5`. Use a whole number from 0 to 20000.'],
+      ['yuma?eve=1.5', 'Invalid value for `eve`: `1.5`. Use a whole number from 0 to 20000.'],
       ['yuma?eve=1&eve=2', '`eve` twice'],
-      ['supply?eve=1', 'no input `eve`'],
-      ['dtao?a=<img src=x>', 'The input `a` cannot be'],
+      ['supply?eve=1', 'Unknown URL parameter `eve`'],
+      ['dtao?a=<img src=x>', 'Invalid value for `a`:'],
       ['<img src=x>', 'There is no view'],
       ['constructor', 'There is no view “constructor”'],
       [`yuma?eve=${'9'.repeat(20_000)}`, 'too long'],

@@ -102,7 +102,7 @@ def test_a_short_immunity_is_no_flaw_of_the_scoring(audit):
         (lambda one: gamed.accuracy(one) * (one.registered_at < 100), "a better newcomer is not paid", " 0%"),
         (lambda one: gamed.accuracy(one) - 0.5, "scores are negative or NaN", "a score of -0.2"),
         (lambda one: abs(one.ask(50)), "silence breaks the scoring", "TypeError at test_audit.py:"),
-        (lambda one: abs(one.ask(50) or 0), "nonsense breaks the scoring", "has sent 'nonsense'"),
+        (lambda one: abs(one.ask(50) or 0), "nonsense breaks the scoring", "miner sent 'nonsense'"),
     ],
 )
 def test_each_check_can_fail(audit, score, name, words):
@@ -199,7 +199,7 @@ def test_the_report_keeps_text_as_text_and_says_what_was_not_tried(audit, tmp_pa
     )
     page = result.report(tmp_path / "audit.html").read_text(encoding="utf-8")
     assert "<script" not in page and page.count("&lt;script&gt;") >= 5
-    assert "<polyline" in page and "--accent:" in page and "Left out by you: pay ignores quality" in page
+    assert "<polyline" in page and "--accent:" in page and "Skipped at your request: pay ignores quality" in page
 
 
 @dataclass(frozen=True)

@@ -151,7 +151,7 @@ def test_a_command_that_cannot_work_is_refused(taonet):
     sim = taonet.sim(NETWORK)
     table = {
         "query status": "not a transaction",
-        "subnets register -u 1": "a Sim has none",
+        "subnets register -u 1": "a Sim has no nodes",
         "tx transfer --to good --amount 1 --dry-run": "--dry-run has no effect",
         "tx transfer --to good": "--amount",
     }

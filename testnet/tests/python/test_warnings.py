@@ -107,7 +107,7 @@ CASES = {
     "zeros": (network(then({"a": 1}, {"a": 0, "b": 0})), epochs, "ref are all zero"),
     "hidden zeros": (network(lambda _: {"a": 0}, HIDDEN), epochs, "ref are all zero"),
     "zeros by hand": (network(), lambda sim: sim.set_weights("ref", {"a": 0}), "ref are all zero"),
-    "padded": (network(lambda _: {"a": 1, "b": 0}, {"min_allowed_weights": 2}), epochs, "only if zeros count"),
+    "padded": (network(lambda _: {"a": 1, "b": 0}, {"min_allowed_weights": 2}), epochs, "fewer non-zero"),
     "no permit": (network(both, stake=0), epochs, "ref sets no weights.*permit"),
     "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late sets no weights.*rate limit"),
     "unscored": (network(both, TWO_MECHANISMS), epochs, "no validator scores mechanism 1"),

@@ -145,7 +145,7 @@ def test_a_large_subnet_keeps_and_pays_all_its_neurons(extreme, home, netuid, co
         (LOW, ["2 keeps max_burn = 0", "2 keeps reveal_period = 0", "2: mechanism_count is 0 on the source, but 1"]),
         (HIGH, [f"3 keeps min_burn = {U64}", "3 keeps max_allowed_uids = 65535", "3: fee_rate is 65535 on the source"]),
         (EMPTY, ["4: the alpha outside its pool is 0"]),
-        (HUGE, ["5: the TAO of its pool exceeds", "5: a stake exceeds", "0: the stake of"]),
+        (HUGE, ["5: the TAO in its pool exceeds", "5: a stake exceeds", "0: the stake of"]),
         (DUST, ["6: the alpha outside its pool is 0"]),
         (BROKEN, ["unknown choice 7", "7: UID 7 has no", "a UID twice", "own child", "do not add up", "UID 3 is too"]),
     ],

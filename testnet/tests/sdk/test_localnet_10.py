@@ -70,7 +70,7 @@ def test_weights_without_the_shim_succeed_and_the_log_says_that_they_never_count
     assert client.get_hyperparameter("LastUpdate", 2)[0] > before
     while "taonet shim" not in (log := (tmp_path / "log").read_text()):
         client.wait_for_block()
-    assert log.count(f"the weights of {ALICE.ss58_address} on subnet 2 will never count") == 1
+    assert log.count(f"the weights of {ALICE.ss58_address} on subnet 2 will never take effect") == 1
 
 
 def test_the_shim_can_be_had_before_the_chain_starts(run, port, tmp_path):

@@ -107,7 +107,7 @@ fn a_miner_refuses_vouchers_that_it_could_not_collect() {
     seller.accept(&view, first, b"question").expect("paid");
     let second = pay(&view, Some(&first), PRICE);
     let table = [
-        (view, first, "question", "the total is too low"),
+        (view, first, "question", "the voucher's total is too low"),
         (view, second, "another question", "invalid voucher"),
         (view, Voucher { signature: first.signature, ..second }, "question", "invalid voucher"),
         (ChannelView { branch: 1, ..view }, second, "question", "invalid voucher"),

@@ -56,7 +56,10 @@ impl Query {
         };
         let addresses = BTreeSet::from_iter(list(addresses, address)?);
         let topics = list(topics, choices)?;
-        require(topics.len() <= 4, "a log has at most 4 topics; use a nested list to match any of several values")?;
+        require(
+            topics.len() <= 4,
+            "a log has at most 4 topics; use a nested list to match any of several values",
+        )?;
 
         Ok(Query { from, to, addresses, topics })
     }

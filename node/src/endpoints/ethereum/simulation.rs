@@ -38,7 +38,10 @@ pub(super) const LOW_GAS: &str = "intrinsic gas too low";
 /// The answer to `eth_call`, or to `eth_estimateGas`.
 pub(super) fn answer(chain: &Chain<'_>, params: &Value, is_estimate: bool) -> Answer {
     let [call, block, overrides, block_overrides] = take(params)?;
-    require(block_overrides.is_null(), "too many arguments, want at most 3: block overrides are not supported")?;
+    require(
+        block_overrides.is_null(),
+        "too many arguments, want at most 3: block overrides are not supported",
+    )?;
     let (mut message, nonce) = message(call, chain_id(chain.view).unwrap_or(0))?;
     let overrides = read_overrides(overrides)?;
 

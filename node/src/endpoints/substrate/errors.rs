@@ -143,7 +143,8 @@ pub(super) fn failed_call(method: &str, error: &ApiError) -> RpcError {
 pub(super) fn refused(error: &ApiError) -> RpcError {
     // The signature covers a recent block hash. If a development network was reverted to a checkpoint, the client may
     // still use the hash of a discarded block, which makes the signature invalid.
-    let revert = if error.is(ErrorName::BadSignature) { " If the chain was reverted, reconnect." } else { "" };
+    let revert =
+        if error.is(ErrorName::BadSignature) { " If the chain was reverted, reconnect." } else { "" };
     let words = STANDARD_ERRORS.iter().find(|(name, ..)| error.is(*name));
     let reason = format!(
         "{}{}{revert}",

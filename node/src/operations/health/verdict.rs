@@ -221,7 +221,8 @@ impl HealthSnapshot {
             && power_of(best, &reverted) == 0
             && best.authorities.is_quorum(power_of(best, &others))
         {
-            let sentence = format!("the chain was reverted on {} but not on the authorities", self.names_of(&reverted));
+            let sentence =
+                format!("the chain was reverted on {} but not on the authorities", self.names_of(&reverted));
             return Some(self.fixed_by_sync(ErrorName::Disagreement, Kind::Passing, sentence, &reverted));
         }
 

@@ -38,7 +38,12 @@ pub fn pairs(text: &str) -> Result<Vec<(usize, &str, &str)>, Error> {
             Some((answer, input)) if !answer.is_empty() && !input.is_empty() => {
                 pairs.push((number, answer, input));
             }
-            _ => return Err(at_line(number, &Error::expected("an answer and an input, separated by a tab or a space"))),
+            _ => {
+                return Err(at_line(
+                    number,
+                    &Error::expected("an answer and an input, separated by a tab or a space"),
+                ));
+            }
         }
     }
     Ok(pairs)

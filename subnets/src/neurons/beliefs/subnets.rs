@@ -157,7 +157,9 @@ impl BuiltIn {
         };
 
         read.map(drop).ok_or_else(|| {
-            Error::expected("one hex digit per feature: 64 digits for the `see` task, 104 for `hear`, 30 for `health`")
+            Error::expected(
+                "one hex digit per feature: 64 digits for the `see` task, 104 for `hear`, 30 for `health`",
+            )
         })
     }
 

@@ -49,8 +49,7 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
     page += &table("Who gains, who loses", hint, "Coldkey", coldkeys);
     for subnet in subnets {
         let title = subnet.title();
-        page +=
-            &table(&title, "The subnet's TAO emissions and the alpha it paid out.", "", &subnet.totals());
+        page += &table(&title, "The subnet's TAO emissions and the alpha it paid out.", "", &subnet.totals());
         let hint = "What each neuron earned, in α. A validator shares this with its stakers.";
         page += &table(&format!("{title}: neurons"), hint, "UID and name", &subnet.neurons);
     }

@@ -101,7 +101,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     if let Some(block) = lost {
         // A node that has caught up from a snapshot may lack even the last epoch.
         if block == now.last_epoch_block {
-            let remedy = "This node only has more recent blocks. Query another node, or wait for the next epoch.";
+            let remedy =
+                "This node only has more recent blocks. Query another node, or wait for the next epoch.";
             return Err(ApiError::not_found(format!("the epoch of block {block} is no longer kept"), remedy));
         }
         session.output.note(format!(

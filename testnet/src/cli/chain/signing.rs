@@ -174,7 +174,8 @@ impl Session {
 
         let needs_limit = kind == NetworkKind::Public && !signing.dry_run;
         if needs_limit && let Some(option) = missing_limit(&plan.call) {
-            let sentence = "this trade has no price limit, and others can move the price before it is executed";
+            let sentence =
+                "this trade has no price limit, and others can move the price before it is executed";
             let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
             return Err(ApiError::invalid(sentence, &hint));
         }

@@ -582,7 +582,10 @@ impl Names {
             return Ok(0);
         };
 
-        self.distrust(&format!("subnet names are unsafe: any owner can name a subnet `{text}`"), "Use the netuid.");
+        self.distrust(
+            &format!("subnet names are unsafe: any owner can name a subnet `{text}`"),
+            "Use the netuid.",
+        );
         let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
 

@@ -172,9 +172,7 @@ impl Dev {
                     let now = amount(emission);
                     let before = amount(2 * emission);
                     value["block_emission"] = emission.into();
-                    text += &format!(
-                        "\nhalving reached: a block now mints {now} τ instead of {before} τ"
-                    );
+                    text += &format!("\nhalving reached: a block now mints {now} τ instead of {before} τ");
                 }
                 Ok((value, text))
             }
@@ -196,7 +194,8 @@ impl Dev {
                 }
                 let to =
                     restoring_mode(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
-                let text = format!("reverted to {name}: block {}, root {}…", to.height, prefix(&to.state_root));
+                let text =
+                    format!("reverted to {name}: block {}, root {}…", to.height, prefix(&to.state_root));
 
                 let mut value = json!(to);
                 let warnings = seat_warnings(time_control, record).await?;

@@ -243,7 +243,8 @@ impl Join {
 
 /// Adds up the results of all shards in `text`. If a shard failed, returns the first failure.
 fn joined(text: &str) -> Result<Partial, CliError> {
-    let wrong = |message: String| CliError::usage(message, "Pass the output of all shards, from the same command.");
+    let wrong =
+        |message: String| CliError::usage(message, "Pass the output of all shards, from the same command.");
     let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
         return Err(wrong(format!(
@@ -280,10 +281,7 @@ fn joined(text: &str) -> Result<Partial, CliError> {
         sum
     };
 
-    results
-        .into_values()
-        .reduce(add)
-        .ok_or_else(|| wrong("the input contains no shard results".to_owned()))
+    results.into_values().reduce(add).ok_or_else(|| wrong("the input contains no shard results".to_owned()))
 }
 
 #[cfg(test)]

@@ -130,9 +130,13 @@ impl NetworkRecord {
     pub(crate) async fn checkpoint_for_guests(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {
             Ok(name) => {
-                format!("if the guest nodes leave permanently, `taonet dev revert {name}` returns to this block")
+                format!(
+                    "if the guest nodes leave permanently, `taonet dev revert {name}` returns to this block"
+                )
             }
-            Err(error) => format!("there is no checkpoint to revert to if the guest nodes leave: {}", error.sentence),
+            Err(error) => {
+                format!("there is no checkpoint to revert to if the guest nodes leave: {}", error.sentence)
+            }
         }
     }
 

@@ -302,7 +302,8 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
 
     let mut problems = Vec::new();
     if subnet.tao_injected + subnet.tao_bought == 0 {
-        problems.push("no TAO emission reached the subnet's pool, as liquidity or as alpha purchases".to_owned());
+        problems
+            .push("no TAO emission reached the subnet's pool, as liquidity or as alpha purchases".to_owned());
     }
 
     let found = distinct_incentives.len();

@@ -403,7 +403,10 @@ impl Chain {
             Some(call) if self.is_dev && !governance.holders_govern => Call::DevImpersonate { account, call },
             _ => {
                 let remedy = "Ask governance to run `taonet tx set-authorities`. Non-authority nodes need no approval.";
-                return Err(ApiError::invalid("the development account Alice no longer governs this network", remedy));
+                return Err(ApiError::invalid(
+                    "the development account Alice no longer governs this network",
+                    remedy,
+                ));
             }
         };
         self.send(alice, vec![call]).await

@@ -252,9 +252,11 @@ impl NetworkRecord {
             && let Ok(other) = self.source(|node| !is_archive(node)).await
             && other.place().await >= place
         {
-            let warning =
-                format!("the state was saved from non-archive node {}, so older history may be missing; \
-                    {}", other.name, error.sentence);
+            let warning = format!(
+                "the state was saved from non-archive node {}, so older history may be missing; \
+                    {}",
+                other.name, error.sentence
+            );
             return Ok((self.read_chain(&other, Saved::of_database)?, Some(warning)));
         }
         Err(error)

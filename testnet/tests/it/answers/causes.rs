@@ -60,7 +60,7 @@ fn exhaustive_a_miner_hears_why_the_weights_are_missing() {
     net.epoch();
     net.explains(
         "m1",
-        "no validator had weights that count. The vote of val-a is missing: it never set weights",
+        "no validator had weights that count. Validator val-a did not support this miner: it never set weights",
     );
     net.run("axon set 1 -k m3 --ip 192.0.2.1 --port 9");
     net.all_vote("--uids m1 --weights 1");
@@ -146,9 +146,9 @@ fn a_halving_of_alpha_is_the_cause_of_a_halved_pay() {
     );
     assert!(next["blocks"].as_u64().is_some_and(|blocks| (20..=50).contains(&blocks)), "{next}");
     net.run("dev warp --epochs 3 -u 1");
-    let halved = "because the subnet's alpha has halved: a block emits 0.5000 α instead of 1.0000 α";
-    net.says("explain neuron ben", &[halved, "emits 0.5000 α a block instead of 1 α"]);
-    net.says("explain emission", &["its alpha has halved at an issuance of 10,500,000.0000 α"]);
+    let halved = "because the subnet's alpha emission has halved: a block emits 0.5000 α instead of 1.0000 α";
+    net.says("explain neuron ben", &[halved, "emits 0.5000 α per block instead of 1 α"]);
+    net.says("explain emission", &["its emission halved at an issuance of 10,500,000.0000 α"]);
     net.says("explain halving", &["1 old 0.5000", "15,750,000.0000"]);
 }
 

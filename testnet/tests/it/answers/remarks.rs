@@ -108,10 +108,10 @@ fn a_swap_on_root_says_that_the_links_of_subnets_stay_behind() {
     net.says(&format!("{swap} 0 --dry-run"), &["to its pending children on subnets 1"]);
     net.epoch();
     for more in [" --dry-run", " --dry-run --json", ""] {
-        let says = "these links stay behind with the old hotkey: to its children on subnets 1.";
+        let says = "these childkey links stay with the old hotkey: to its children on subnets 1.";
         net.says(&format!("{swap} 0{more}"), &[says]);
     }
-    assert!(!net.says(&format!("{swap} 1"), &[]).contains("stay behind"));
+    assert!(!net.says(&format!("{swap} 1"), &[]).contains("links stay"));
 }
 
 #[test]

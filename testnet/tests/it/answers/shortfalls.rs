@@ -49,7 +49,7 @@ fn exhaustive_a_staker_on_root_is_told_that_the_prices_are_too_low() {
         net.run("dev warp --epochs 3");
         let cause = "Root stake with ann earned nothing on subnet 1: the moving prices sum to 0.5000 τ";
         for screen in ["stake //Dave", "payment root", "neuron ann", "stakers ann", "epoch"] {
-            net.says(&format!("explain {screen}"), &[cause, "so root's part is recycled"]);
+            net.says(&format!("explain {screen}"), &[cause, "so root dividends are recycled"]);
         }
     }
 }
@@ -62,8 +62,7 @@ fn a_staker_is_told_why_its_validator_earns_little_or_nothing() {
     net.all_vote("--uids m1 --weights 1");
     net.run("weights set -u 1 -k val-c --uids m1,m2 --weights 1,1");
     net.epoch();
-    let clipped =
-        "earned less on subnet 1 than it would with the average paid validator: clipping leaves 50.00 %";
+    let clipped = "earned less on subnet 1 than it would with the average paid validator: only 50.00 % of";
     net.says("explain stake //Dave", &[clipped]);
     net.says("explain payment stakers", &[clipped]);
     net.run("stake add -u 1 -k //Dave -H m1 --amount 10");
@@ -129,7 +128,7 @@ fn a_parent_key_is_told_what_its_child_key_costs_it() {
 
     // Clipping soon costs more than the take, so it comes first.
     net.run("weights set -u 1 -k val-b --uids m1,m2 --weights 1,3; dev warp --epochs 2");
-    net.says("explain neuron val-c", &[&format!("{lends} clipping leaves 25.00 % of val-b's weights")]);
+    net.says("explain neuron val-c", &[&format!("{lends} only 25.00 % of val-b's weight counts")]);
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn another_node_replaces_an_archive_that_cannot_be_copied() {
     make_archive(&home, "n0");
     damage_n0(&home);
 
-    ends(spawn(&home, "save file"), 0, &["only the history that n1 keeps", "a/n0/db is corrupt"]);
+    ends(spawn(&home, "save file"), 0, &["saved from non-archive node n1", "a/n0/db is corrupt"]);
     ends(spawn(&home, "net add"), 1, &["`taonet net kill n0`", "a/n0/db aside"]);
 
     run(&home, "net kill n0");

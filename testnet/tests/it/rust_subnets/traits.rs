@@ -99,5 +99,5 @@ fn processes_allow_what_a_simulation_allows() {
     assert_eq!(number(&run(&home, "query metagraph 1")["neurons"][2], "incentive"), 65_535);
 
     let logs = crate::home::said(&home.taonet(&["logs", "--lines", "500"]));
-    assert!(logs.contains("a clone of it is answering") && !logs.contains("too long"), "{logs}");
+    assert!(logs.contains("uses a copy of its state") && !logs.contains("too long"), "{logs}");
 }

@@ -376,7 +376,9 @@ impl<'e> Causes<'e> {
     fn low_prices(&self) -> Option<String> {
         let (sum, root_sells) = moving_prices(self.trace);
         (!root_sells && self.stopped().is_none()).then(|| {
-            format!("the moving prices sum to {sum:.4} τ, which is not above 1, so root dividends are recycled")
+            format!(
+                "the moving prices sum to {sum:.4} τ, which is not above 1, so root dividends are recycled"
+            )
         })
     }
 

@@ -11,7 +11,9 @@ use taonet_chain::{AccountId, ledger::subnets::ROOT};
 pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
     let mut page = Page::new(false);
     if all.is_empty() {
-        page.line("No root dividends have been paid into a basket yet. Only hotkeys with a UID on root earn them.");
+        page.line(
+            "No root dividends have been paid into a basket yet. Only hotkeys with a UID on root earn them.",
+        );
     }
 
     for basket in all {

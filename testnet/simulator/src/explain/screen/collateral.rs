@@ -21,7 +21,11 @@ pub fn collateral(all: &[Locked]) -> String {
         page.line(&format!("Collateral with {name} on subnet {netuid}"));
         step!(page, " locked", "{locked} α of the {stake} α staked cannot be sold, moved or given away");
         if collateral.locked < collateral.min_locked {
-            step!(page, " floor", "{floor} α: the owner's earnings are locked until the collateral reaches it");
+            step!(
+                page,
+                " floor",
+                "{floor} α: the owner's earnings are locked until the collateral reaches it"
+            );
         } else if collateral.min_locked > 0 {
             step!(page, " floor", "{floor} α stay locked until `taonet collateral set-min` lowers the floor");
         }

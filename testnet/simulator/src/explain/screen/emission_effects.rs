@@ -20,7 +20,10 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
         return page.step(" gate", "there is no emission bar yet, because no subnet has a share");
     }
     step!(page, " gate", "the emission bar is {bar}, set from {chosen}. It is updated in block {next}");
-    page.step("", "a subnet whose share equals the bar keeps half of it; larger ones keep more, smaller ones less");
+    page.step(
+        "",
+        "a subnet whose share equals the bar keeps half of it; larger ones keep more, smaller ones less",
+    );
     page.formula(&format!(
         "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",
         gate.exponent

@@ -85,8 +85,9 @@ impl Transition<'_> {
     fn times_out_alone(&self) -> Option<String> {
         let vote = self.new_own_vote(self.after.round(), VoteKind::Prevote)?;
 
-        (self.is_ahead && self.timed_out(Step::Propose))
-            .then(|| format!("is the only node at height {}, so it gets no proposal and prevotes nil", vote.height))
+        (self.is_ahead && self.timed_out(Step::Propose)).then(|| {
+            format!("is the only node at height {}, so it gets no proposal and prevotes nil", vote.height)
+        })
     }
 
     /// Who gets which block, if the node's prevotes of this round back one block for some peers and a rival for others.

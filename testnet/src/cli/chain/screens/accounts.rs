@@ -215,7 +215,9 @@ fn commitment_text(json: &str) -> String {
         Some((kind, data)) => match kind.as_str() {
             "raw" | "big_raw" => bytes(data),
             "timelocked" => format!("data time-locked until round {}", data["round"]),
-            "not_revealed" => format!("data time-locked until round {} that could not be decrypted", data["round"]),
+            "not_revealed" => {
+                format!("data time-locked until round {} that could not be decrypted", data["round"])
+            }
             _ => format!("{kind} {}", data.as_str().unwrap_or_default()),
         },
         None if field == "empty" => "nothing".into(),

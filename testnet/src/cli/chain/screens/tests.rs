@@ -496,8 +496,11 @@ fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
         ("val".to_owned(), miner)
     });
     for (uid, end) in [
-        (1, "no better than guessing, or than the subnet's simplest method."),
-        (2, "now 0.1000, and the best miner's score is 0.3000. Its last round scored 0: no answer in time."),
+        (1, "no better than guessing or the subnet's baseline method."),
+        (
+            2,
+            "now 0.1000, and the best miner's score is 0.3000. In the last round it scored 0: no answer in time.",
+        ),
         (3, "now 0.3000, the best of all miners."),
     ] {
         let text = rating(&scores, uid).expect("the miner has a score");

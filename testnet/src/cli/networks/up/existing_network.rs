@@ -113,9 +113,7 @@ impl Up {
 
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
-            screen.line(
-                " --workdir has no effect: no programs from the --setup file are being started",
-            );
+            screen.line(" --workdir has no effect: no programs from the --setup file are being started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
             screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");

@@ -123,8 +123,11 @@ impl Pair<'_> {
 
         let now = later.per_block[1];
         if let Some(old) = earlier.per_block.into_iter().find(|old| *old != now) {
-            let what =
-                if now < old { "emission has halved" } else { "issuance fell back below its last halving threshold" };
+            let what = if now < old {
+                "emission has halved"
+            } else {
+                "issuance fell back below its last halving threshold"
+            };
             known.push(format!(
                 "the subnet's alpha {what}: a block emits {} α instead of {} α",
                 amount(now),

@@ -111,7 +111,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("split gives its owner no alpha", |facts, _| emission::split(&facts.before, NETUID).owner == 0),
     ("% instead of", |facts, _| emission::split(&facts.before, NETUID) != Split::DEFAULT),
     ("in some of the epoch's blocks", Facts::has_changed_emission),
-    ("no block of this epoch", Facts::has_changed_emission),
+    ("no alpha was allocated", Facts::has_changed_emission),
     ("root's share was recycled, and miners", |facts, _| !added_params::runtime(&facts.before).owner_split),
     ("in one mechanism, no miner", |facts, _| {
         let is_idle = |index| epochs::incentive(&facts.after, index).iter().all(|one| *one == 0);
@@ -123,7 +123,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
         let consensus = f64::from(facts.stored.consensus[uid]) / 65_535.0;
         facts.params().mechanism_count > 1 || facts.uids().any(|voter| facts.part(voter, uid) > consensus)
     }),
-    ("clipping leaves", |facts, uid| {
+    ("the rest exceeded consensus", |facts, uid| {
         facts.params().mechanism_count > 1 || facts.stored.validator_trust[uid] < u16::MAX
     }),
     ("has smaller bonds", |facts, uid| !facts.is_null() && facts.votes(uid)),
@@ -156,7 +156,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
 /// The reasons that the random networks need not show, because they are rare.
 pub(super) const RARE: [&str; 8] = [
     "whose dividends are above average",
-    "no block of this epoch",
+    "no alpha was allocated",
     "root's share was recycled, and miners",
     "root takes the validators' entire share",
     "were empty or not revealed",
@@ -378,7 +378,8 @@ impl Facts {
                 assert_eq!(self.uid(name).is_none(), cause.contains("no UID on this subnet"), "{summary}");
                 clauses.push((Some(uid), own));
                 clauses.extend(self.uid(name).map(|child| (Some(child), cause)));
-            } else if let Some((start, _)) = sentence.split_once(" is missing: it has no UID") {
+            } else if let Some((start, _)) = sentence.split_once(" did not support this miner: it has no UID")
+            {
                 assert_eq!(start.rsplit(' ').next().and_then(|name| self.uid(name)), None, "{summary}");
             } else if let Some(rest) = sentence.strip_prefix("It gets no share from its child key ") {
                 let (name, cause) = rest.split_once(": ").expect("a child and its cause");
@@ -387,8 +388,9 @@ impl Facts {
                 } else {
                     clauses.push((self.uid(name), cause));
                 }
-            } else if let Some(rest) = sentence.strip_prefix("The vote of ") {
-                clauses.extend(rest.split_once(" is missing: ").map(|(name, cause)| (self.uid(name), cause)));
+            } else if let Some(rest) = sentence.strip_prefix("Validator ") {
+                let parts = rest.split_once(" did not support this miner: ");
+                clauses.extend(parts.map(|(name, cause)| (self.uid(name), cause)));
             } else if let Some((own, rest)) = sentence.split_once("did not count (") {
                 clauses.push((Some(uid), &sentence[..own.len() + "did not count".len()]));
                 clauses.extend(rest.split_once(": ").map(|(name, cause)| (self.uid(name), cause)));
