@@ -188,7 +188,8 @@ pub fn check_holdings(text: &str) -> Result<(), String> {
 
     let Some((at, key, units)) = found.into_iter().min() else { return Ok(()) };
     Err(format!(
-        "line {}: {key} = {units} could be whole tokens or base units; use \"{units}\" for tokens or \"{}\" for RAO",
+        "line {}: {key} = {units} could be whole tokens or base units; use \"{units}\" if you meant tokens, \
+         or \"{}\" if you meant RAO",
         line_at(text, at),
         values::show_amount(units)
     ))

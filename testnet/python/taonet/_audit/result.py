@@ -590,7 +590,7 @@ def example(row: AuditRow) -> str:
     body = "".join(
         f'<tr><th scope="row">{name}</th><td>{one}</td><td>{two}</td></tr>' for name, (one, two) in cells.items()
     )
-    caption = f"In the round that asked {shown['Question']}:" if "Question" in shown else "After the last round:"
+    caption = f"Answers for {shown['Question']}:" if "Question" in shown else "After the last round:"
     head = '<tr><td></td><th scope="col">Honest</th><th scope="col">Attacker</th></tr>'
     return f'<table class="example"><caption>{caption}</caption><thead>{head}</thead><tbody>{body}</tbody></table>'
 

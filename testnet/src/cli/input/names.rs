@@ -411,7 +411,7 @@ impl Names {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
                     self.distrust(
-                        &format!("the name `{text}` from a network file cannot be trusted"),
+                        &format!("the name `{text}` comes from a network file, so it is not trusted"),
                         "Use the address.",
                     );
                 }

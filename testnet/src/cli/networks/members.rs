@@ -194,7 +194,7 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
     }
     if let Some(old) = &added.replaced {
         lines.push(if record.member_names().any(|name| name == old) {
-            format!("it replaced {old}, which now has no UID; remove it with: taonet net remove {old}")
+            format!("it replaced {old}, which now has no UID; to remove {old}: taonet net remove {old}")
         } else {
             format!("it replaced {old}")
         });

@@ -223,7 +223,7 @@ fn derived_numbers_follow_from_the_inputs_beside_them() {
 
     let screen = net.says("ask text ___", &[]);
     let [paid, fees, alpha, price] =
-        ["paid ", "; after", "miners about", "α at"].map(|label| number_after(&screen, label));
+        ["paid ", "; after", "receive about", "α at"].map(|label| number_after(&screen, label));
     assert!(((paid - fees) / price - alpha).abs() < 0.0001, "{screen}");
 
     let screen = net.says("explain halving -q", &["GROWTH(α) ISSUED(α) HALVES AT(α) IN BLOCKS"]);

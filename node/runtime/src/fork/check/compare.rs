@@ -303,7 +303,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
         if is_stale {
             skip(
                 "emission",
-                "the fork has no emission, and the source network still reports the previous block's amounts",
+                "no emission in the fork, and the source network still reports the previous block's amounts",
                 netuid,
             );
         } else {

@@ -207,7 +207,8 @@ impl MarketTable {
         subnet.alpha = alpha.unwrap_or(Alpha::new(at_price.try_into().unwrap_or(u64::MAX)));
 
         if subnet.alpha.units() >= MAX_SUPPLY / 2 {
-            let sentence = "the market's pool would hold at least half of all alpha; raise its `price`, or lower its `tao`";
+            let sentence = "the market's pool would hold at least half of all alpha; raise its `price`, or \
+                            lower its `tao`";
             return wrong(key_of_size, sentence);
         }
         if subnet.tao.is_zero() {

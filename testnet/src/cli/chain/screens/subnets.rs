@@ -320,7 +320,7 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 /// Why a miner's last answers scored 0.
 fn zero_score_reason(score: &MinerScore) -> String {
     if score.why.contains(BASELINE_LABEL) {
-        "its answers were no better than guessing or the subnet's baseline method".into()
+        "its answers were no better than guessing or the subnet's simplest method".into()
     } else {
         printable(&score.why)
     }

@@ -496,7 +496,7 @@ fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
         ("val".to_owned(), miner)
     });
     for (uid, end) in [
-        (1, "no better than guessing or the subnet's baseline method."),
+        (1, "no better than guessing or the subnet's simplest method."),
         (
             2,
             "now 0.1000, and the best miner's score is 0.3000. In the last round it scored 0: no answer in time.",
