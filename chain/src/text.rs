@@ -63,7 +63,7 @@ pub fn pasted(text: &str, at: usize) -> Option<&'static str> {
     let explanation = if line.starts_with("```") {
         "this line is a Markdown code fence; remove it"
     } else if line.split_whitespace().take(2).any(|word| word.ends_with('…')) {
-        "`…` marks a name or a value that was cut short; print the table in a wider terminal, or as JSON"
+        "`…` means that a name or value was truncated; print the table in a wider terminal, or as JSON"
     } else if line.contains(['“', '”', '‘', '’', '„']) {
         "this line has typographic quotes; use straight quotes"
     } else if line.contains(is_unseen) {

@@ -152,13 +152,13 @@ impl Error {
             Error::Invalid(reason) => (reason.name(), reason.code(), reason.remedy()),
             Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
-                let remedy = "Wait until earlier transactions are in a block, or raise the tip by 10 %.";
+                let remedy = "Wait for earlier transactions to be included, or raise the tip by 10 %.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
             Error::Conflict => (
                 "Conflict",
                 Code::AlreadyExists,
-                "Wait until it is in a block. The next commit must also wait for weights_set_rate_limit.",
+                "Wait for it to be included. The next commit is also subject to weights_set_rate_limit.",
             ),
             Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or raise the tip."),
             Error::NotDevelopment => cannot_mine(

@@ -56,7 +56,7 @@ pub fn note(id: ParamId, value_of: &dyn Fn(ParamId) -> Option<i128>) -> Option<S
         ParamId::activity_cutoff => note_on_cutoff(value_of, false),
         ParamId::liquid_alpha_enabled if value == 0 => None,
         _ if NEVER_USED.contains(&id) => {
-            Some(format!("{start}: no rule uses it, and it is kept only for tools"))
+            Some(format!("{start}: it is kept only for compatibility with tools"))
         }
         _ => {
             let unmet = conditions(id).iter().filter_map(|&(other, needed)| {

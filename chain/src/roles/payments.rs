@@ -175,7 +175,7 @@ impl Seller {
             return Err("the voucher's total is too low; it must cover the previous total plus the price");
         }
         if view.deposit_for(voucher.total).is_some() {
-            return Err("the channel has too little TAO; transfer more to its account");
+            return Err("the channel is underfunded; transfer more TAO to its account");
         }
         if voucher.question != Hash::of(Domain::QUESTION, question) || !view.is_valid(&voucher) {
             return Err("invalid voucher; sign it for this request, channel, network and branch");

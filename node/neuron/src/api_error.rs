@@ -113,7 +113,7 @@ impl ApiError {
 
     /// The node is stopping.
     pub fn stopping() -> ApiError {
-        let remedy = "Ask another node, or restart this one.";
+        let remedy = "Use another node, or restart this one.";
         ApiError::named(Kind::Internal, ErrorName::Stopping, "the node is stopping", remedy)
     }
 

@@ -536,7 +536,7 @@ impl Access {
     fn endpoint(&self, address: &str) -> Result<(Endpoint, String), ApiError> {
         let address = address.trim();
         if ["ws://", "wss://"].iter().any(|scheme| address.starts_with(scheme)) {
-            let sentence = format!("{address} is an endpoint for the official SDK, not the API of a node");
+            let sentence = format!("{address} is an endpoint for the official SDK, not a node's gRPC API");
             let remedy = "Omit --rpc, or use a node's http:// address from `taonet status`.";
             return Err(ApiError::invalid(sentence, remedy));
         }

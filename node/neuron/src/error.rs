@@ -92,8 +92,8 @@ fn unbreakable_words(text: &str) -> Vec<String> {
 }
 
 /// What to try if a process cannot listen.
-pub const FREE_THE_PORT: &str = "stop the process that uses the address, or choose another address (`address` or \
-    `substrate` under [rpc] in node.toml, --listen or --scores); port 0 takes a free port";
+pub const FREE_THE_PORT: &str = "stop the process using the address, or choose another address (`address` or \
+    `substrate` under [rpc] in node.toml, --listen or --scores); port 0 picks a free port";
 
 /// What to try if a call to the operating system has failed.
 pub const CHECK_THE_LIMITS: &str = "check your permissions and resource limits, then try again";
@@ -155,7 +155,7 @@ impl Error {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::Listen { .. } => FREE_THE_PORT,
             Error::System { .. } => CHECK_THE_LIMITS,
-            Error::Internal(_) => "keep the log for a bug report",
+            Error::Internal(_) => "file a bug report and attach the log",
         })
     }
 

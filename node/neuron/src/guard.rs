@@ -230,7 +230,7 @@ fn is_page_of_other_host<T>(request: &http::Request<T>) -> bool {
 fn foreign_host<T>(request: &http::Request<T>, remedy: &str) -> ApiError {
     let host = addressed_host(request).unwrap_or_default().escape_debug().to_string();
     let sentence = format!(
-        "the host name `{host:.100}` is refused: this node has no token, so the host in the URL must be an IP \
+        "the host name `{host:.100}` is not allowed: this node has no token, so the host in the URL must be an IP \
          address or localhost"
     );
     ApiError::named(Code::NotAuthorized, ErrorName::ForeignName, sentence, remedy)

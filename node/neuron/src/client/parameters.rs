@@ -59,7 +59,7 @@ impl Parameters {
     #[doc(hidden)]
     pub fn value<T: ParamValue>(&self, id: ParamId) -> Result<T, ApiError> {
         self.optional(id)?.ok_or_else(|| {
-            ApiError::not_found(format!("the node does not know the parameter `{}`", id.name()), HINT)
+            ApiError::not_found(format!("the node does not support parameter `{}`", id.name()), HINT)
         })
     }
 

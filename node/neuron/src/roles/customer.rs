@@ -173,7 +173,7 @@ impl<'c, C: Chain> Customer<'c, C> {
             return Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, remedy));
         };
 
-        let sentence = format!("no miner of `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
+        let sentence = format!("no miner on `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!(
             "Check that the miners are running, then check the payer's balance, --max-price, and \
              `taonet subnets show {netuid}`."
@@ -250,7 +250,7 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
     let fits = |(netuid, name): &&(u16, String)| wanted.parse().map_or(name == wanted, |n: u16| n == *netuid);
     if subnets.iter().filter(fits).count() > 1 {
         let sentence = format!("several subnets have the name `{}`", quoted(wanted));
-        return Err(ApiError::invalid(sentence, "Use the netuid, which `taonet subnets list` shows."));
+        return Err(ApiError::invalid(sentence, "Use the netuid shown by `taonet subnets list`."));
     }
 
     subnets.iter().find(fits).cloned().ok_or_else(|| {

@@ -53,23 +53,23 @@ pub struct MinerArgs {
     /// How to solve the subnet's task, such as `sides` (subnet `text`), `nearest` (`see`) or `two-opt` (`tour`).
     #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
     pub method: Option<String>,
-    /// Answer with your own model instead: a server with the chat-completions interface, such as
+    /// Mine with your own model instead: the URL of a chat-completions server, such as
     /// http://127.0.0.1:11434/v1. If OPENAI_API_KEY is set, it is sent to that server.
     #[arg(long, value_name = "URL", value_parser = base_url)]
     pub endpoint: Option<String>,
-    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL. The fields of the JSON
-    /// object in TAONET_MODEL_FIELDS replace those of each request; null removes one.
+    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL. To override request
+    /// fields, set TAONET_MODEL_FIELDS to a JSON object; a null value removes the field.
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,
     /// Behavior policy, such as price:0.002, slow:900, skips:4, offline:100..200 or drift:100=sweep, joined with +. A
     /// method in the policy overrides --method.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", default_value = "honest")]
     pub policy: MinerPolicy,
-    /// The address to listen on; port 0 takes a free port. With a node on another computer, the default is the address
-    /// from which that node is reached.
+    /// The address to listen on; port 0 takes a free port. If the node is remote, defaults to the local address
+    /// used to connect to it.
     #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
     pub listen: SocketAddr,
-    /// The address to publish, if validators cannot reach this miner at the address of --listen.
+    /// The address to publish, if validators cannot reach this miner at its --listen address.
     #[arg(long, env = "TAONET_EXTERNAL", value_name = "ADDRESS")]
     pub external: Option<SocketAddr>,
 }
