@@ -15,7 +15,7 @@ pub fn change(change: &Change) -> String {
     page.line(&if pay == earlier {
         format!("Its reward of {pay} α is the same as in the previous epoch, in block {block}")
     } else {
-        format!("Its reward went from {earlier} α in the epoch of block {block} to {pay} α")
+        format!("Its reward went from {earlier} α in the epoch at block {block} to {pay} α")
     });
 
     for cause in change.causes.iter().filter(|cause| cause.effect.unsigned_abs() >= VISIBLE) {

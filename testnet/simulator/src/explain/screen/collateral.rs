@@ -42,7 +42,7 @@ pub fn collateral(all: &[Locked]) -> String {
             step!(
                 page,
                 "",
-                "← {name} has no UID, so it earns nothing. The collateral counts when it registers again"
+                "← {name} has no UID, so it earns nothing. The collateral counts toward its next registration"
             );
         }
     }

@@ -45,12 +45,12 @@ pub fn drift(drift: &Drift) -> String {
             step!(page, " 2 accounts", "{} (net); registrations count as purchases", net(accounts));
             step!(page, " 3 root", "the chain {} for the stakers on root", net(drift.root_dividends));
         }
-        None => step!(page, " 2 trades", "accounts and root's stakers {}", net(drift.root_dividends)),
+        None => step!(page, " 2 trades", "accounts and root stakers {}", net(drift.root_dividends)),
     }
     if drift.root_dividends < 0 && drift.accounts.is_some() {
         page.step(
             "",
-            "root's stakers earn new alpha, and a claim sells it for TAO. So the price falls if nobody buys",
+            "root stakers earn new alpha and a claim sells it for TAO, so the price falls if nobody buys",
         );
     }
 

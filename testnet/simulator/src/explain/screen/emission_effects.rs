@@ -9,7 +9,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     let bar = percent(gate.bar);
     let next = grouped(gate.next_bar_in_block);
     let chosen = match gate.rank {
-        0 => format!("the share at which the largest subnets together reached {}", percent(gate.quantile)),
+        0 => format!("the share at which the sum of the largest shares reached {}", percent(gate.quantile)),
         rank if usize::from(rank) > gate.subnets.len() => {
             format!("the smallest share, because there are fewer than {rank} subnets")
         }
@@ -63,7 +63,7 @@ pub(super) fn split(page: &mut Page, split: &SplitEffect) {
         "root gets up to {} of the total, out of the validators' part{rest}",
         percent(root_baseline)
     );
-    page.formula("root = min(41 % × root proportion, validators' part), whatever the split is");
+    page.formula("root = min(41 % × root proportion, validators' part), regardless of the split");
 }
 
 /// The liquidity that has not entered a pool yet.

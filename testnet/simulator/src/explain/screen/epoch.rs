@@ -501,7 +501,7 @@ fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) 
         step!(
             page,
             "",
-            "← {for_root} α of all dividends was reserved for stake on root, and it got {own} α of that"
+            "← {for_root} α of all dividends was reserved for stake on root, of which it got {own} α"
         );
     } else if epoch.earned.iter().any(|earned| earned.root_stake > 0) {
         page.step(
@@ -536,12 +536,12 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     }
 
     let votes = match no_vote(epoch, neuron) {
-        Some(because) => format!("as a validator it does not vote: {because}"),
+        Some(because) => format!("it does not vote as a validator: {because}"),
         None => format!("it has {} of the voting stake", percent(neuron.vote)),
     };
     let next = match (neuron.permit, neuron.new_permit) {
         (true, false) => "; it loses its permit now",
-        (false, true) => "; it has a permit from now on",
+        (false, true) => "; it now has a permit",
         _ => "",
     };
     step!(page, "", "{votes}{next}");
@@ -568,7 +568,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
         return;
     }
 
-    page.step(label, "the weights that it received, the highest first:");
+    page.step(label, "the weights it received, highest first:");
     let kappa = epoch.rules.kappa;
     let mut support = 0.0;
     let mut rows = Vec::new();

@@ -420,7 +420,7 @@ pub fn price(price: &Price) -> String {
         step!(
             page,
             "",
-            "a pool takes at most {largest} {give} at once; the minimum stake is {min_stake} τ plus the fee"
+            "the maximum trade size is {largest} {give}; the minimum stake is {min_stake} τ plus the fee"
         );
     }
     page.finish()

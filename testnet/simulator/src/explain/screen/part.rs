@@ -84,7 +84,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         sum: |sums| sums.owner,
         reasons: &[paid_as::OWNER_CUT],
         role: Some(Role::Owner),
-        rule: "the subnet's owner gets its cut of this alpha, whatever the weights are (see `taonet subnets split`); \
+        rule: "the subnet's owner gets its cut of this alpha regardless of the weights (see `taonet subnets split`); \
                the cut becomes stake with the owner's hotkey",
     },
     PaymentKind {
@@ -173,7 +173,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
             "{weight} of {from}'s total weight; its last update was in block {block}"
         ),
         None if validator.ignored.iter().any(|ignored| ignored.uid == miner.uid) => {
-            step!(page, " 1 weight", "the weight of {from} for {to} counts as 0");
+            step!(page, " 1 weight", "{from}'s weight for {to} counts as 0");
         }
         None => step!(page, " 1 weight", "{from} had no weight for {to}, or one that was rounded to 0"),
     }
@@ -247,7 +247,7 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
         step!(
             page,
             " 5 earns",
-            "{earned} = {bond} × incentive {incentive}; all bonds of {from} earn {all_earn}"
+            "{earned} = {bond} × incentive {incentive}; all of {from}'s bonds earn {all_earn}"
         );
     }
     page.finish()

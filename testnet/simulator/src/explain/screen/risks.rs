@@ -262,7 +262,7 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
             format!("none: only {taken} of {slots} slots are taken. At current values, the order would be:")
         }
         Some(first) => format!("a registration would deregister {}: all {slots} slots are taken", first.name),
-        None => format!("none: all {slots} slots are taken and protected, so a registration fails"),
+        None => format!("none: all {slots} slots are taken and protected, so registering would fail"),
     };
 
     page.step(" rule", rule);
@@ -329,8 +329,8 @@ pub fn halving(halving: &Halving) -> String {
 
     page.step(
         " result",
-        "everybody is paid as much alpha as before: each subnet's alpha has its own halving schedule. Balances and \
-         prices do not jump. But less new TAO enters the pools, so over time sales lower the prices more.",
+        "alpha payouts are unchanged: each subnet's alpha has its own halving schedule. Balances and \
+         prices do not jump. But less new TAO enters the pools, so over time selling has a larger price impact.",
     );
     page.finish()
 }
@@ -339,7 +339,7 @@ pub fn halving(halving: &Halving) -> String {
 pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
     let mut page = Page::new(false);
     page.line(
-        "The next halving of each subnet's alpha: it halves the rewards of miners, validators and the owner",
+        "The next halving of each subnet's alpha, which halves rewards for miners, validators and the owner",
     );
 
     let mut all = Vec::from_iter(subnets);

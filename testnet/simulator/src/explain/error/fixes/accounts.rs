@@ -44,7 +44,7 @@ impl Context<'_> {
             let has_two_roles = roles.iter().filter(|(holder, _)| *holder == Some(account)).count() > 1;
             signers.push(account);
             titles.push(match account {
-                HOLDERS => "governance (the holders, by a vote)".to_owned(),
+                HOLDERS => "governance (a vote of the holders)".to_owned(),
                 _ if has_two_roles => self.name(&account),
                 _ => format!("{role} ({})", self.name(&account)),
             });
@@ -152,7 +152,7 @@ impl Context<'_> {
 
         let mut hotkeys = stakes::staking_hotkeys(state, origin);
         hotkeys.retain(|hotkey| !stakes::stake(state, netuid, hotkey, origin).is_zero());
-        let advice = format!("Choose a hotkey with which {} has stake on subnet {netuid}", self.name(origin));
+        let advice = format!("Choose a hotkey that holds stake from {} on subnet {netuid}", self.name(origin));
         self.each_hotkey(&advice, hotkeys, Change::Hotkey)
     }
 

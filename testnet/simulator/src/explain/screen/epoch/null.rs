@@ -27,7 +27,7 @@ pub(super) fn steps(page: &mut Page, epoch: &Epoch) {
     let name = &leader.name;
     step!(page, " 2 leader", "Null consensus: {name} has the most stake, so only its weights count");
     if !leader.permit {
-        step!(page, "", "← {name} gets the permit with this epoch, and can set weights from now on");
+        step!(page, "", "← {name} gets the permit in this epoch, and can set weights from now on");
     }
     page.formula("in a tie, the lowest UID leads; there is no clipping, and there are no bonds");
 
@@ -56,7 +56,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     let name = &leader.name;
     let incentive = share(neuron.incentive);
     if leader.rates_anybody() {
-        step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}");
+        step!(page, label, "incentive {incentive}: its share of the weights set by the leader, {name}");
     } else {
         step!(
             page,
