@@ -41,7 +41,7 @@ errors! {
         WrongNetwork "the transaction is signed for another network";
         NotYetValid(from: u64) "the transaction is not valid until height {from}";
         Expired(until: u64) "the transaction expired after height {until}";
-        BadSignature "the signature was not made with the signer's key";
+        BadSignature "the signature does not match the signer's key";
         UnknownBlock "the transaction is signed for a block that is not in this chain";
         NonceUsed(next: u64) "the nonce was already used; the next nonce is {next}";
         NonceAhead(next: u64) "the nonce is too high; the signer's next nonce is {next}";

@@ -147,12 +147,12 @@ error::errors! {
         PublicBeacon "weights encrypted to the public randomness beacon cannot be decrypted on this network";
         EthereumType "only transaction types 0, 1 and 2 are supported; blobs and delegations are not";
         Rlp "the transaction is not in canonical RLP, or has no chain id (EIP-155)";
-        EthereumSignature "the signature of the transaction is invalid";
+        EthereumSignature "the transaction's signature is invalid";
 
         // Blocks.
         BlockNetwork "the block belongs to another network";
         NotNext "the block does not follow the head of the chain";
-        NotTrusted "the block differs from the block that the operator trusts at this height";
+        NotTrusted "the block does not match the trusted block at this height";
         Proposer "the block's proposer is not an authority";
         BlockTooEarly "the block's timestamp is less than one slot after its parent's timestamp";
         BlockBeacon "the block's beacon secret is wrong for the block's height";
@@ -166,13 +166,13 @@ error::errors! {
         // Certificates. Keep this group in sync with `is_of_certificate`.
         RepeatedSigner "the certificate counts an authority twice";
         UnknownSigner "a signer of the certificate is not an authority at the certificate's height";
-        CertificateSignature "a signature of the certificate is invalid";
+        CertificateSignature "the certificate contains an invalid signature";
         NoQuorum "the signers of the certificate do not have more than two thirds of the voting power";
 
         // Light client checks of headers, authority set changes and proofs.
         OtherNetwork "the header belongs to another network";
-        NotAfter { known: u64 } "the header is not after block {known}";
-        NotTheAnchor "the header is not the trusted header";
+        NotAfter { known: u64 } "the header's height must be greater than {known}";
+        NotTheAnchor "the header does not match the trusted header";
         OtherAuthorities "the header's authority set differs from the set that is expected at its height";
         OtherBlock "the certificate is for a different block";
         NextAuthorities "the new authority set does not match the `next_authorities` hash in the header";
@@ -201,7 +201,7 @@ error::errors! {
             "the two stored copies of a parent-child link of {hotkey} on subnet {netuid} differ";
         Lock { netuid: u16, coldkey: AccountId } "the lock of {coldkey} on subnet {netuid} does not match the index";
         Collateral { netuid: u16, hotkey: AccountId, locked: Alpha, stake: Alpha }
-            "the collateral of {hotkey} on subnet {netuid} is empty, or its {locked} alpha exceed its stake of {stake}";
+            "the collateral of {hotkey} on subnet {netuid} is empty, or its {locked} alpha exceeds its stake of {stake}";
         Claimants { listed: u64, indexed: usize, entries: usize }
             "the claimant count is {listed}, but the list has {entries} entries and the index has {indexed}";
         Basket { hotkey: AccountId, owed: u64, shares: u64 }

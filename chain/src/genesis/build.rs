@@ -297,7 +297,7 @@ impl GenesisSubnet {
         // A subnet with a history is a copy from another network, and is exempt from some checks.
         let is_new = self.history.is_none();
         if is_new && (self.tao.is_zero() || self.alpha.is_zero()) {
-            let hint = "Put both TAO and alpha into the pool; their ratio is the price.";
+            let hint = "Fund the pool with both TAO and alpha; their ratio is the price.";
             return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", hint));
         }
 

@@ -74,7 +74,7 @@ corrections! {
     3 MinAlpha "Under runtime 495, `alpha_low` and `alpha_high` must be at least 1,639.";
     3 AccountTypes "With `wrapped_balances`, `System.Account` has the same types as on today's mainnet.";
     3 FreeFailures "A fee-free extrinsic that subtensor's mempool accepts is included in a block even if it fails.";
-    3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
+    3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, not just those sent by the SDK.";
     3 IdlePools "Under runtime 495, a pool's weights are recomputed even in blocks that add no liquidity.";
     3 DefaultSplitRounding
         "Under runtime 495, epochs with the default emission split round each amount down, as under runtime 425.";

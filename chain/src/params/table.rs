@@ -151,7 +151,7 @@ params! {
         as "WeightsVersionKey"
         "The minimum version key that validators must send with their weights; 0 accepts any key.";
     10 weights_set_rate_limit u64 = 100, 0..=U64_MAX Blocks Subnet Root, Open Free, ValueNotInBounds
-        as "WeightsSetRateLimit" "Blocks that a hotkey must wait before it sets weights again.";
+        as "WeightsSetRateLimit" "How many blocks a hotkey must wait between weight updates.";
     11 commit_reveal_enabled bool = true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         as "CommitRevealWeightsEnabled" emits "CommitRevealEnabled"
         "Whether weights are committed first and revealed later.";
@@ -190,7 +190,7 @@ params! {
         "Whether neurons may register by burn. A subnet that nobody can join emits nothing.";
     26 serving_rate_limit u64 = 50, 0..=U64_MAX Blocks Subnet Owner(0, U64_MAX), Frozen Setting, ValueNotInBounds
         as "ServingRateLimit"
-        "Blocks that a hotkey must wait before it publishes its axon or its Prometheus address again.";
+        "How many blocks a hotkey must wait before republishing its axon or Prometheus address.";
     27 recycle_withheld bool = false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds as "RecycleOrBurn"
         "The owner's own miners are not paid. If this is on, their incentive is recycled instead of burned.";
     28 owner_cut_enabled bool = true, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Free, ValueNotInBounds
@@ -202,7 +202,7 @@ params! {
         "Whether the subnet's token can be traded; set by the start call.";
     31 ema_price_halving u64 = 201_600, 0..=U64_MAX Blocks Subnet Root, Open Free, ValueNotInBounds
         as "EMAPriceHalvingBlocks"
-        "The moving price adapts faster as a subnet ages. At this age, the speed is half its maximum.";
+        "The subnet age at which the moving price adapts at half its maximum speed. Older subnets adapt faster.";
     32 fee_rate u16 = 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh as "Swap.FeeRate"
         "The trading fee of the subnet's pool.";
     33 max_registrations_per_block u16 = 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
@@ -279,7 +279,7 @@ params! {
         as "OwnerHyperparamRateLimit" "How many tempos an owner must wait between changes to the same parameter.";
     1_008 stake_threshold u64 = 0, 0..=U64_MAX Alpha Network Root, Open Free, ValueNotInBounds as "StakeThreshold"
         "The minimum stake weight for setting weights: alpha, plus TAO on root times tao_weight. To set children, a \
-         hotkey's stake must be worth as many TAO.";
+         hotkey's stake must be worth this much TAO.";
     1_009 nominator_min_required_stake u64 = 0, 0..=U64_MAX Millionths Network Root, Open Free, ValueNotInBounds
         as "NominatorMinRequiredStake"
         "The minimum value of a nomination, in millionths of min_stake. Smaller ones are unstaked.";
@@ -322,7 +322,7 @@ params! {
     1_027 unlock_rate u64 = 934_866, 1..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds as "UnlockRate"
         "The decay time constant for stake locks. Perpetual locks do not decay.";
     1_028 maturity_rate u64 = 934_866, 1..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds as "MaturityRate"
-        "How slowly locked stake gains conviction, as a time constant.";
+        "The time constant for locked stake to gain conviction; higher is slower.";
     1_029 coldkey_swap_delay u64 = 36_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "ColdkeySwapAnnouncementDelay" emits "ColdkeySwapAnnouncementDelaySet"
         "How many blocks must pass before an announced coldkey swap or a looser spending limit can take effect.";
@@ -336,11 +336,11 @@ params! {
     1_033 hotkey_swap_interval u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "How many blocks a coldkey must wait between hotkey swaps on the same subnet.";
     1_034 set_children_rate_limit u64 = 150, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks that a hotkey must wait before it changes its children on a subnet again.";
+        "How many blocks a hotkey must wait between changes to its children on a subnet.";
     1_035 owner_hotkey_rate_limit u64 = 50_400, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "The minimum number of blocks between changes to a subnet's owner hotkey.";
     1_036 trim_rate_limit u64 = 216_000, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks that an owner must wait before it trims its subnet to fewer neurons again.";
+        "How many blocks an owner must wait before trimming the subnet's neurons again.";
     1_037 flow_cutoff i128 = 0,
         -387_381_625_547_900_583_936_000_000_000_000_000..=387_381_625_547_900_583_936_000_000_000_000_000
         Fixed64 Network Root, Open Free, ValueNotInBounds as "TaoFlowCutoff"
@@ -370,7 +370,7 @@ params! {
     1_054 exact_lock_sums bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether lock totals are computed exactly. Subtensor's inexact totals let attackers manipulate conviction.";
     1_060 era_length u64 = 7_200, 1..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
-        "The length of an era. The last block of an era chooses the authorities of the next era.";
+        "The length of an era. The next era's authorities are chosen in the last block of each era.";
     1_061 max_authorities u16 = 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds
         "The maximum number of authorities that are elected in stake mode.";
     1_062 min_authorities u16 = 4, 1..=128 Count Network Root, Open Free, ValueNotInBounds
@@ -384,9 +384,9 @@ params! {
     1_066 jail_burn_share u16 = 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
         "The slash for double signing in stake mode, as a fraction of the owner's own root stake.";
     1_070 voting_period u64 = 50_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks between the opening of a proposal and the first count of its votes.";
+        "Blocks between opening a proposal and its first vote tally.";
     1_071 enactment_period u64 = 14_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks between the first and the second count of votes. A proposal that passes both is executed.";
+        "Blocks between the first and second vote tallies. A proposal that passes both is executed.";
     1_072 proposal_deposit u64 = 10_000_000_000, 500..=10_000_000_000_000 Rao Network Root, Open Free, ValueNotInBounds
         "A proposal's deposit; lost if the turnout is below 10 %.";
     1_073 guardian_term u64 = 2_628_000, 0..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
@@ -404,7 +404,7 @@ params! {
         "How many timelocked weight commits a hotkey can make per mechanism and epoch.";
     57 voting_power_ema_alpha u64 = 3_570_000_000_000_000, 0..=1_000_000_000_000_000_000 Count Subnet Root, Open Free,
         InvalidVotingPowerEmaAlpha as "VotingPowerEmaAlpha"
-        "How far an epoch moves a validator's voting power towards its stake; 10^18 is all the way.";
+        "The smoothing factor per epoch for voting power, a moving average of stake; 10^18 disables smoothing.";
     60 split_burn u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
         if owner_split "The share of alpha emission that is burned. Set it with `taonet subnets set-split`.";
     61 split_recycle u64 = 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
@@ -448,7 +448,7 @@ params! {
     1_085 loopback_axons bool = true, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether a development network accepts an axon at 127.0.0.1 or ::1. No other network does.";
     1_090 evm_key_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks that a neuron must wait before it associates another Ethereum address.";
+        "How many blocks a neuron must wait before associating another Ethereum address.";
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether timelocks for the public drand beacon are accepted, even though this network cannot decrypt them.";
     1_096 wrapped_balances bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
