@@ -150,7 +150,7 @@ impl Address {
         let node = match (parts.next(), parts.next()) {
             (None, _) => None,
             (Some(Protocol::P2p(peer)), None) => {
-                Some(node_id(&peer).ok_or_else(|| invalid("the key of the peer is not an ed25519 key"))?)
+                Some(node_id(&peer).ok_or_else(|| invalid("the peer's key is not an ed25519 key"))?)
             }
             _ => return Err(invalid("only /p2p/PEER may follow the port")),
         };

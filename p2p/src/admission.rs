@@ -71,7 +71,7 @@ impl Admission {
         if self.incoming.values().any(|(peer, _)| is_stranger(peer)) && uses_more_than(limit) {
             tracing::warn!(
                 limit,
-                "too much memory in use: closing incoming connections except those of authorities"
+                "too much memory in use: closing incoming connections from non-authority peers"
             );
             let closed = self.incoming.extract_if(|_, (peer, _)| is_stranger(peer));
             self.to_close.extend(closed.map(|(connection, (peer, _))| (peer, connection)));

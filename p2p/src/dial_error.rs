@@ -10,7 +10,7 @@ use std::{
 /// Why there is no connection to a peer, in the order of the steps of a dial.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Cause {
-    #[error("the lookup of its host name has not finished")]
+    #[error("its host name is still being resolved")]
     SlowLookup,
     #[error("its host name could not be resolved")]
     UnknownHost,
@@ -123,9 +123,9 @@ impl Cause {
                 "check the port, whether that node is paused or overloaded, and that no other node is using your key"
             }
             Cause::OtherProtocol | Cause::OtherKeyType => {
-                "use the port of p2p.listen in that node's node.toml, not its API port"
+                "use the p2p.listen port from that node's node.toml, not its API port"
             }
-            Cause::OtherCopy => "check the address, and which network runs there",
+            Cause::OtherCopy => "check the address and which network that node belongs to",
             Cause::LinkClosed => "restore the link with taonet net heal",
             Cause::OtherKey(_) => "check the address, and if that is the right node, fix the id after /p2p/",
             Cause::OwnKey => "to join a network, a node needs its own key and the address of another node",

@@ -84,11 +84,11 @@ impl Metrics {
         let own = registry.sub_registry_with_prefix("taonet_p2p");
         Metrics {
             libp2p,
-            peers: register(own, "peers", "Connected peers of this network"),
+            peers: register(own, "peers", "Connected peers on this network"),
             dials: register(own, "dials", "Attempts to reach a configured peer"),
-            received: register(own, "received", "Messages handed to the node"),
-            received_bytes: register(own, "received_bytes", "Bytes of messages handed to the node"),
-            sent_bytes: register(own, "sent_bytes", "Bytes of messages given to libp2p"),
+            received: register(own, "received", "Messages delivered to the node"),
+            received_bytes: register(own, "received_bytes", "Message bytes delivered to the node"),
+            sent_bytes: register(own, "sent_bytes", "Message bytes passed to libp2p"),
             dropped: register(own, "dropped", "Messages that were not delivered"),
             violations: register(own, "offences", "Misbehavior of peers"),
             refused: register(own, "refused", "Refused peers"),

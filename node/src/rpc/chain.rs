@@ -180,7 +180,7 @@ grpc_service! {
         let id = convert::hash(&request.id)?;
         let found = service.reader.read(move |view| blocks::transaction(view, &id)).await?;
         found.ok_or_else(|| {
-            let sentence = format!("this node has no block with the transaction {id}");
+            let sentence = format!("this node has no block containing transaction {id}");
             ApiError::not_found(sentence, "Check the id. The transaction may still be in the mempool.")
         })
     }

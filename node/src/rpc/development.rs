@@ -202,7 +202,7 @@ impl Service {
             return Ok(());
         }
 
-        tracing::info!("reverting to the checkpoint {name}, as branch {branch}");
+        tracing::info!("reverting to checkpoint {name} (new branch: {branch})");
         let (reply, result) = oneshot::channel();
         let revert = Box::new(Revert { checkpoint, branch, offset_ms });
         let request = BranchRequest::Revert { revert, reply };
@@ -227,7 +227,7 @@ impl Context {
 /// The error of a revert that has changed nothing.
 pub(crate) fn broken_checkpoint(error: &crate::Error) -> ApiError {
     let remedy = match error {
-        crate::Error::NoSpace { .. } => "Free some space on the disk, and revert again.",
+        crate::Error::NoSpace { .. } => "Free up disk space and revert again.",
         _ => "Revert to another checkpoint; `taonet dev checkpoints` lists them.",
     };
     ApiError::named(Code::Internal, ErrorName::BrokenCheckpoint, error, remedy)
@@ -265,12 +265,12 @@ fn check_new(all: &[CheckpointInfo], name: &str) -> Result<(), ApiError> {
     }
     if all.iter().any(|info| info.name == name) {
         let remedy = "Choose another name, or revert to that checkpoint with `taonet dev revert`.";
-        let sentence = format!("there is already a checkpoint `{name}`");
+        let sentence = format!("checkpoint `{name}` already exists");
         return Err(ApiError::named(Code::AlreadyExists, ErrorName::CheckpointExists, sentence, remedy));
     }
     if all.len() >= MAX_CHECKPOINTS {
         let sentence = format!("a node keeps at most {MAX_CHECKPOINTS} checkpoints");
-        let remedy = "Remove a checkpoint from the folder `checkpoints` in the directory of every node.";
+        let remedy = "Remove a checkpoint from the `checkpoints` folder in each node's directory.";
         return Err(ApiError::named(Code::LimitExceeded, ErrorName::TooManyCheckpoints, sentence, remedy));
     }
     Ok(())

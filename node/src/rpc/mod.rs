@@ -183,7 +183,7 @@ async fn with_detail(response: Response) -> Response {
             ApiError::invalid(sentence, "Send a message from the taonet.v1 package.")
         }
         Code::OutOfRange => {
-            let sentence = format!("a request may have at most {MAX_REQUEST_BYTES} bytes");
+            let sentence = format!("a request must be at most {MAX_REQUEST_BYTES} bytes");
             ApiError::named(Kind::LimitExceeded, ErrorName::TooLarge, sentence, "Send less data at a time.")
         }
         _ => return response,
@@ -195,6 +195,6 @@ async fn with_detail(response: Response) -> Response {
 fn not_substrate() -> impl IntoResponse {
     let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and serves /health \
         and /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect to that address. \
-        For a page that shows the network, run `taonet page`. Ethereum tools can POST application/json here.\n";
+        To view the network in a browser, run `taonet page`. Ethereum tools can POST application/json here.\n";
     (StatusCode::NOT_FOUND, text)
 }

@@ -19,7 +19,7 @@ pub(super) async fn check(State(own): State<Option<NetworkId>>, request: Request
     }
 
     // For the client, this is the same as if nothing listened here.
-    let sentence = "the node is not running, and a node of another network is using its port";
+    let sentence = "the node is not running, and a node from another network is using its port";
     let error =
         ApiError::named(Code::Unknown, ErrorName::Unreachable, sentence, "`taonet ls` lists the networks.");
     Protocol::of(request.headers()).reject(error, StatusCode::MISDIRECTED_REQUEST)

@@ -63,7 +63,7 @@ impl Task for Tour {
 
     fn read_challenge(json: &str) -> Result<Challenge, Error> {
         let pairs: Vec<[u16; 2]> =
-            serde_json::from_str(json).map_err(|_| Error::expected("a JSON array of pairs [x,y]"))?;
+            serde_json::from_str(json).map_err(|_| Error::expected("a JSON array of [x,y] pairs"))?;
         Challenge::new(pairs.into_iter().map(|[x, y]| Point { x, y }).collect())
     }
 

@@ -126,7 +126,7 @@ fn check_file(cases: &mut Cases<'_>, root: &Value) -> Fallible {
         has_cases = true;
     }
 
-    if has_cases { Ok(()) } else { Err("it has no list of cases".into()) }
+    if has_cases { Ok(()) } else { Err("no test cases found".into()) }
 }
 
 /// Checks all cases of the list with this name.
@@ -569,7 +569,7 @@ fn distribution(item: &Fields<'_>) -> Fallible<Results> {
         "recycle" => withheld,
         // Burning is the default.
         "burn" | "unset" => 0,
-        other => return Err(format!("{other:?} is neither recycle, burn nor unset").into()),
+        other => return Err(format!("{other:?} must be recycle, burn or unset").into()),
     };
 
     let Tables { pools, shares, rates } = tables;

@@ -100,7 +100,7 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Falli
     }
 
     if paths.is_empty() {
-        return Err(failed(format!("no JSON file in {}", dir.display())));
+        return Err(failed(format!("no JSON files found in {}", dir.display())));
     }
     paths.sort();
 
@@ -162,7 +162,7 @@ impl Cases<'_> {
             }
             case.differences.push(Difference {
                 path: String::new(),
-                expected: "a case that can be run".into(),
+                expected: "a valid test case".into(),
                 got: reason.to_string(),
             });
         }
@@ -370,8 +370,8 @@ mod tests {
         let table = [
             ("{", "EOF"),
             ("[]", "expected a JSON object"),
-            ("{}", "no list"),
-            (r#"{"unit": "rao"}"#, "no list"),
+            ("{}", "no test cases"),
+            (r#"{"unit": "rao"}"#, "no test cases"),
             (r#"{"riddles": []}"#, "unknown list"),
             (r#"{"cases": [{"riddle": 1}]}"#, "unknown list"),
             (r#"{"price": 7}"#, "neither a list"),

@@ -50,7 +50,7 @@ fn run_with(version: &Version, dir: &Path) -> io::Result<Report> {
         if root["schema"] != 1 {
             return Err("unsupported schema; this version supports only schema 1".into());
         }
-        match root["kind"].as_str().ok_or("it does not specify its kind")? {
+        match root["kind"].as_str().ok_or("missing `kind` field")? {
             "epoch" => check_epochs(version, cases, root),
             kind => check_items(version, cases, kind, root),
         }
@@ -89,7 +89,7 @@ const KINDS: &[(&str, &[&str], Rule)] = &[
 fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Value) -> Fallible {
     let known = KINDS.iter().find(|(name, ..)| *name == kind);
     let (_, columns, rule) = known.ok_or_else(|| format!("unknown kind {kind:?}"))?;
-    let items = root["items"].as_array().ok_or("it has no list of items")?;
+    let items = root["items"].as_array().ok_or("missing `items` list")?;
 
     if version.is_reference && matches!(rule, Rule::Single(_)) {
         let unit = if items.len() == 1 { "case" } else { "cases" };
@@ -231,7 +231,7 @@ fn schedule(item: &Fields<'_>) -> Fallible<Results> {
     })?;
     subnets.sort_by_key(|(netuid, _)| *netuid);
 
-    let actions = item.value("actions").as_array().ok_or("it has no list of actions")?;
+    let actions = item.value("actions").as_array().ok_or("missing `actions` list")?;
     // This only checks that every action names its block.
     item.list("actions", |action| action.get::<u64>("after_block"))?;
 
@@ -292,7 +292,7 @@ fn check_epochs(version: &Version, cases: &mut Cases<'_>, root: &Value) -> Falli
     let mut network = Network { params: object("params")?, state: object("state")?, is_stale: false };
 
     let steps = root["epochs"].as_array().filter(|steps| !steps.is_empty());
-    for (position, step) in steps.ok_or("it has no list of epochs")?.iter().enumerate() {
+    for (position, step) in steps.ok_or("missing list of epochs")?.iter().enumerate() {
         cases.case(&format!("epoch {position}"), |case| network.step(version, case, step));
     }
     Ok(())
@@ -339,7 +339,7 @@ impl Network {
 
         let expect = step["expect"].as_object().ok_or("a step has no expected result")?;
         if !expect.contains_key("bonds_digest") {
-            return Err("a step has no digest of the bonds".into());
+            return Err("a step is missing `bonds_digest`".into());
         }
 
         let mut results = outputs(&output);
@@ -359,9 +359,9 @@ impl Network {
     /// Applies the changes that a file lists before an epoch. Each change overwrites a parameter, a whole state field,
     /// or one UID's entry in a state field.
     fn set(&mut self, changes: &Value) -> Fallible {
-        for (field, change) in changes.as_object().ok_or("the changes of a step are not an object")? {
+        for (field, change) in changes.as_object().ok_or("a step's changes must be an object")? {
             if field == "params" {
-                for (name, value) in change.as_object().ok_or("changed parameters are not an object")? {
+                for (name, value) in change.as_object().ok_or("parameter changes must be an object")? {
                     *self.params.get_mut(name).ok_or("a step changes an unknown parameter")? = value.clone();
                 }
                 continue;
@@ -370,7 +370,7 @@ impl Network {
             let current = self
                 .state
                 .get_mut(field)
-                .ok_or_else(|| format!("a step changes the unknown field {field}"))?;
+                .ok_or_else(|| format!("a step changes an unknown field: {field}"))?;
             match (current, change) {
                 (Value::Array(elements), Value::Object(by_uid)) => {
                     for (uid, value) in by_uid {
@@ -453,7 +453,7 @@ fn same_length(n: usize, lengths: &[usize]) -> Fallible {
 fn row(flat: &[u16]) -> Fallible<Row> {
     let (pairs, rest) = flat.as_chunks::<2>();
     if !rest.is_empty() {
-        return Err("a row ends in the middle of a pair".into());
+        return Err("a row must consist of (uid, value) pairs, but its length is odd".into());
     }
     Ok(pairs.iter().map(|&[uid, value]| (uid, value)).collect())
 }
@@ -486,7 +486,7 @@ fn outputs(output: &Output) -> Results {
 
 fn find<'r>(results: &'r Results, field: &str) -> Fallible<&'r Value> {
     let found = results.iter().find(|(name, _)| *name == field);
-    Ok(&found.ok_or_else(|| format!("the expected field {field:?} is unknown"))?.1)
+    Ok(&found.ok_or_else(|| format!("unknown result field {field:?}"))?.1)
 }
 
 /// A checksum of the bonds: their count, their sum, and the sum of `(row + 1) * (uid + 1) * bond` modulo 2^64.
@@ -569,7 +569,7 @@ fn pick(expected: &Value, got: &Value) -> Fallible<Value> {
         let mut row = Vec::new();
         for &uid in sparse_row.iter().step_by(2) {
             let value = usize::try_from(uid).ok().and_then(|uid| dense_row.get(uid));
-            row.extend([uid, *value.ok_or("a matrix is smaller than the subnet")?]);
+            row.extend([uid, *value.ok_or("a uid is out of bounds for its matrix row")?]);
         }
         picked.push(row);
     }

@@ -63,7 +63,7 @@ async fn serve_one(
 ) {
     let listener = match TcpListener::from_std(listener) {
         Ok(listener) => listener,
-        Err(error) => return tracing::warn!("failed to serve a neuron's port: {error}"),
+        Err(error) => return tracing::warn!("failed to listen on a neuron's port: {error}"),
     };
 
     let serve = |socket, connection: Arc<Connection>| -> BoxFuture<'static, ()> {

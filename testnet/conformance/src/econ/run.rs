@@ -168,7 +168,7 @@ impl RunState {
             "create_root" => return Ok(()),
             // The results of epochs come from the record, so weights have no effect and the call is skipped.
             "set_weights" if op["result"] == "Ok" => return Ok(()),
-            "set_weights" => return Err("a run cannot expect set_weights to fail".into()),
+            "set_weights" => return Err("failing set_weights calls are not supported".into()),
             "observe_state" => return compare_state(case, state, &op["state"], place),
             "observe_new_subnet" => {
                 let netuid: u16 = fields.get("netuid")?;
@@ -309,7 +309,7 @@ const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 /// Compares a recorded state with the state of the chain. A recorded table lists all of its rows, and the first columns
 /// of a row are its key. Each missing, additional or different row is reported with its key.
 fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Fallible {
-    for (name, expected) in expected.as_object().ok_or("a state must be an object of tables")? {
+    for (name, expected) in expected.as_object().ok_or("the state must be a JSON object")? {
         let place = format!("{place}.{name}");
         match name.as_str() {
             "global" => compare_fields(case, &place, expected, &global(state))?,
@@ -327,7 +327,7 @@ fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place
 
 /// Compares the fields that `expected` has.
 fn compare_fields(case: &mut Case, place: &str, expected: &Value, got: &Results) -> Fallible {
-    for (name, value) in expected.as_object().ok_or("not an object of fields")? {
+    for (name, value) in expected.as_object().ok_or("not a JSON object")? {
         let found = got.iter().find(|(known, _)| known == name);
         case.equal(&format!("{place}.{name}"), value, found.map_or(&Value::Null, |(_, value)| value));
     }
@@ -378,7 +378,7 @@ fn compare_rows(
     }
 
     let more = differing.len().saturating_sub(MAX_REPORTED);
-    case.equal(&format!("{place}: further rows that differ"), &0.into(), &more.into());
+    case.equal(&format!("{place}: additional mismatched rows"), &0.into(), &more.into());
     Ok(())
 }
 
