@@ -39,9 +39,9 @@ The directory holds node.toml. Every field has a default:
   bootnodes = []                 # nodes to ask for more peers
 
   [rpc]
-  address = \"127.0.0.1:9850\"     # gRPC, and the page /metrics
+  address = \"127.0.0.1:9850\"     # serves gRPC and /metrics
   token = \"token\"                # a file with the token that clients must send, mode 0600
-  insecure = false               # listen beyond loopback without TLS
+  insecure = false               # allow remote clients without TLS
   tls = { certificate = \"tls.pem\", key = \"tls.key\" }   # serve TLS only; PEM files, key mode 0600
   substrate = \"127.0.0.1:9944\"   # serve the official SDK and btcli; off by default
 
@@ -52,7 +52,7 @@ The directory holds node.toml. Every field has a default:
   free_mib = 64                  # stop when less than this is free on the disk
 
 Exit codes: 0 stopped, 74 database or broken invariant, 75 port or directory in use,
-78 wrong settings, genesis or directory.";
+78 invalid settings, genesis or directory.";
 
 /// The options that every command accepts.
 #[derive(Clone, Debug, Default, Args)]
@@ -101,7 +101,7 @@ pub struct NodeCommand {
     /// Serve the Substrate endpoint on this address too; may be repeated
     #[arg(long, value_name = "ADDRESS")]
     substrate: Vec<SocketAddr>,
-    /// Let any website use the Substrate endpoint, under any host name
+    /// Allow any website to connect to the Substrate endpoint, using any host name
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
     /// Maximum connections to the Substrate endpoint per remote IP address [default: 32]

@@ -168,7 +168,7 @@ pub(crate) fn panic_error(reason: Box<dyn Any + Send>) -> Error {
 
     let text = reason.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| reason.downcast_ref::<&str>().copied());
-    Error::Internal(text.unwrap_or("a panic without a message").to_owned())
+    Error::Internal(text.unwrap_or("panicked without a message").to_owned())
 }
 
 async fn run(parts: Parts) -> Result<(), Error> {

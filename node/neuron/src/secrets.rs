@@ -105,7 +105,7 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
         ));
     }
 
-    let text = read_secret(file, "create the file with a secret seed of 64 hex digits, and mode 0600")?;
+    let text = read_secret(file, "create the file (mode 0600) with a secret seed of 64 hex digits")?;
     // The SDK's wallet files are JSON.
     if text.trim_start().starts_with('{') {
         return key_of_wallet(&serde_json::from_str(&text).unwrap_or_default()).ok_or_else(|| {

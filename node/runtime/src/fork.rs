@@ -209,7 +209,7 @@ async fn number(node: &mut Reader<'_>) -> Result<u64, ApiError> {
 async fn go_to_named(node: &mut Reader<'_>, url: &str, height: u64) -> Result<(), ApiError> {
     let last = number(node).await?;
     if height > last {
-        let sentence = format!("block {height} is not final yet: the last final block of {url} is {last}");
+        let sentence = format!("block {height} is not final yet: the finalized head of {url} is {last}");
         return Err(ApiError::not_found(sentence, "Specify that block or an earlier one, or omit --block."));
     }
     go_to(node, height).await.map_err(|error| naming_block(error, url, height, LATER_BLOCK))

@@ -113,7 +113,7 @@ impl Driver {
 
         let is_alone = peers.is_empty() && owners.is_none();
         if is_alone && self.replica.rejoining() == Some(Rejoining::QuorumLost) {
-            let sentence = "the only node of this network has lost its chain: it had blocks before, but \
+            let sentence = "this network's only node has lost its chain: it had blocks before, but \
                 its database is now empty";
             let marker = quoted(&self.rejoin.dir.join(NEVER_SIGNED).to_string_lossy());
             let remedy = format!(

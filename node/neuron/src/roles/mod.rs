@@ -91,7 +91,7 @@ struct CommandLine {
 
 #[derive(clap::Subcommand)]
 enum Role {
-    /// Answer validators with one of the task's methods
+    /// Answer validator queries using one of the task's methods
     Miner(MinerArgs),
     /// Score miners, and set weights
     Validator(ValidatorArgs),

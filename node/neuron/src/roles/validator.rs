@@ -77,10 +77,10 @@ pub struct ValidatorArgs {
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
     pub policy: Policy<String>,
     /// A file with your own questions. Each line has the right answer, a space or a tab, and the input. CSV and JSON
-    /// Lines work too; a header or the keys name `answer` and `input`. For the subnet `text`, each line is a sentence.
+    /// Lines work too, with columns or keys `answer` and `input`. For the `text` subnet, each line is a sentence.
     #[arg(long, env = "TAONET_QUESTIONS", value_name = "FILE")]
     pub questions: Option<PathBuf>,
-    /// Serve the score of each miner as JSON at this address, under /scores. Port 0 takes a free port. Off by default.
+    /// Serve the score of each miner as JSON at this address, under /scores. Port 0 picks a free port. Off by default.
     #[arg(long, env = "TAONET_SCORES", value_name = "ADDRESS")]
     pub scores: Option<SocketAddr>,
 }

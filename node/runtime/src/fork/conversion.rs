@@ -38,7 +38,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
     let netuids = netuids(source);
     if !netuids.contains(&netuid) {
         let known = netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
-        let sentence = format!("the source network has no subnet {netuid}; it has: {known}");
+        let sentence = format!("the source network has no subnet {netuid}; available subnets: {known}");
         return Err(ApiError::not_found(sentence, "Choose another subnet with --netuid."));
     }
 

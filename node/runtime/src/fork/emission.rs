@@ -58,7 +58,8 @@ fn add_split(source: &Source, subnet: &mut GenesisSubnet) {
     if unmodelled > 0 {
         let part = values::show_percent(unmodelled, WHOLE);
         let clause = format!(
-            "its split gives {part} to recipients that taonet does not model, such as Gamma; that part is burned here"
+            "its emission split gives {part} to recipients that taonet does not model, such as Gamma; the fork burns \
+             that share"
         );
         source.note_on(subnet.netuid, Effect::Nothing, clause);
     } else if miner > miners_part {

@@ -103,7 +103,7 @@ fn hotkeys(source: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
         source.note_on(
             netuid,
             Effect::Epoch,
-            format!("UID {uid} has no hotkey of its own; using a placeholder hotkey with no stake"),
+            format!("UID {uid} has no unique hotkey; using a placeholder hotkey with no stake"),
         );
         let mut bytes = *b"taonet/placeholder/of/the/uid/..";
         bytes[30..].copy_from_slice(&uid.to_be_bytes());

@@ -109,7 +109,7 @@ fn mechanism_split(source: &Source, netuid: u16, count: u8) -> Vec<u16> {
     source.note_on(
         netuid,
         Effect::Epoch,
-        "the shares of its mechanisms do not add up; the fork uses equal shares",
+        "its mechanisms' emission shares do not add up; the fork uses equal shares",
     );
     Vec::new()
 }
@@ -168,7 +168,7 @@ fn revealed(source: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<F
         source.note_on(
             netuid,
             Effect::Nothing,
-            format!("a revealed commitment of UID {uid} is too long and was skipped"),
+            format!("a revealed commitment from UID {uid} is too long and was skipped"),
         );
     }
 

@@ -62,7 +62,7 @@ pub(super) fn list<T>(value: &Value, read: impl Fn(&Value) -> Answer<T>) -> Answ
 
 /// Reads the flag that asks for whole transactions. `null` means `false`.
 pub(super) fn flag(value: &Value) -> Answer<bool> {
-    let text = "the second argument must be true for whole transactions, or false for their hashes";
+    let text = "the second argument must be true for full transactions, or false for their hashes";
     require(value.is_boolean() || value.is_null(), text)?;
     Ok(*value == true)
 }
@@ -138,7 +138,7 @@ pub(super) enum Block {
 impl Block {
     /// Reads a number or a tag.
     fn numbered(value: &Value) -> Answer<Block> {
-        let text = "a block must be 0x followed by at most 16 hex digits, or earliest, latest, safe, \
+        let text = "a block number must be 0x followed by at most 16 hex digits, or earliest, latest, safe, \
             finalized or pending";
         match value.as_str() {
             Some("earliest") => Ok(Block::Earliest),

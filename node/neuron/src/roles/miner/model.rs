@@ -225,7 +225,7 @@ impl Endpoint {
         mode: Mode,
         deadline: Instant,
     ) -> Result<http::Response<Bytes>, String> {
-        let time = deadline.checked_duration_since(Instant::now()).ok_or("no answer in time")?;
+        let time = deadline.checked_duration_since(Instant::now()).ok_or("the request timed out")?;
 
         // Naming an option needs far fewer tokens than an open answer.
         let mut body = mode.fields(if question.options.is_empty() { 256 } else { 16 });

@@ -220,7 +220,7 @@ impl StartedMiner {
         let limit = MAX_FIELDS * MAX_FIELD_BYTES;
         if data.len() > limit {
             return Err(format!(
-                "it has {} bytes, but the limit is {limit}; commit a hash instead",
+                "the data is {} bytes, but the limit is {limit}; commit a hash instead",
                 data.len()
             )
             .into());

@@ -207,7 +207,7 @@ fn checked(weights: Option<Weights>) -> Result<Option<Weights>> {
     for (hotkey, weight) in weights.iter().flatten() {
         if !(0.0..f64::INFINITY).contains(weight) {
             return Err(
-                format!("the weight of {hotkey} is {weight}; return finite numbers of at least 0").into()
+                format!("the weight of {hotkey} is {weight}; it must be finite and non-negative").into()
             );
         }
     }

@@ -124,7 +124,7 @@ fn own_rounding(replay: &Replay, rewards: &Compared) -> Option<String> {
     let has_split =
         added_params::runtime(after).owner_split && emission::split(after, *netuid) != Split::DEFAULT;
     (is_small && has_split).then(|| {
-        "The subnet does not have the default split. It is not known how mainnet rounds neuron emissions in that \
+        "The subnet uses a custom emission split. It is not known how mainnet rounds neuron emissions in that \
          case, and these differences are small enough to be rounding errors."
             .to_owned()
     })

@@ -154,7 +154,7 @@ fn kept_uids(source: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<
     let (new, kept): (Vec<u16>, Vec<u16>) = (0..theirs).partition(is_new);
     if !new.is_empty() {
         let new = listed("UID", &new);
-        check.not_compared.push(format!("The results of {new}: a registration in that block reset them."));
+        check.not_compared.push(format!("Results for {new}: a registration in that block reset them."));
     }
 
     Ok(kept)
@@ -171,7 +171,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
     let uids = match kept_uids(source, replay, check) {
         Ok(uids) => uids,
         Err(why) => {
-            check.not_compared.push(format!("The results of the epoch: {why}."));
+            check.not_compared.push(format!("Epoch results: {why}."));
             check.compared.extend(kinds.map(|kind| Compared { is_unknown: true, ..kind }));
             return;
         }
@@ -227,7 +227,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
         kind.is_unknown = kind.count == 0;
     }
     if uids.is_empty() {
-        check.not_compared.push("The results of the epoch: the subnet had no neurons.".to_owned());
+        check.not_compared.push("Epoch results: the subnet had no neurons.".to_owned());
     }
     check.compared.extend(kinds);
 }
@@ -322,7 +322,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
             before.zip(volume).is_some_and(|(before, now)| now.saturating_sub(before) > bought.into());
 
         match reserve {
-            Some(_) if has_trade => skip(RESERVE.what, "a trade in that block moved the pool", netuid),
+            Some(_) if has_trade => skip(RESERVE.what, "a trade in that block changed the pool", netuid),
             Some(amount) => reserves.add(netuid, of, amount, (RESERVE.in_fork)(&own)),
             None => skip(RESERVE.what, UNREADABLE, netuid),
         }
