@@ -94,7 +94,7 @@ class Metagraph:
         for neuron in self:
             if key in (neuron.name, neuron.hotkey, neuron.uid):
                 return neuron
-        raise KeyError(f"no neuron {key}; there are {', '.join(neuron.name for neuron in self)}")
+        raise KeyError(f"no neuron {key}; available neurons: {', '.join(neuron.name for neuron in self)}")
 
 
 def from_rows(answer: Any) -> Metagraph:
@@ -107,7 +107,7 @@ def from_rows(answer: Any) -> Metagraph:
 
 def commit_command(netuid: int, data: str | bytes, reveal_at: int | None) -> list[object]:
     if not isinstance(data, (str, bytes, bytearray)):
-        raise TaonetError("InvalidArgument", f"cannot commit {data!r:.80}", "Use a str or bytes, as from json.dumps.")
+        raise TaonetError("InvalidArgument", f"cannot commit {data!r:.80}", "Pass str or bytes, e.g. a JSON string.")
     digits = (data.encode() if isinstance(data, str) else data).hex()
     timelock = [] if reveal_at is None else [f"--reveal-at={reveal_at}"]
     return ["axon", "commit", "-u", netuid, "--hex", f"0x{digits}", *timelock]

@@ -49,7 +49,7 @@ class Drill:
         for row in self.rows:
             if row.name == name:
                 return row
-        raise KeyError(f"no check {name}; there are {', '.join(row.name for row in self.rows)}")
+        raise KeyError(f"no check {name}; available checks: {', '.join(row.name for row in self.rows)}")
 
     def __bool__(self) -> bool:
         return self.passed

@@ -109,4 +109,4 @@ class NeuronFaults(ABC):
 
         counted = " ".join(row["name"] for row in rows) or "none"
         remedy = f"Pass a neuron that runs a program or had a fault injected. Requests are counted for: {counted}"
-        raise TaonetError("NotFound", f"the requests of {name} are not counted", remedy)
+        raise TaonetError("NotFound", f"requests are not counted for {name}", remedy)

@@ -68,7 +68,7 @@ def patient(function: Function) -> Function:
 def within(limit: float, ask: Function, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> Any:
     """Implements `Miner.ask_within`. For an async miner, it returns a coroutine that gives the `Reply`."""
     if not is_number(limit) or not limit > 0:
-        raise invalid(f"cannot wait {limit!r:.80} seconds for an answer", "Pass the seconds first, then the question.")
+        raise invalid(f"cannot wait {limit!r:.80} seconds for an answer", "Pass the timeout first, then the question.")
 
     def reply(given: Any) -> Reply:
         answer, seconds = unwrapped(given)

@@ -86,7 +86,7 @@ class Pipe:
                     self.close()
 
         if not reply.endswith(b"\n"):
-            remedy = "Read its error above. The package and the program `taonet` must have the same version."
+            remedy = "See the error above. The Python package and the `taonet` binary must be the same version."
             raise TaonetError("CommandFailed", f"`{program()} pipe` exited", remedy)
 
         answer = json.loads(reply.decode())

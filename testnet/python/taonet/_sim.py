@@ -342,7 +342,7 @@ class Sim(AnyNetwork):
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
         """Registers a neuron, unless it has a UID and does not run."""
         if netuid not in self._judges:
-            raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Pass `functions` at startup.")
+            raise invalid(f"cannot add {name}: subnet {netuid} has no neuron functions", "Pass `functions` at startup.")
         now = self._now
         has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
         if has_function and name not in now.stopped or name not in self.metagraph(netuid):
@@ -616,7 +616,7 @@ def take_functions(
                 remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'
                 raise invalid(f"{name} needs a function, because a Sim cannot run programs", remedy)
             if function and role == "miner" and policy:
-                raise invalid(f"the miner {name} has a function and a policy", "Omit one of the two.")
+                raise invalid(f"miner {name} has both a function and a policy", "Omit one of the two.")
 
             is_enlisted = has_functions and (function or command is None)
             enlisted.append((function, (policy or "honest") if role == "validator" else None) if is_enlisted else None)

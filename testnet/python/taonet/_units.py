@@ -47,7 +47,7 @@ def seconds(pipe: Pipe, value: Duration | None) -> float | None:
     number = float(number) if is_number(number) else pipe.ask("millis", text=str(value)) / 1000
 
     if not 0 <= number <= 10**6:
-        raise TaonetError("InvalidArgument", f"cannot wait for {value} s", "Use 0 to 1,000,000, or None.")
+        raise TaonetError("InvalidArgument", f"cannot wait for {value} s", "Use 0 to 1,000,000 seconds, or None.")
     return float(number)
 
 

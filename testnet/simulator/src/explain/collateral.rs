@@ -76,6 +76,6 @@ pub(super) fn advice(state: &dyn StateRead, coldkey: &AccountId, call: &Call) ->
         [held.locked, held.stake, held.to_earn, held.min_locked].map(show_amount);
     let rest = if held.min_locked > 0 { format!(" down to its floor of {floor} α") } else { String::new() };
     Some(format!(
-        "{locked} of these {stake} α are collateral. The hotkey must earn {to_earn} α more to free it{rest}."
+        "{locked} of these {stake} α are collateral. The hotkey must earn {to_earn} α more to unlock it{rest}."
     ))
 }

@@ -368,13 +368,13 @@ fn price_of(moving_price: I96F32) -> f64 {
 /// Checks that the parts of the TAO, and of each subnet's alpha, add up to what was emitted.
 fn check(emission: &Emission, newer: &NewerRules) -> Result<(), HarnessError> {
     let Emission { block, minted, tao_in, spent, refused, destroyed, .. } = *emission;
-    adds_up(format!("the TAO of block {block}"), &[tao_in, spent, refused, destroyed], minted)?;
+    adds_up(format!("the TAO minted in block {block}"), &[tao_in, spent, refused, destroyed], minted)?;
 
     for subnet in &emission.subnets {
         let SetAside { owner, miners, validators, root, recycled, dust } = subnet.set_aside;
         let removed = newer.split(subnet.netuid).map_or(0, |split| split.burned + split.recycled);
         let parts = [owner, miners, validators, root, recycled, removed, dust];
-        adds_up(format!("the alpha of subnet {}", subnet.netuid), &parts, subnet.alpha_out)?;
+        adds_up(format!("the alpha emitted by subnet {}", subnet.netuid), &parts, subnet.alpha_out)?;
     }
     Ok(())
 }

@@ -27,7 +27,7 @@ pub(super) fn notes(
     // Commits by hash, which the validator has to reveal itself.
     let by_hash = open.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
         let state = match due(commit.epoch) {
-            due if due < open.epoch => format!("was not revealed, and expired with epoch {}", due + 1),
+            due if due < open.epoch => format!("was not revealed, and expired in epoch {}", due + 1),
             due => format!("{HIDDEN}; it can be revealed after epoch {due}"),
         };
         (commit.block, state)
@@ -37,7 +37,7 @@ pub(super) fn notes(
     let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
         let state = match due(commit.epoch) {
             _ if matches!(Due::of(commit.round, commit.block), Due::Time(_)) => {
-                "targets the public drand beacon and will never be revealed: the program needs taonet's shim"
+                "targets the public drand beacon and will never be revealed: run the program with taonet's shim"
                     .to_owned()
             }
             due if due > open.epoch => format!("{HIDDEN} until epoch {due}"),
@@ -56,7 +56,7 @@ pub(super) fn notes(
     let dropped = dropped.map(|commit| (commit.committed, was_dropped(commit.block, commit.error)));
 
     let all = dropped.into_iter().chain(by_hash).chain(timelocked);
-    all.map(|(block, state)| format!("its commit of block {block} {state}")).collect()
+    all.map(|(block, state)| format!("its commit from block {block} {state}")).collect()
 }
 
 /// What the epoch's block did with a commit whose round had come; `None` if it revealed the weights.
@@ -89,7 +89,7 @@ fn when_due(
     let stored = commits::timelocked(before, index, commit.epoch);
     let stored = stored.iter().find(|other| (other.hotkey, other.block) == (commit.hotkey, commit.block))?;
     Some(match Ciphertext::read(&commits::sealed(before, index, commit.epoch, stored)) {
-        Some(_) => "is postponed, because this block has reached its limit of reveals".into(),
+        Some(_) => "is postponed, because this block has reached its reveal limit".into(),
         None => "was dropped: it did not contain valid weights".into(),
     })
 }

@@ -168,7 +168,7 @@ impl<'s> Pay<'s> {
             let weight = from.weight_for(miner).weight;
             let block = grouped(next.epoch.block);
             format!(
-                "That has changed since: {} gives {} {weight:.4}, which counts in block {block}.",
+                "This has since changed: {} gives {} {weight:.4}, which counts in block {block}.",
                 from.name, to.name
             )
         })
@@ -213,7 +213,7 @@ impl<'s> Pay<'s> {
 
         // Say what the next epoch pays, unless the same cause still decides.
         let pays = format!("things stand, the epoch in block {block} pays");
-        let fixed = if self.last.is_some() { "That has changed since: as" } else { "As" };
+        let fixed = if self.last.is_some() { "This has since changed: as" } else { "As" };
         sentences.extend(match next.shortfall(who) {
             // `gist` is whether the participant is unpaid, and the deciding cause without its numbers.
             Some(coming) if coming.gist() == found.gist() => None,

@@ -119,7 +119,7 @@ impl Causes<'_> {
                 format!(": it {lends}, which earns part of these dividends")
             }
             Some(lends) => format!(": it {lends}, which earns these dividends"),
-            None if is_by_stake => ": no weights had a consensus, so validators are paid by stake".into(),
+            None if is_by_stake => ": no weights reached consensus, so validators are paid by stake".into(),
             None => String::new(),
         };
         format!("{shared}{because}")
@@ -282,7 +282,7 @@ impl Causes<'_> {
 
         Some(if neuron.validator_trust == 0.0 {
             let kappa = percent(epoch.rules.kappa);
-            format!("none of the miners that it rates has κ = {kappa} of the voting stake behind it")
+            format!("none of the miners that it rates is backed by enough voting stake (κ = {kappa})")
         } else if epoch.rules.bond_rate == 0.0 && !epoch.rules.liquid {
             super::FROZEN_BONDS.into()
         } else {
@@ -425,7 +425,7 @@ impl Causes<'_> {
             let because = no_vote.clone().unwrap_or_else(|| match ballot.oldest_commit {
                 _ if *uid == voter.uid => "a validator's weight for itself does not count".into(),
                 Some(commit) if !is_older => {
-                    format!("its commit of block {commit} is still hidden, and {registered}")
+                    format!("its commit from block {commit} is still hidden, and {registered}")
                 }
                 _ => format!("its weights are from block {}, and {registered}", ballot.last_update),
             });

@@ -39,7 +39,7 @@ pub(super) fn root_advice(epoch: &Epoch, uid: usize, now: &dyn StateRead, names:
     let reserved = rounded(epoch.pending.root);
     let fate = if epoch.root_recycled() > 0 { ", which was recycled" } else { "" };
     Some(format!(
-        "It got none of the {reserved} α for validators with stake on root{fate}. To qualify, run {}.",
+        "It got none of the {reserved} α reserved for validators with stake on root{fate}. To qualify, run {}.",
         commands.join(" and ")
     ))
 }

@@ -274,9 +274,9 @@ impl FailedCall<'_> {
                     | ParamId::split_validator
             ) =>
             {
-                "The parts of the split are set together; see `taonet subnets set-split --help`.".into()
+                "The emission split must be set as a whole; see `taonet subnets set-split --help`.".into()
             }
-            _ => format!("`{name}` is fixed in the genesis, and only a development call can change it."),
+            _ => format!("`{name}` is fixed at genesis, and only a development call can change it."),
         }
     }
 
@@ -328,7 +328,7 @@ impl FailedCall<'_> {
             blocks => format!("Wait {} blocks", grouped(blocks)),
         };
         let limit = if limit.is_empty() { limit } else { format!(" The limit is {limit}.") };
-        Some(format!("{wait}: it is allowed from block {} on.{limit}", grouped(block)))
+        Some(format!("{wait}: you can retry from block {} on.{limit}", grouped(block)))
     }
 
     /// Whether the call would fail with the same error if the present state were at block `number`.
@@ -480,7 +480,7 @@ impl FailedCall<'_> {
         let count = neurons::count(self.state, self.netuid?);
         Some(match param {
             ParamId::epoch_consensus => {
-                "Wait until all timelocked commits of the subnet are revealed.".into()
+                "Wait until all timelocked commits on the subnet are revealed.".into()
             }
             ParamId::registration_allowed | ParamId::pow_registration_allowed => {
                 "One of registration_allowed and pow_registration_allowed must stay on.".into()
@@ -504,15 +504,15 @@ impl FailedCall<'_> {
                  is {MAX_UIDS} divided by mechanism_count."
             ),
             ParamId::mechanism_count => format!(
-                "All mechanisms together have at most {MAX_UIDS} UIDs: first lower max_allowed_uids to {}.",
+                "The limit is {MAX_UIDS} UIDs across all mechanisms: first lower max_allowed_uids to {}.",
                 i128::from(MAX_UIDS) / value.max(1)
             ),
             ParamId::min_allowed_uids => {
                 format!("Use a value below both max_allowed_uids and the number of neurons ({count}).")
             }
             ParamId::max_allowed_validators => "Use at most max_allowed_uids.".into(),
-            ParamId::alpha_low => "Use at most alpha_high; liquid_alpha_enabled must be true.".into(),
-            ParamId::alpha_high => "Use at least alpha_low; liquid_alpha_enabled must be true.".into(),
+            ParamId::alpha_low => "Use a value up to alpha_high; liquid_alpha_enabled must be true.".into(),
+            ParamId::alpha_high => "Use alpha_low or higher; liquid_alpha_enabled must be true.".into(),
             ParamId::min_burn => "Use a value below max_burn.".into(),
             ParamId::max_burn => "Use a value above min_burn.".into(),
             ParamId::min_childkey_take => "Use a value from childkey_take_min to childkey_take_max.".into(),

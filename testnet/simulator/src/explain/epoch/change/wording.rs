@@ -135,7 +135,7 @@ impl Pair<'_> {
             ));
         }
         if earlier.splits.iter().any(|old| *old != later.splits[1]) {
-            known.push("the subnet's split of its alpha has changed (see `taonet subnets split`)".to_owned());
+            known.push("the subnet's emission split has changed (see `taonet subnets split`)".to_owned());
         }
         if later.recycles_root && !earlier.recycles_root {
             known.push("the moving prices sum to at most 1 now, so root dividends are recycled".to_owned());
@@ -153,7 +153,7 @@ impl Pair<'_> {
             [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
         });
         format!(
-            "each block set aside {} α on average, with {} α for root. Before, these were {} α and {} α (see \
+            "each block set aside {} α on average, with {} α for root, compared with {} α and {} α before (see \
              `taonet explain emission`)",
             new[0], new[1], old[0], old[1]
         )
@@ -282,7 +282,7 @@ impl Pair<'_> {
 
         let changed = Vec::from_iter(changed);
         if changed.is_empty() {
-            "the owner's hotkey or the shares of the mechanisms have changed".into()
+            "the owner's hotkey or the mechanisms' emission shares have changed".into()
         } else {
             changed.join("; ")
         }
