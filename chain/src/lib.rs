@@ -201,7 +201,8 @@ error::errors! {
             "the two stored copies of a parent-child link of {hotkey} on subnet {netuid} differ";
         Lock { netuid: u16, coldkey: AccountId } "the lock of {coldkey} on subnet {netuid} does not match the index";
         Collateral { netuid: u16, hotkey: AccountId, locked: Alpha, stake: Alpha }
-            "the collateral of {hotkey} on subnet {netuid} is empty, or its {locked} alpha exceeds its stake of {stake}";
+            "the collateral of {hotkey} on subnet {netuid} is empty, or exceeds its stake: {locked} locked, \
+             {stake} staked";
         Claimants { listed: u64, indexed: usize, entries: usize }
             "the claimant count is {listed}, but the list has {entries} entries and the index has {indexed}";
         Basket { hotkey: AccountId, owed: u64, shares: u64 }
