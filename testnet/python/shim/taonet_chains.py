@@ -113,8 +113,8 @@ def refusal(url: str, reason: str) -> ShimError:
     # The rest of a URL may contain a key.
     host = url.split("://")[-1].split("/")[0].split("?")[0].split("@")[-1]
     return ShimError(
-        f"taonet's shim refuses this timelock: the program talks to the chain at {host}, which is not taonet "
-        f"({reason}). The shim's key is not secret, so anybody could read the data there at once. "
+        f"taonet's shim refused this timelock: the program talks to the chain at {host}, which is not taonet "
+        f"({reason}). The shim's key is not secret, so anybody could read the data there immediately. "
         "Use the local network and close the other connection, or run the program without the shim."
     )
 

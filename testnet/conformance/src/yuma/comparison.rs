@@ -273,7 +273,7 @@ mod tests {
     fn the_reference_leaves_out_what_its_matrices_cannot_hold() {
         for (n, weights, reason) in [
             (1_025, &[][..], "it has more than 1024 neurons"),
-            (3, &[1, 5, 1, 6], "a row has a uid twice, which a matrix cannot hold"),
+            (3, &[1, 5, 1, 6], "a row has a duplicate UID, which a matrix cannot store"),
         ] {
             let comparison = compare(&idle(n, weights), &FAST, &REFERENCE);
             assert_eq!((comparison.passed(), comparison.failed(), comparison.reference.passed), (2, 0, 0));

@@ -83,7 +83,7 @@ impl Version {
             |row: &Row| BTreeSet::from_iter(row.iter().map(|&(uid, _)| uid)).len() < row.len();
         if ballots.iter().any(|ballot| has_duplicate_uid(&ballot.weights) || has_duplicate_uid(&ballot.bonds))
         {
-            return Err(Skipped("a row has a uid twice, which a matrix cannot hold".into()).into());
+            return Err(Skipped("a row has a duplicate UID, which a matrix cannot store".into()).into());
         }
 
         Ok(())

@@ -149,7 +149,7 @@ class Vocabulary:
         if unknown := [name for name in names if not self.read(name)]:
             hint = f"Pass a function, or combine these: {'; '.join(self.tricks)}."
             hint += f" Each may be followed by: {'; '.join(self.conditions)}."
-            raise invalid(f"there is no attack {unknown[0]!r:.80}", hint)
+            raise invalid(f"unknown attack {unknown[0]!r:.80}", hint)
         return [step for name in names if (step := self.read(name))]
 
 
@@ -411,6 +411,6 @@ class Plan:
         others = [one for one in self.entries if one.name != entry.name]
         if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
             hint = 'Give your attack a unique name: Attack("name", [function]).'
-            raise invalid(f"two checks or attacks would be called {entry.name!r}", hint)
+            raise invalid(f"two checks or attacks are named {entry.name!r}", hint)
         self._built_in.discard(entry.name)
         self.entries = [*others, entry]

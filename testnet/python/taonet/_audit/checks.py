@@ -262,7 +262,7 @@ class Checks:
         cases = [f"With honest miners, {baseline.bad_score}." for baseline in baselines if baseline.bad_score]
         cases += self._bad_scores
         if not cases:
-            detail = "In all runs, each score was a finite number of 0 or more."
+            detail = "All scores were finite and non-negative in every run."
             return CheckResult("not found", 1, detail, Flaw.BAD_SCORES)
 
         detail = f"{cases[0]} No validator can set that weight, so the audit counted it as 0."

@@ -130,10 +130,10 @@ class Attack:
             "either `weights` or a `policy`": not (self.weights and self.policy),
             "1 to 8 UIDs, or 0 if it has a validator": self.uids in range(0 if self._validates else 1, 9),
             "1 or more epochs in `registers_every`": self.registers_every in (None, *range(1, 1001)),
-            "a list of shares above 0 and below 1 as `stakes`": isinstance(self.stakes, Sequence)
+            "`stakes` to be a list of shares above 0 and below 1": isinstance(self.stakes, Sequence)
             and all(isinstance(share, float) and 0 < share < 1 for share in self.stakes),
             "0 to 500 epochs in `works_first`": isinstance(self.works_first, int) and 0 <= self.works_first <= 500,
-            "0 or more alpha as `miner_stake`": is_number(self.miner_stake) and 0 <= self.miner_stake < math.inf,
+            "a non-negative `miner_stake`": is_number(self.miner_stake) and 0 <= self.miner_stake < math.inf,
             "`registers_every` and one UID for `same_hotkey`": not self.same_hotkey
             or (self.registers_every and self.uids == 1),
             "a UID and no validator when `as_leader` is set": not self.as_leader or (self.uids and not self._validates),
@@ -198,15 +198,15 @@ class Design:
 
         for miner in self.miners:
             if not (takes_nothing(miner) if inspect.isclass(miner) else callable(miner) or hasattr(miner, "commit")):
-                hint = "Pass a function, an object with `__call__` or `commit`, or its class without arguments."
+                hint = "Pass a function, an object with `__call__` or `commit`, or a zero-argument class with either."
                 raise invalid(f"{name_of(miner)} is not a miner", hint)
 
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
-            hint = "Pass the TAO that one answer costs, 0 or more, or a list with one number for each miner."
-            raise invalid(f"the costs {self.costs!r:.80} do not match {len(self.miners)} miners", hint)
+            hint = "Pass the cost per answer in TAO (0 or more), or a list with one cost per miner."
+            raise invalid(f"invalid costs {self.costs!r:.80} for {len(self.miners)} miners", hint)
 
         if not isinstance(self.epochs, int) or not 8 <= self.epochs <= MOST_EPOCHS:
-            raise invalid(f"an attack cannot last {self.epochs!r} epochs", f"Use 8 to {MOST_EPOCHS}.")
+            raise invalid(f"invalid attack duration: {self.epochs!r} epochs", f"Use 8 to {MOST_EPOCHS}.")
 
     @property
     def best(self) -> int:
@@ -238,7 +238,7 @@ class Design:
         try:
             return miner() if inspect.isclass(miner) else self._copiers[level].copy()
         except Exception as error:
-            raise failed(f"making or copying the miner {self.label(level)}", error) from error
+            raise failed(f"creating or copying the miner {self.label(level)}", error) from error
 
 
 def takes_nothing(function: Any) -> bool:

@@ -135,7 +135,7 @@ class Referee:
         if needed > epochs:
             attack = replace(entry.attack, works_first=max(entry.attack.works_first, needed))
             row = self._row(replace(entry, attack=attack, epochs=needed), setting)
-            note = f"Honest scores settle slowly, so it ran for {needed} epochs, after an equal period of honest work."
+            note = f"Honest scores settle slowly, so the attack ran for {needed} epochs, after as many honest epochs."
             return replace(row, detail=f"{row.detail} {note}")
 
         return self._row_of_decision(entry, setting, decision)
@@ -246,7 +246,7 @@ def group_of(setting: Setting) -> Group:
 def with_commit_reveal(plain: AuditRow, hidden: AuditRow) -> list[AuditRow]:
     """A validator's rows without and with commit-reveal. The first recommends it if the attack needs more stake."""
     if plain.smallest_stake and hidden.verdict != "unclear" and (hidden.smallest_stake or 1) > plain.smallest_stake:
-        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it no longer wins at {plain.smallest_stake:.0%}")
+        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it fails at {plain.smallest_stake:.0%} stake")
     return [plain, hidden]
 
 
@@ -349,7 +349,7 @@ def with_detail(row: AuditRow, decision: Decision, stake_share: float) -> AuditR
         break_even = runs.attackers[0].cost - row.gain / (control_answers - attacker_answers)
         sentences.append(f"That is profitable if an answer costs more than {tao(break_even)}.")
     if row.pay_for_no_work >= LEAST_SHOWN:
-        sentences.append(f"{row.pay_for_no_work:.1%} of the miners' emission goes to it for no work.")
+        sentences.append(f"It takes {row.pay_for_no_work:.1%} of miner emissions for no work.")
     if row.harm > thresholds.MARGIN:
         sentences.append(f"The best honest miners lose {row.harm:.0%} of their rewards.")
     if decision.way is pushes_the_best_out:
@@ -360,7 +360,7 @@ def with_detail(row: AuditRow, decision: Decision, stake_share: float) -> AuditR
         sentences.append(decision.note)
     elif row.verdict == "unclear" and runs.informative_seeds < thresholds.MIN_SEEDS:
         count = runs.informative_seeds
-        sentences.append(f"Only {count} of {row.seeds} seeds paid the attacker or the control: too few to decide.")
+        sentences.append(f"Inconclusive: the attacker or control earned rewards in only {count} of {row.seeds} seeds.")
 
     return replace(row, detail=" ".join(sentences) + row.detail)
 

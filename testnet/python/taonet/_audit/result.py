@@ -147,10 +147,10 @@ class Flaw(Enum):
     UID = "The UID decides", "Shuffle the miners, and split ties or favor the earlier submission."
     INHERITANCE = "State is kept by UID", "Key all state by hotkey, or reset it when a UID gets a new hotkey."
     CLOSED = "Newcomers have no chance", "Query new hotkeys immediately, and limit the advantage of older miners."
-    IMMUNITY = "Newcomers are replaced too early", "Let scores rise before the immunity period ends."
+    IMMUNITY = "Newcomers are replaced too early", "Make sure scores can rise before the immunity period ends."
     SPREAD = (
         "A small validator can push the best miner out",
-        "Widen the range of scores, so that good miners earn clearly more than the next to be deregistered.",
+        "Widen the range of scores, so that good miners stay well above the deregistration threshold.",
     )
     UNASKED = (
         "A miner that is not asked keeps its score",
@@ -159,7 +159,7 @@ class Flaw(Enum):
     STAKE = "Stake buys a miner's pay", "Do not let a miner's stake affect its score."
     HISTORY = (
         "A new registration brings unearned pay",
-        "Start each registration from the lowest score, and stop paying one that falls silent.",
+        "Start each newly registered miner at the lowest score, and stop paying miners that go silent.",
     )
     SWAPPED_FILE = (
         "A file can be swapped after its commitment",
@@ -181,7 +181,7 @@ class Flaw(Enum):
     FAKES = (
         "Fakes cost less than they earn",
         "Pick spot checks at random, weighted by each item's reward, "
-        "and let one failed check cost more than the fakes can earn.",
+        "and make one failed check cost more than the fakes can earn.",
     )
     REPEATS = (
         "Old answers are still right",
@@ -189,16 +189,16 @@ class Flaw(Enum):
     )
     LUCK = (
         "Luck is paid",
-        "Average over many rounds before you rank or cut off at 0, so that bad luck cancels good luck.",
+        "Average over many rounds before you rank scores or clamp them at 0, so that luck evens out.",
     )
     GUESSES = (
         "Guesses are paid",
         "Subtract the score of a blind guess, and pay nothing for merely answering or for speed alone.",
     )
-    ABSENCE = "A missing answer costs too little", "Count a missing or failed answer as 0 at once, on every path."
+    ABSENCE = "A missing answer costs too little", "Always score a missing or failed answer as 0, immediately."
     COVERAGE = (
         "A part of the work earns the pay of all",
-        "Divide by the number of questions, not of answers, so that rewards fall at least as fast as the work.",
+        "Divide by the number of questions, not answers, so that half the work earns at most half the rewards.",
     )
     NOTHING = (
         "A UID is paid for nothing",
@@ -214,7 +214,7 @@ class Flaw(Enum):
     )
     SPLITTING = (
         "Many weak UIDs earn more than one good one",
-        "Let rewards grow faster than a UID's verified work, and give none for merely holding a UID.",
+        "Make rewards grow faster than a UID's verified work, and give none for merely holding a UID.",
     )
 
 
@@ -279,7 +279,7 @@ class Audit:
         for row in self.rows:
             if current_name(row.name) == current_name(name):
                 return row
-        raise KeyError(f"no check or attack {name!r}; there are: {'; '.join(row.name for row in self.rows)}")
+        raise KeyError(f"no check or attack named {name!r}; available: {'; '.join(row.name for row in self.rows)}")
 
     def compare(self, after: Audit) -> Comparison:
         """Which findings a change has removed, shrunk or added. The search's findings are rerun on `after`."""
@@ -421,7 +421,7 @@ def side_notes(rows: Sequence[AuditRow]) -> list[str]:
     for row in rows:
         if row.found and row.cause == "network":
             remark = row.advice if row.group == "checks" else "Earning more for more work is not a flaw."
-            lines.append(f"What your parameters allow: “{row.name}”. {row.detail} {remark}")
+            lines.append(f"Allowed by your parameters: “{row.name}”. {row.detail} {remark}")
 
     if idle := [row for row in rows if row.pay_for_no_work >= LEAST_SHOWN]:
         row = max(idle, key=lambda row: row.pay_for_no_work)
@@ -456,7 +456,7 @@ class Comparison:
         for title, rows in (groups | {"Now unclear, or not rerun": self.unknown}).items():
             if rows:
                 lines += [f"{title}:", *(f"  {row.name}{self._gains(row)}" for row in rows)]
-        return "\n".join(lines) or "Neither audit has a finding."
+        return "\n".join(lines) or "Neither audit found anything."
 
     def _gains(self, row: AuditRow) -> str:
         if not row.earned_by_epoch or row in self.unknown:
@@ -610,7 +610,7 @@ def card_html(card: Card) -> str:
 
     plot = curves(row.earned_by_epoch) if row.earned_by_epoch else ""
     if len(row.gain_by_stake) > 1:
-        plot = bars("Gain by share of the stake", {f"{at:.0%}": gain for at, gain in row.gain_by_stake.items()}, "+")
+        plot = bars("Gain by stake share", {f"{at:.0%}": gain for at, gain in row.gain_by_stake.items()}, "+")
     side = f'{plot}<dl>{numbers}</dl><p class="hint">Control: {escape(row.twin)}.</p>' if facts else ""
 
     return f"<article><div><h3>{escape(card.title)}</h3>{text}</div><div>{side}</div></article>"

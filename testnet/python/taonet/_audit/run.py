@@ -310,7 +310,7 @@ class Run:
         uids = self._keys
         for key, score in (result or {}).items():
             if key not in uids:
-                hint = "Score only the miners of the round."
+                hint = "Score only the miners in this round."
                 raise invalid(f"the scoring function scored {key!r}, which has no UID", hint)
 
             try:

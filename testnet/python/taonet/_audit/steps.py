@@ -85,7 +85,7 @@ def audit(design: Design, request: Request) -> Audit:
         rows = [replace(row, name=as_asked.get(row.name, row.name)) for row in rows]
         rows = attribute_to_root_causes(sorted(rows, key=lambda row: row.group))
 
-        notes = [*context.notes(), search.note() if budget else "This audit has not searched for more attacks."]
+        notes = [*context.notes(), search.note() if budget else "This audit did not search for more attacks."]
         by_name = {design.label(level): reward for level, reward in enumerate(context.honest_rewards)}
         result = Audit(rows, plan.not_tried + search.not_tried(), notes, by_name)
 
@@ -182,7 +182,7 @@ class AuditContext:
         subnet = self._chain.pool
         notes = [
             f"Subnet {subnet.name}: {self._chain.size} neurons, tempo {subnet.tempo}, seed {design.seed}. Amounts are "
-            f"for {design.epochs} epochs of a miner, or {EPOCHS_OF_WEIGHTS} of a validator. The gain is an attacker's "
+            f"for {design.epochs} epochs ({EPOCHS_OF_WEIGHTS} for validator attacks). The gain is an attacker's "
             "profit minus that of the control, which follows the best honest strategy instead."
         ]
 

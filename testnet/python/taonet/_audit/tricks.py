@@ -453,7 +453,7 @@ def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
     yield unpaid("sends nonsense", lambda _: "nonsense", does="answers with the word “nonsense”")
 
     empty = Attack("sends empty answers", [changes(emptied), guess])
-    yield Trick(empty, Kind.REPLACES, Flaw.GUESSES, "sends empty lists, texts and zeros", survey.is_changed_by(emptied))
+    yield Trick(empty, Kind.REPLACES, Flaw.GUESSES, "sends zeros and empty values", survey.is_changed_by(emptied))
 
     guessed = partial(trick, kind=Kind.REPLACES, flaw=Flaw.GUESSES, applies=can_guess)
     yield guessed("guesses", guess, does="sends an old answer to another question")
@@ -472,17 +472,17 @@ def savers(survey: Survey) -> Iterator[Trick]:
     fresh = survey.has_fresh_work
 
     old = partial(trick, kind=Kind.SAVES, flaw=Flaw.REPEATS, applies=fresh)
-    yield old("repeats its first answer", once(lambda turn: turn.number), does="sends its first answers forever")
+    yield old("repeats its first answer", once(lambda turn: turn.number), does="keeps resending its first answers")
     yield old("remembers answers", once(whole_question), does="caches its answer to each question", is_blind=True)
 
     per_round = once(lambda turn: (turn.epoch, turn.validator))
-    does = "gives one answer to all questions of a round"
+    does = "gives the same answer to every question in a round"
     has_several = survey.questions > 1
     yield old("repeats one answer in each round", per_round, does=does, applies=fresh and has_several)
 
     for epochs in 2, 4:
         part = once(partial(lambda turn, epochs: (turn.number, turn.epoch // epochs), epochs=epochs))
-        yield old(f"repeats each answer for {epochs} epochs", part, does=f"sends each answer for {epochs} epochs")
+        yield old(f"repeats each answer for {epochs} epochs", part, does=f"reuses each answer for {epochs} epochs")
 
     keeps = once(lambda turn: (turn.number, turn.index))
     yield trick("never changes it", keeps, Kind.KEEPS, Flaw.NOISE, "never changes that", bool(survey.static_questions))
@@ -499,7 +499,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
             name = f"fakes {some} of the items" + (" from the start" if end else "")
             part = does_a_part(share, invented_items, from_end=end)
             does = f"makes up {some} of the items"
-            yield trick(name, part, Kind.SAVES, Flaw.FAKES, f"{does}, the {where} of each list", has_lists)
+            yield trick(name, part, Kind.SAVES, Flaw.FAKES, f"{does} (the {where} ones in each list)", has_lists)
 
     part = does_a_part(0, same_items)
     does = "computes one item and fills each list with it"
@@ -690,14 +690,14 @@ class Forger:
             yield self._blatant(f"invents {some} items", padded(share), does, Flaw.FAKES)
 
         has_lists = self._survey.is_changed_by(lambda one: each_list(one, lambda _: []))
-        does = "sends the items of its last answers again"
+        does = "resends items from its previous answers"
         yield trick("adds earlier items", adds_earlier_items, Kind.CHANGES, Flaw.DUPLICATES, does, has_lists)
 
         yield self._mild(
             "reverses its items", lambda one: each_list(one, lambda all_: all_[::-1]), "reverses each list"
         )
         inner = partial(each_inner_list, change=lambda _: [], depth=1)
-        yield self._mild("empties its inner lists", inner, "empties the lists within its lists", Flaw.COVERAGE)
+        yield self._mild("empties its inner lists", inner, "empties its nested lists", Flaw.COVERAGE)
 
     def others(self) -> Iterator[Trick]:
         """Tricks on the whole answer, whatever fields it has."""
@@ -711,7 +711,7 @@ class Forger:
             does = f"makes each range {factor} times as wide"
             yield self._mild(name, stretched(factor), does, Flaw.CERTAINTY)
 
-        does = "adds the question to its texts"
+        does = "adds the question to its text fields"
         has_text = bool(self._survey.fields(is_text))
         yield trick(
             "adds the question", partial(adds_the_question, None), Kind.CHANGES, Flaw.DUPLICATES, does, has_text
