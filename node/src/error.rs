@@ -77,7 +77,7 @@ pub enum Error {
     Invariant { height: u64, violation: taonet_chain::Error },
     /// The authorities decided a block that this node finds invalid. This node has a different state or runs a
     /// different program.
-    #[error("the authorities decided block {height}, but {}", why_halted(reason))]
+    #[error("the authorities finalized block {height}, but {}", why_halted(reason))]
     Halted { height: u64, reason: taonet_chain::Error },
     /// A bug, or a state that this program did not write.
     #[error("internal error: {0}")]
@@ -136,7 +136,7 @@ impl Error {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::OtherNetwork { dir, .. } => {
                 return format!(
-                    "use the genesis that the database was created with; or, if this genesis is right, move {} away",
+                    "use the genesis that the database was created with, or, if this one is correct, move {} aside",
                     dir.display()
                 );
             }
@@ -146,7 +146,7 @@ impl Error {
             Error::InUse { .. } => "stop that node, or start this one from another directory",
             Error::Corrupt { dir, .. } => {
                 return format!(
-                    "move {} away and start the node again: it will sync the blocks from its peers",
+                    "move {} aside and start the node again: it will sync the blocks from its peers",
                     dir.display()
                 );
             }
@@ -161,7 +161,7 @@ impl Error {
             }
             Error::Listen { .. } => FREE_THE_PORT,
             Error::Peers(_) => {
-                "choose other [p2p] listen addresses in node.toml, or stop the process that uses them"
+                "choose different [p2p] listen addresses in node.toml, or stop the process that uses them"
             }
             Error::System { .. } => CHECK_THE_LIMITS,
             Error::Invariant { .. } => {
@@ -169,16 +169,16 @@ impl Error {
                  --check-invariants a node keeps running"
             }
             Error::Halted { reason: taonet_chain::Error::NotTrusted, .. } => {
-                "check --trust; if that block is correct, a peer sent a false history: move the database aside and \
+                "check --trust; if that block is correct, a peer sent a forged history: move the database aside and \
                  sync from other peers"
             }
             Error::Halted { reason: taonet_chain::Error::NotNext, .. } => {
-                "the folders of some nodes were probably deleted or restored from a backup. Both histories are kept. \
-                 Choose one, and on each node with the other history, move the folder `db` aside and start the node \
+                "some nodes' folders were probably deleted or restored from a backup. Both histories are kept. \
+                 Choose one, and on each node with the other history, move the `db` folder aside and start the node \
                  again"
             }
             Error::Halted { .. } => {
-                "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of \
+                "run the same version of taonet as the other nodes; if you already do, move the `db` folder out of \
                  the node's directory and start the node again: it will sync the chain from its peers"
             }
             Error::Internal(_) => "keep the log for a bug report, move the database aside and sync again",

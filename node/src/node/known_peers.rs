@@ -27,7 +27,7 @@ pub(super) fn read(dir: &Path) -> Vec<Address> {
     let parsed = text.lines().filter_map(|line| line.parse::<Address>().ok());
     let addresses = Vec::from_iter(parsed.filter(|address| address.node().is_some()));
     if addresses.len() < text.lines().count() {
-        tracing::warn!("ignoring the lines of {} that are not an address with /p2p/PEER_ID", file.display());
+        tracing::warn!("ignoring lines in {} that are not addresses ending in /p2p/PEER_ID", file.display());
     }
     addresses
 }

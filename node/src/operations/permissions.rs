@@ -44,9 +44,9 @@ impl Permission {
                 let sentence = format!(
                     "time controls and fault injection are disabled on {network}: restrict_dev is set"
                 );
-                let remedy = "Governance can open the network to everybody with \
-                              `taonet dev set-param restrict_dev false`. If you started it with `taonet up`, you can \
-                              also revert it to a checkpoint.";
+                let remedy = "Governance can lift this restriction with \
+                              `taonet dev set-param restrict_dev false`. If you started the network with `taonet up`, \
+                              you can also revert it to a checkpoint.";
                 ApiError::named(Code::NotAuthorized, ErrorName::DevelopmentRestricted, sentence, remedy)
             }
             (_, Permission::RemoveFaults | Permission::InjectFaults) => {

@@ -52,7 +52,7 @@ pub(super) fn answer(chain: &Chain<'_>, params: &Value, is_estimate: bool) -> An
     // A nonce in the request is applied as one more override, for the sender.
     let sender_override = (message.from, Override { nonce, ..Override::default() });
     for (address, change) in overrides.into_iter().chain([sender_override]) {
-        require(state.set(address, change), "the code and the storage of a precompile cannot be overridden")?;
+        require(state.set(address, change), "the code and storage of a precompile cannot be overridden")?;
     }
 
     let keeps_gas_limit = !is_estimate && !call["gas"].is_null();
@@ -152,7 +152,7 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
 
     let is_empty = |list: &Value| list.is_null() || list.as_array().is_some_and(Vec::is_empty);
     let is_known = optional(kind, number::<u8>)?.is_none_or(|kind| kind <= 2);
-    let unknown = "transaction type not supported: use type 0, 1 or 2, without blobs and delegations";
+    let unknown = "transaction type not supported: use type 0, 1 or 2, without blobs or delegations";
     require(is_known && is_empty(blobs) && is_empty(delegations), unknown)?;
 
     let other = format!("chainId does not match this network's chain ID ({chain_id})");

@@ -132,7 +132,7 @@ impl Endpoint {
     pub(super) fn accepted(&self, is_full: &Value) -> Answer<Topic> {
         require(
             is_full.is_null() || is_full.is_boolean(),
-            "pass true for whole transactions, or false for hashes",
+            "pass true for full transactions, or false for hashes",
         )?;
         Ok(Topic::Accepted { next: locked(&self.filters.accepted).next, is_full: is_full == true })
     }
@@ -142,7 +142,7 @@ impl Endpoint {
         let [name, option] = take(&request["params"])?;
         let topic = match name.as_str() {
             Some("newHeads") => {
-                require(option.is_null(), "newHeads has no options")?;
+                require(option.is_null(), "newHeads takes no options")?;
                 Topic::Headers
             }
             Some("logs") if option.is_null() => Topic::logs(&Value::Object(Default::default()))?,

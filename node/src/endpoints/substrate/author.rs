@@ -85,9 +85,9 @@ impl Endpoint {
         let inner = match outer.extrinsic().and_then(Extrinsic::encrypted) {
             Some(encrypted) => {
                 let bytes = shield::decrypt(&encrypted).ok_or_else(|| {
-                    let sentence = "the extrinsic was not encrypted with the key of this node";
+                    let sentence = "the extrinsic was not encrypted with this node's key";
                     let remedy =
-                        "Read MevShield.NextKey again, from the node to which you send the extrinsic.";
+                        "Read MevShield.NextKey again from the node you are sending the extrinsic to.";
                     refused(&ApiError::invalid(sentence, remedy))
                 })?;
                 Some(self.transaction(bytes).await?)
@@ -185,7 +185,7 @@ impl Endpoint {
         error.remedy = "Sign it again.".into();
 
         if !self.context.genesis.has_substrate_hashes() {
-            error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must sign \
+            error.remedy += " This network's block hashes are not in Substrate's format, so polkadot.js must sign \
                              with { era: 0 }.";
         }
         if transaction.extrinsic().is_some_and(Extrinsic::checks_metadata) {

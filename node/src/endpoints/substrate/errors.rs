@@ -94,7 +94,7 @@ pub(super) fn encoded_refusal(error: &ApiError) -> Vec<u8> {
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
     let data =
-        format!("{} is not modelled or is misspelled. `rpc_methods` lists all methods.", quoted(method));
+        format!("{} is misspelled or not modelled. `rpc_methods` lists all methods.", quoted(method));
     RpcError::new(-32601, "Method not found").with_data(data)
 }
 

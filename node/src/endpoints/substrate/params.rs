@@ -169,7 +169,7 @@ impl<'a> Binder<'a> {
         for extra in given.iter().skip(self.values.len()) {
             if !extra.is_null() && Some(extra) != last {
                 let may_be_block = as_hash(extra).is_some();
-                self.skip_unknown(may_be_block, "there are too many parameters")?;
+                self.skip_unknown(may_be_block, "too many parameters")?;
             }
         }
         Ok(())
@@ -179,7 +179,7 @@ impl<'a> Binder<'a> {
         for (key, value) in given {
             let Some(index) = self.values.iter().position(|(parameter, _)| parameter.is_called(key)) else {
                 let may_be_block = !value.is_null();
-                self.skip_unknown(may_be_block, &format!("there is no parameter {}", quoted(key)))?;
+                self.skip_unknown(may_be_block, &format!("unknown parameter {}", quoted(key)))?;
                 continue;
             };
             if value.is_null() {
@@ -286,7 +286,7 @@ impl<'a> Params<'a> {
     }
 
     pub(super) fn keys(&self, index: usize) -> Answer<Vec<Vec<u8>>> {
-        self.required(index, "a list of keys, written as hex digits", |list| as_list(list, as_bytes))
+        self.required(index, "a list of hex-encoded keys", |list| as_list(list, as_bytes))
     }
 
     pub(super) fn account(&self, index: usize) -> Answer<AccountId> {
@@ -294,7 +294,7 @@ impl<'a> Params<'a> {
     }
 }
 
-const HEX: &str = "bytes, written as hex digits";
+const HEX: &str = "hex-encoded bytes";
 
 /// Turns `start_key` into `startKey`.
 fn camel_case(snake_case: &str) -> String {
@@ -374,7 +374,7 @@ mod tests {
     fn a_parameter_that_may_name_another_block_is_an_error() {
         for (params, reason) in [
             (json!(["0x01", 5, null, null, "1".repeat(64)]), "too many parameters"),
-            (json!({ "at": "0x01" }), "there is no parameter"),
+            (json!({ "at": "0x01" }), "unknown parameter"),
             (json!({ "startkey": "0x02" }), "state_getKeysPagedAt(prefix, count, start_key, hash)"),
             (json!({ "startKey": "0x02", "start_key": "0x03" }), "passed twice"),
             (json!("0x01"), "a list or an object"),

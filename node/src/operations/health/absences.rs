@@ -96,12 +96,11 @@ impl HealthSnapshot {
 
         let flag = &self.recorded.flag;
         let back = match &self.recorded.before_seats {
-            Some(name) => format!("taonet dev revert {name}{flag}"),
-            None => "an earlier checkpoint or state file".to_owned(),
+            Some(name) => format!("revert to before they became authorities with taonet dev revert {name}{flag}"),
+            None => "restore a checkpoint or state file from before they became authorities".to_owned(),
         };
         Some(format!(
-            "if the absent authorities do not come back, save this chain with taonet save FILE{flag}, then revert to \
-             before they became authorities with {back}"
+            "if the absent authorities do not come back, save this chain with taonet save FILE{flag}, then {back}"
         ))
     }
 
@@ -269,6 +268,6 @@ impl HealthSnapshot {
             format!("If the genesis of {own} is wrong, {}", restart(&own, "that node", true))
         };
 
-        format!("compare their genesis files, which taonet query genesis prints. {advice}")
+        format!("compare their genesis files (run taonet query genesis on each). {advice}")
     }
 }

@@ -108,7 +108,7 @@ impl HealthSnapshot {
         let sentence = format!(
             "too few authorities have moved to recovery branch {branch} to resume the chain after block {height}"
         );
-        let remedy = format!("run taonet net recover on the computers of {names}, until a quorum has moved");
+        let remedy = format!("run taonet net recover on the computers of {names} until a quorum has recovered");
         Some(Problem::passing(ErrorName::Disagreement, sentence, remedy))
     }
 
@@ -235,7 +235,7 @@ impl HealthSnapshot {
         if self.is_local() {
             self.command(words)
         } else {
-            format!("run taonet {words} on the computer of each authority")
+            format!("run taonet {words} on each authority's computer")
         }
     }
 }

@@ -90,8 +90,9 @@ impl HealthSnapshot {
         }
 
         let mut remedy = format!(
-            "it resumes voting once every other authority has responded (up to ten blocks later, except with a \
-             development key), unless another node is using its key; if it does not, {first_step}"
+            "it resumes voting once every other authority has responded and it has checked that no other node is \
+             using its key (this takes up to ten blocks, and is skipped for development keys); if it still cannot \
+             vote, {first_step}"
         );
         if self.waits_for_recovery() {
             remedy += &format!("; if no block is produced after that, {}", self.recover(false));

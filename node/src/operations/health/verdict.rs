@@ -140,9 +140,9 @@ impl HealthSnapshot {
         } else if height > top && guest.still_ms > NOTE_AFTER_MS {
             // The network does not fetch blocks from a guest, so the guest would wait until it is overtaken.
             Some(format!(
-                "the peer {name} has a different history, at block {height}, and this network is at block {top}. That \
-                 happens when an older copy of a network is restored. It may have the only copy of those blocks. To \
-                 make it follow this network instead, {}",
+                "the peer {name} has a different history, at block {height}, while this network is at block {top}. \
+                 That happens when an older copy of a network is restored. The peer may have the only copy of those \
+                 blocks. To make it follow this network instead, {}",
                 self.sync_again(&guest.account)
             ))
         } else if height == top && guest.hash != best.hash {
@@ -255,7 +255,7 @@ impl HealthSnapshot {
 
         let names = self.names_of(kept);
         let remedy = format!(
-            "the chain on {names} may not have a quorum, so first agree with the other operators which chain to \
+            "the chain on {names} may not have a quorum, so first agree with the other operators on which chain to \
              keep; to keep that chain, {}; only if you choose a different chain, apply those steps to {names} instead",
             problem.remedy
         );
