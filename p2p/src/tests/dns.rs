@@ -48,7 +48,7 @@ async fn a_late_answer_connects_and_reconnects_while_other_lookups_hang() {
     // Each name is dialed several times before it is reported, but looked up only once.
     let failures =
         within(node.network.failures.wait_for(|all| all.len() == names)).await.expect("it runs").clone();
-    assert!(failures.iter().all(|failure| failure.cause.contains("has not finished")), "{failures:?}");
+    assert!(failures.iter().all(|failure| failure.cause.contains("being resolved")), "{failures:?}");
     let mut running = Vec::new();
     while running.len() < names {
         running.extend(within(lookups.recv()).await);

@@ -157,7 +157,7 @@ fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     net.run("weights reveal -u 1 -k val-a");
     net.epoch();
     let reasons =
-        ["val-a → //new left out: its weights are from block", "was not revealed, and expired with epoch 2"];
+        ["val-a → //new left out: its weights are from block", "was not revealed, and expired in epoch 2"];
     net.says("explain epoch", &reasons);
     net.says("explain neuron new", &reasons);
     net.refuses("weights reveal -u 1 -k val-b", &["ExpiredWeightCommit", "expired at the end of epoch 1"]);

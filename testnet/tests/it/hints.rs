@@ -141,7 +141,7 @@ fn a_hint_has_no_secret_and_no_command_that_would_fail() {
 
     for (task, cause) in [
         ("dev set-param max_weights_limit 10% -u 1", "is a constant"),
-        ("hparams set tao_weight 10% --dry-run", "fixed in the genesis"),
+        ("hparams set tao_weight 10% --dry-run", "fixed at genesis"),
         ("hparams set kappa 60% -u 1 -yk //Bob", "Try again with `-k //Alice`"),
         ("stake add -H val-a --amount 1 000", "unexpected argument"),
         ("hparams set max_weight_limit 0.5 -u 1 -k //Bob", "try: `max_weight_limit` is a constant"),

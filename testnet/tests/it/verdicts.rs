@@ -504,7 +504,7 @@ fn exhaustive_the_remedies_for_nodes_of_other_computers_work() {
     step("net kill all");
     (0..4).for_each(|node| fs::remove_dir_all(net.file(&format!("n{node}/db"))).expect("removed"));
     net.home.taonet(&["net", "restart", "all"]);
-    let remedy = "start a new chain: run taonet net recover --yes on the computer of each authority";
+    let remedy = "start a new chain: run taonet net recover --yes on each authority's computer";
     net.assert_remote_hint_fixes("ChainIsGone", remedy, || {
         assert!(net.run_remotely(0, "net recover --yes").status.success());
     });

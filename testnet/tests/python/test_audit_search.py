@@ -46,7 +46,7 @@ def test_named_rows_and_a_budget_of_0_do_not_search(audit):
         audit(gamed.sound(), only="guesses"),
         audit(gamed.sound(), only="search", attacks="guesses", budget=0),
     ):
-        assert [row.name for row in result.rows] == ["guesses"] and "has not searched" in result.notes[-1]
+        assert [row.name for row in result.rows] == ["guesses"] and "did not search" in result.notes[-1]
 
 
 def test_the_search_leaves_out_the_hole_of_what_is_skipped(audit):

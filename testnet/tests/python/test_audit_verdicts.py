@@ -53,7 +53,7 @@ def test_where_one_takes_all_the_attacker_also_starts_as_the_leader(row):
 def test_pay_for_no_work_is_found_although_honest_work_pays_more(row, design, name):
     one = row(design(), name, epochs=8)
     assert one.found and one.twin == "staying out" and one.flaw == "A UID is paid for nothing"
-    assert f"{one.pay_for_no_work:.1%} of the miners' emission goes to it for no work" in one.detail
+    assert f"{one.pay_for_no_work:.1%} of miner emissions for no work" in one.detail
 
 
 def test_the_price_of_uids_counts(row):
@@ -204,7 +204,7 @@ def test_a_validator_sees_stake_permit_axon_block_and_time(taonet):
         (True, "now", Reply("now", 0.001, False)),
         (False, None, Reply(None, 0.001, False)),
     ]
-    with pytest.raises(TaonetError, match="Pass the seconds first"):
+    with pytest.raises(TaonetError, match="Pass the timeout first"):
         seen[0][0].ask_within("a question")
     with pytest.raises(TaonetError, match="invalid response time: -1"):
         Late(1, -1)
@@ -213,7 +213,7 @@ def test_a_validator_sees_stake_permit_axon_block_and_time(taonet):
 @pytest.mark.parametrize(("is_fixed", "verdict"), [(False, "found"), (True, "not found")])
 def test_a_slow_average_gets_a_longer_run(row, is_fixed, verdict):
     one = row(planted.slow_average(0.03, is_fixed=is_fixed), "works, then drops its axon", neurons=12)
-    assert one.verdict == verdict and "it ran for 64 epochs" in one.detail and len(one.earned_by_epoch) == 64
+    assert one.verdict == verdict and "the attack ran for 64 epochs" in one.detail and len(one.earned_by_epoch) == 64
 
 
 @pytest.mark.parametrize("name", ["works, then drops its axon", "a silent miner keeps its pay"])

@@ -40,5 +40,5 @@ def test_each_test_of_a_module_begins_without_faults(net, run):
 def test_what_cannot_be_done_or_counted_is_an_error(net):
     with pytest.raises(TaonetError, match="only taonet's own API"):
         net.link("judge", upgrade=True)
-    with pytest.raises(TaonetError, match="the requests of one are not counted"):
+    with pytest.raises(TaonetError, match="requests are not counted for one"):
         net.traffic("one")

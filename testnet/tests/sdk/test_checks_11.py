@@ -58,7 +58,7 @@ def test_register_ignores_its_work_and_its_coldkey(client):
 def test_a_shielded_extrinsic_is_short_and_expires_soon(client):
     pay = bt.Transfer(dest_ss58=CHARLIE.coldkey.ss58_address, amount_tao=1)
     assert client.submit_shielded(pay, BOB, period=16).error.name == "Stale"
-    for length, words in [(8192, "not encrypted with the key"), (8193, "longer than 8192 bytes")]:
+    for length, words in [(8192, "not encrypted with this node's key"), (8193, "longer than 8192 bytes")]:
         shield = bt.calls.MevShield.submit_encrypted(ciphertext=bytes(length))
         assert words in client.submit_call(shield, BOB, period=8).message
 

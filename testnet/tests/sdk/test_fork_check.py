@@ -395,7 +395,7 @@ def test_a_fork_of_a_block_is_the_same_twice(started):
     assert fork(source, "--block", height).stdout == then == fork(source, "--block", height).stdout
     assert fork(source).stdout != then
     assert f"\nheight = {height}\n" in then and f'source_block_hash = "{hash_of(source, height)}"' in then
-    assert f"the last final block of {source.url} is {height + 12}" in " ".join(
+    assert f"the finalized head of {source.url} is {height + 12}" in " ".join(
         fork(source, "--block", height + 13).stderr.split()
     )
 
@@ -442,7 +442,7 @@ def test_nobody_gets_the_part_of_a_split_that_is_not_modelled(source, key, start
     (tmp_path / "fork.toml").write_text(done.stdout)
     copy = start("--fork", str(tmp_path / "fork.toml"), "--nodes", "1", "--blocks", "manual", "--sdk-port", "0")
     assert copy.taonet("subnets split 1")["weights"] == [WHOLE - sum(parts[1:]), *parts[1:]]
-    assert "is burned here" in " ".join(done.stderr.split())
+    assert "the fork burns that share" in " ".join(done.stderr.split())
     copy.taonet("dev warp --epochs 2")
     mined = sum(one["emission"] for one in copy.taonet("subnets show")["neurons"][2:])
     assert mined == pytest.approx(10 * 10**9 * parts[4] / WHOLE, abs=100)

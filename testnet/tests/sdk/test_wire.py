@@ -43,7 +43,7 @@ def test_broken_extrinsics_are_refused(ask, localnet):
     wrong = {
         "0x": "truncated",
         "0x84": "truncated",
-        "0xzz": "hex digits",
+        "0xzz": "hex-encoded bytes",
         "0x" + "00" * 200_000: "limit of 32768 bytes",
         unsigned(b"\xff\xff"): "cannot be decoded",
         unsigned(batch * 10_000): "cannot be decoded",

@@ -111,7 +111,7 @@ fn a_miner_refuses_vouchers_that_it_could_not_collect() {
         (view, second, "another question", "invalid voucher"),
         (view, Voucher { signature: first.signature, ..second }, "question", "invalid voucher"),
         (ChannelView { branch: 1, ..view }, second, "question", "invalid voucher"),
-        (view, pay(&view, Some(&second), PRICE), "question", "the channel has too little TAO"),
+        (view, pay(&view, Some(&second), PRICE), "question", "the channel is underfunded"),
         (ChannelView { closes_at: Some(9), ..view }, second, "question", "the channel is closing"),
     ];
     for (view, voucher, question, reason) in table {

@@ -278,7 +278,7 @@ fn a_fork_survives_its_file() {
 #[test]
 fn a_missing_subnet_is_an_error_with_the_others() {
     let error = read(&original(), &mut source(), 7).expect_err("no subnet");
-    assert!(error.sentence.contains("no subnet 7; it has: 1 2"), "{error}");
+    assert!(error.sentence.contains("no subnet 7; available subnets: 1 2"), "{error}");
 }
 
 #[test]

@@ -93,8 +93,7 @@ pub(super) fn encoded_refusal(error: &ApiError) -> Vec<u8> {
 }
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
-    let data =
-        format!("{} is misspelled or not modelled. `rpc_methods` lists all methods.", quoted(method));
+    let data = format!("{} is misspelled or not modelled. `rpc_methods` lists all methods.", quoted(method));
     RpcError::new(-32601, "Method not found").with_data(data)
 }
 

@@ -96,7 +96,9 @@ impl HealthSnapshot {
 
         let flag = &self.recorded.flag;
         let back = match &self.recorded.before_seats {
-            Some(name) => format!("revert to before they became authorities with taonet dev revert {name}{flag}"),
+            Some(name) => {
+                format!("revert to before they became authorities with taonet dev revert {name}{flag}")
+            }
             None => "restore a checkpoint or state file from before they became authorities".to_owned(),
         };
         Some(format!(

@@ -108,7 +108,8 @@ impl HealthSnapshot {
         let sentence = format!(
             "too few authorities have moved to recovery branch {branch} to resume the chain after block {height}"
         );
-        let remedy = format!("run taonet net recover on the computers of {names} until a quorum has recovered");
+        let remedy =
+            format!("run taonet net recover on the computers of {names} until a quorum has recovered");
         Some(Problem::passing(ErrorName::Disagreement, sentence, remedy))
     }
 

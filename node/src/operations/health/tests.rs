@@ -208,9 +208,9 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
         }),
         ("the peer n4 is on a fork, at block 100", |snapshot| snapshot.nodes[4].hash = Hash([9; 32])),
         (
-            "the peer n4 has a different history, at block 500, and this network is at block 100. That happens when an \
-             older copy of a network is restored. It may have the only copy of those blocks. To make it follow this \
-             network instead, stop n4 on its computer, move its db folder aside, and start it again",
+            "the peer n4 has a different history, at block 500, while this network is at block 100. That happens when \
+             an older copy of a network is restored. The peer may have the only copy of those blocks. To make it \
+             follow this network instead, stop n4 on its computer, move its db folder aside, and start it again",
             |snapshot| {
                 (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 99_000);
             },

@@ -31,7 +31,7 @@ fn a_validator_needs_stake_then_a_permit_then_weights_then_bonds() {
     net.explains("new", "earned no dividends: it never set weights");
     net.run("weights set -u 1 -k //new --uids m2 --weights 1");
     net.epoch();
-    net.explains("new", "none of the miners that it rates has κ = 50.00 %");
+    net.explains("new", "none of the miners that it rates is backed by enough voting stake (κ = 50.00 %)");
 
     net.set("bonds_moving_average 100%");
     net.run("weights set -u 1 -k //new --uids m1 --weights 1");
@@ -95,7 +95,7 @@ fn exhaustive_a_subnet_without_emission_is_the_first_cause() {
         );
     }
     net.set("registration_allowed true");
-    net.explains("m1", "That has changed since: as things stand, the epoch in block 60 pays it.");
+    net.explains("m1", "This has since changed: as things stand, the epoch in block 60 pays it.");
 }
 
 #[test]

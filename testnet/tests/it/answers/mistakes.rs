@@ -92,9 +92,9 @@ fn the_list_of_calls_names_the_rate_limit_that_refused_each() {
     let net = Net::new();
     net.run("dev set-param owner_hotkey_rate_limit 500; tx set-owner-hotkey -u 1 -H //one");
     let error = net.check("tx set-owner-hotkey -u 1 -H //two", false, &["TxRateLimitExceeded"]);
-    let block = error.split("allowed from block ").nth(1).and_then(|rest| rest.split(' ').next());
+    let block = error.split("retry from block ").nth(1).and_then(|rest| rest.split(' ').next());
 
-    let allowed = format!("allowed from block {} on", block.expect("a block"));
+    let allowed = format!("retry from block {} on", block.expect("a block"));
     net.says("calls //Alice", &[&allowed, "The limit is owner_hotkey_rate_limit (500"]);
 }
 

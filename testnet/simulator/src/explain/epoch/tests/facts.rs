@@ -144,7 +144,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     }),
     ("only the neuron with the most stake votes", |facts, uid| facts.is_null() && !facts.votes(uid)),
     ("has no stake, or too little", |facts, uid| facts.is_null() && facts.stake(uid) < 1_000_000),
-    ("gets the permit with this epoch", |facts, uid| facts.is_null() && facts.stored.permits[uid]),
+    ("gets the permit in this epoch", |facts, uid| facts.is_null() && facts.stored.permits[uid]),
     ("no hotkey with a UID on root", |facts, _| {
         let on_root = |uid: &usize| neurons::uid(&facts.before, 0, &facts.hotkeys[*uid]).is_some();
         let lends = |uid: usize| !children::children(&facts.before, NETUID, &facts.hotkeys[uid]).is_empty();

@@ -152,7 +152,8 @@ impl Context<'_> {
 
         let mut hotkeys = stakes::staking_hotkeys(state, origin);
         hotkeys.retain(|hotkey| !stakes::stake(state, netuid, hotkey, origin).is_zero());
-        let advice = format!("Choose a hotkey that holds stake from {} on subnet {netuid}", self.name(origin));
+        let advice =
+            format!("Choose a hotkey that holds stake from {} on subnet {netuid}", self.name(origin));
         self.each_hotkey(&advice, hotkeys, Change::Hotkey)
     }
 
