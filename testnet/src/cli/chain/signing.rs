@@ -88,7 +88,7 @@ pub(crate) fn key_name(named: Option<String>, status: &Status) -> Result<String,
     match named.or_else(keys::of_neuron) {
         Some(text) => Ok(text),
         None if status.dev => Ok(DEFAULT_KEY.to_owned()),
-        None => Err(ApiError::invalid("no key to sign with", "Pass one with --key or in TAONET_KEY.")),
+        None => Err(ApiError::invalid("no key to sign with", "Pass one with --key, or set TAONET_KEY.")),
     }
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     if yes || status.dev {
         return Ok(());
     }
-    match ask(&format!("{what}\nSign this on the network {}?", status.network)) {
+    match ask(&format!("{what}\nSign this on network {}?", status.network)) {
         Some(true) => Ok(()),
         Some(false) => Err(not_confirmed("not signed")),
         None => Err(not_confirmed("cannot ask for the required confirmation without a terminal")),

@@ -366,7 +366,7 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
 
 pub(crate) fn price(subnet: &proto::Subnet, _: &Names) -> String {
     if subnet.netuid == 0 {
-        return "root has no pool and no price: stake on root stays TAO".to_owned();
+        return "root has no pool and no price: root stake is held in TAO".to_owned();
     }
 
     let pool = pool(subnet);

@@ -31,7 +31,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
                 Some(Bytes(certificate)) => Call::ServeAxonTls { netuid: subnet.netuid(), axon, certificate },
             })
         })
-        .about("Publish the address of a hotkey's axon; the hotkey signs")
+        .about("Publish the address of a hotkey's axon (signed by the hotkey)")
         .also("axon set"),
         tx("serve-prometheus", |endpoint: Endpoint, _, _| {
             let (ip, ip_type) = endpoint.ip();
@@ -39,7 +39,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             let prometheus = PrometheusInfo { version, ip, port, ip_type };
             Ok(Call::ServePrometheus { netuid: subnet.netuid(), prometheus })
         })
-        .about("Publish the address of a hotkey's Prometheus metrics; the hotkey signs")
+        .about("Publish the address of a hotkey's Prometheus metrics (signed by the hotkey)")
         .also("axon prometheus"),
         tx("set-commitment", |Commitment { subnet, data, hex, hash, reveal_at, reset_bonds }, _, _| {
             let mut fields = Vec::new();
@@ -56,7 +56,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 
             Ok(Call::SetCommitment { netuid: subnet.netuid(), fields })
         })
-        .about("Publish a commitment; the hotkey signs")
+        .about("Publish a commitment (signed by the hotkey)")
         .also("axon commit"),
         tx(
             "set-identity",
@@ -217,7 +217,7 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         tx("accept-coldkey-swap", |Coldkey { coldkey }, _, names| {
             Ok(Call::AcceptColdkeySwap { old_coldkey: names.account(&coldkey)? })
         })
-        .about("Accept the announced swap of a coldkey; the new coldkey signs")
+        .about("Accept an announced coldkey swap (signed by the new coldkey)")
         .also("wallet swap-coldkey accept"),
         tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _, names| {
             Ok(Call::SwapColdkeyAnnounced { new_coldkey: names.account(&new_coldkey)? })
@@ -235,14 +235,14 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         tx("reset-coldkey-swap", |Coldkey { coldkey }, _, names| {
             Ok(Call::ResetColdkeySwap { coldkey: names.account(&coldkey)? })
         })
-        .about("Cancel an announced coldkey swap, even if it is disputed; the sudo account signs")
+        .about("Cancel an announced coldkey swap, even if it is disputed (signed by sudo)")
         .also("wallet swap-coldkey reset"),
         tx("swap-coldkey", |SwapColdkey { old_coldkey, new_coldkey }, _, names| {
             let old_coldkey = names.account(&old_coldkey)?;
             let new_coldkey = names.account(&new_coldkey)?;
             Ok(Call::SwapColdkey { old_coldkey, new_coldkey })
         })
-        .about("Replace a coldkey immediately; the sudo account signs"),
+        .about("Replace a coldkey immediately (signed by sudo)"),
     ]
 }
 
@@ -295,7 +295,7 @@ pub(super) fn channels() -> Vec<ChainCommand> {
             let limit = limit_price.units();
             Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
         })
-        .about("Redeem a customer's payment voucher and buy alpha with it; the miner's hotkey signs")
+        .about("Redeem a customer's payment voucher and buy alpha with it (signed by the miner's hotkey)")
         .also("channel collect"),
         tx("close-channel", |Close { subnet, hotkey }, _, names| {
             Ok(Call::CloseChannel { payee: names.account(&hotkey)?, netuid: subnet.netuid() })

@@ -14,15 +14,15 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             })?;
             Ok(Call::AssociateEvmKey { netuid: subnet.netuid(), evm_key: address, block_number, signature })
         })
-        .about("Associate an Ethereum address with a neuron; the hotkey signs"),
+        .about("Associate an Ethereum address with a neuron (signed by the hotkey)"),
         tx("enable-voting-power-tracking", |subnet: Subnet, _, _| {
             Ok(Call::EnableVotingPowerTracking { netuid: subnet.netuid() })
         })
-        .about("Track the voting power of a subnet's validators, for contracts; the owner signs"),
+        .about("Track the voting power of a subnet's validators for use in contracts (signed by the owner)"),
         tx("disable-voting-power-tracking", |subnet: Subnet, _, _| {
             Ok(Call::DisableVotingPowerTracking { netuid: subnet.netuid() })
         })
-        .about("Stop tracking voting power after 100,800 blocks; the owner signs"),
+        .about("Stop tracking voting power after 100,800 blocks (signed by the owner)"),
     ]
 }
 

@@ -31,36 +31,36 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("set-param|set-hyperparameter", |SetParam { name, value, netuid }, _, names| {
             set_param(&name, &value, netuid, names)
         })
-        .about("Set a parameter; the subnet's owner or the sudo account signs")
+        .about("Set a parameter (signed by the subnet owner or sudo)")
         .also("hparams set"),
         tx("sudo-set-alpha-values", |AlphaValues { netuid, low, high }, _, _| {
             Ok(Call::SetAlphaValues { netuid, low, high })
         })
-        .about("Set alpha_low and alpha_high for liquid alpha; the subnet's owner or the sudo account signs"),
+        .about("Set alpha_low and alpha_high for liquid alpha (signed by the subnet owner or sudo)"),
         tx("join-authorities", |hotkey: Hotkey, signer, names| {
             Ok(Call::JoinAuthorities { hotkey: hotkey.or(signer, names)? })
         })
-        .about("Register a hotkey as an authority candidate; the hotkey or its coldkey signs")
+        .about("Register a hotkey as an authority candidate (signed by the hotkey or its coldkey)")
         .also("authorities join"),
         tx("leave-authorities", |hotkey: Hotkey, signer, names| {
             Ok(Call::LeaveAuthorities { hotkey: hotkey.or(signer, names)? })
         })
-        .about("Withdraw a hotkey's candidacy; the hotkey or its coldkey signs")
+        .about("Withdraw a hotkey's candidacy (signed by the hotkey or its coldkey)")
         .also("authorities leave"),
         tx("unjail-authority", |hotkey: Hotkey, signer, names| {
             Ok(Call::UnjailAuthority { authority: hotkey.or(signer, names)? })
         })
-        .about("Unjail an authority; the authority or its coldkey signs")
+        .about("Unjail an authority (signed by the authority or its coldkey)")
         .also("authorities unjail"),
         tx("set-authorities", |SetAuthorities { authorities }, _, names| {
             let authorities =
                 authorities.iter().map(|text| authority(text, names)).collect::<Result<_, _>>()?;
             Ok(Call::SetAuthorities { authorities })
         })
-        .about("Replace the list of authorities; the sudo account signs")
+        .about("Replace the list of authorities (signed by sudo)")
         .also("authorities set"),
         tx("set-consensus-mode", |SetMode { mode }, _, _| Ok(Call::SetConsensusMode { mode }))
-            .about("Set whether authorities are appointed or elected by stake; the sudo account signs")
+            .about("Set whether authorities are appointed or elected by stake (signed by sudo)")
             .also("authorities set-mode|set-consensus-mode"),
         tx("dev-fund", |Fund { account: to, amount }, _, names| {
             Ok(Call::DevFund { account: names.account(&to)?, amount })
@@ -278,15 +278,15 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
         .about("Vote on a proposal, or change a vote")
         .also("governance vote"),
         tx("withdraw-proposal", |Number { proposal }, _, _| Ok(Call::WithdrawProposal { proposal }))
-            .about("Withdraw a proposal; its proposer signs")
+            .about("Withdraw a proposal (signed by its proposer)")
             .also("governance withdraw"),
         tx("veto-proposal", |Number { proposal }, _, _| Ok(Call::VetoProposal { proposal }))
-            .about("Veto a proposal; the guardian signs")
+            .about("Veto a proposal (signed by the guardian)")
             .also("governance veto"),
         tx("hand-over", |HandOver { to }, _, names| {
             Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { names.account(&to)? } })
         })
-        .about("Offer governance to another key or to the holders; governance signs")
+        .about("Offer governance to another key or to the holders (signed by governance)")
         .also("governance hand-over"),
         tx("accept-governance", |(), _, _| Ok(Call::AcceptGovernance))
             .about("Accept an offer to take over governance")
@@ -294,7 +294,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
         tx("set-guardian", |Guardian { guardian, .. }, _, names| {
             Ok(Call::SetGuardian { guardian: names.optional(guardian.as_ref())? })
         })
-        .about("Set the key that can veto proposals and enter safe mode; governance signs")
+        .about("Set the key that can veto proposals and enter safe mode (signed by governance)")
         .also("governance set-guardian"),
     ]
 }
@@ -303,14 +303,14 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
 pub(super) fn protection() -> Vec<ChainCommand> {
     vec![
         tx("enter-safe-mode", |(), _, _| Ok(Call::EnterSafeMode))
-            .about("Temporarily block all calls that move funds; governance or the guardian signs")
+            .about("Temporarily block all calls that move funds (signed by governance or the guardian)")
             .also("safe-mode enter"),
         tx("leave-safe-mode", |(), _, _| Ok(Call::LeaveSafeMode))
-            .about("End safe mode early; governance signs")
+            .about("End safe mode early (signed by governance)")
             .also("safe-mode leave"),
         plan_tx("set-guard", set_guard)
             .about(
-                "Set a daily spending limit or a rescuer key; weaker protection applies only after a delay",
+                "Set a daily spending limit or a rescuer key; changes that weaken protection are delayed",
             )
             .also("guard set"),
         tx("remove-guard", |(), _, _| Ok(Call::SetGuard { daily: None, rescuer: None }))
@@ -319,7 +319,7 @@ pub(super) fn protection() -> Vec<ChainCommand> {
         tx("freeze-coldkey", |Freeze { coldkey }, _, names| {
             Ok(Call::FreezeColdkey { coldkey: names.account(&coldkey)? })
         })
-        .about("Freeze a stolen coldkey until governance steps in; the coldkey or its rescuer signs")
+        .about("Freeze a stolen coldkey until governance steps in (signed by the coldkey or its rescuer)")
         .also("guard freeze"),
     ]
 }

@@ -102,7 +102,7 @@ struct Trim {
 struct ByWork {
     #[command(flatten)]
     on: HotkeyOnSubnet,
-    /// The number of threads [default: one for each core]
+    /// The number of threads [default: one per core]
     #[arg(long, value_name = "COUNT", value_parser = limits::some_threads)]
     threads: Option<NonZeroUsize>,
 }

@@ -67,7 +67,7 @@ fn transfers() -> Vec<ChainCommand> {
         tx("force-set-balance", |SetBalance { account, amount }, _, names| {
             Ok(Call::ForceSetBalance { who: names.account(&account)?, amount })
         })
-        .about("Set the free balance of an account, which mints or destroys TAO; the sudo account signs"),
+        .about("Set the free balance of an account, which mints or destroys TAO (signed by sudo)"),
     ]
 }
 
@@ -98,7 +98,7 @@ struct TransferAll {
 struct SetBalance {
     /// The account
     account: String,
-    /// Its new free balance, in TAO
+    /// The account's new free balance, in TAO
     #[arg(long, value_name = "TAO")]
     amount: Tao,
 }

@@ -221,16 +221,16 @@ struct Kill {
     /// The account that created the pure account
     #[arg(long, value_name = "ACCOUNT")]
     spawner: String,
-    /// The `height` of the event PureCreated
+    /// The `height` from the PureCreated event
     #[arg(long)]
     height: u32,
-    /// The `ext_index` of that event
+    /// The `ext_index` from the PureCreated event
     #[arg(long, value_name = "N")]
     ext_index: u32,
-    /// The `proxy_type` of that event
+    /// The `proxy_type` from the PureCreated event
     #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type, default_value = "any")]
     proxy_type: ProxyType,
-    /// The `disambiguation_index` of that event
+    /// The `disambiguation_index` from the PureCreated event
     #[arg(long, value_name = "N", default_value_t = 0)]
     index: u16,
     /// Continue even if the account holds TAO or stake, which is then lost

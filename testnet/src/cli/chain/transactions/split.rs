@@ -28,7 +28,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Show how a subnet's alpha is divided")
             .also("subnets split"),
         state_tx("set-subnet-emission-weights|set-subnet-emission-weights-v2", plan)
-            .about("Set how a subnet's alpha is divided; miners get the rest; the subnet's owner signs")
+            .about("Set how a subnet's alpha is divided; miners get the rest (signed by the subnet owner)")
             .also("subnets set-split"),
     ]
 }
@@ -59,7 +59,7 @@ fn part(text: &str) -> Result<u64, &'static str> {
     } else {
         None
     };
-    parsed.and_then(|part| u64::try_from(part).ok()).ok_or("use 0% to 100%, with the percent sign")
+    parsed.and_then(|part| u64::try_from(part).ok()).ok_or("expected 0% to 100%, with the % sign")
 }
 
 impl SetSplit {

@@ -214,7 +214,7 @@ struct RemoveStakeFull {
 struct UnstakeAll {
     #[command(flatten)]
     hotkey: Hotkey,
-    /// Sell nothing if all sales together would yield less than this amount
+    /// Sell nothing if the total proceeds would be less than this amount
     #[arg(long, value_name = "TAO", default_value = "0", hide_default_value = true)]
     min_received: Tao,
 }
@@ -245,7 +245,7 @@ struct Route {
     /// The amount, in the origin subnet's alpha
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
-    /// Move nothing if the move would yield less than this amount of the destination's alpha
+    /// The minimum amount of alpha to receive on the destination subnet; below this, nothing is moved
     #[arg(long, value_name = "ALPHA", default_value = "0", hide_default_value = true)]
     min_received: Alpha,
     /// The lowest acceptable rate, in destination alpha per origin alpha, averaged over the trade and after fees

@@ -54,7 +54,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Create a subnet at its current lock cost")
         .also("subnets create"),
         tx("start-call", |subnet: Subnet, _, _| Ok(Call::StartCall { netuid: subnet.netuid() }))
-            .about("Start a subnet, which enables its emission and the trading of its alpha")
+            .about("Start a subnet, enabling emissions and alpha trading")
             .also("subnets start"),
         plan_tx("burned-register|register-limit", register)
             .about("Register a hotkey on a subnet at the current price")
@@ -77,12 +77,12 @@ pub(super) fn administration() -> Vec<ChainCommand> {
             let identity = SubnetIdentity::from(identity).into();
             Ok(Call::SetSubnetIdentity { netuid: subnet.netuid(), identity })
         })
-        .about("Set a subnet's on-chain identity; its owner signs")
+        .about("Set a subnet's on-chain identity (signed by its owner)")
         .also("subnets set-identity"),
         tx("update-symbol", |Symbol { subnet, symbol }, _, _| {
             Ok(Call::UpdateSymbol { netuid: subnet.netuid(), symbol })
         })
-        .about("Change the symbol of a subnet's alpha; its owner signs")
+        .about("Change the symbol of a subnet's alpha (signed by its owner)")
         .also("subnets set-symbol|update-symbol"),
         tx("set-owner-hotkey|set-sn-owner-hotkey", |on: HotkeyOnSubnet, signer, names| {
             Ok(Call::SetOwnerHotkey { netuid: on.subnet.netuid(), hotkey: on.hotkey.or(signer, names)? })
@@ -92,16 +92,16 @@ pub(super) fn administration() -> Vec<ChainCommand> {
         tx("trim-subnet|sudo-trim-to-max-allowed-uids", |Trim { subnet, max_n }, _, _| {
             Ok(Call::TrimSubnet { netuid: subnet.netuid(), max_n })
         })
-        .about("Deregister the lowest-earning neurons of a subnet; its owner signs")
+        .about("Deregister the lowest-earning neurons of a subnet (signed by its owner)")
         .also("subnets trim"),
         tx("trigger-epoch", |subnet: Subnet, _, _| Ok(Call::TriggerEpoch { netuid: subnet.netuid() }))
-            .about("Request an early epoch; the subnet's owner signs")
+            .about("Request an early epoch (signed by the subnet owner)")
             .also("subnets trigger-epoch"),
         tx("set-mechanism-count", |MechanismCount { subnet, count }, _, _| {
             let param = ParamId::mechanism_count;
             Ok(Call::SetParam { netuid: Some(subnet.netuid()), param, value: count.into() })
         })
-        .about("Set the number of a subnet's mechanisms; its owner signs")
+        .about("Set the number of a subnet's mechanisms (signed by its owner)")
         .also("subnets mechanisms set"),
         tx(
             "set-mechanism-split|set-mechanism-emission-split",
@@ -115,12 +115,12 @@ pub(super) fn administration() -> Vec<ChainCommand> {
                 Ok(Call::SetMechanismSplit { netuid: subnet.netuid(), split })
             },
         )
-        .about("Set the emission shares of a subnet's mechanisms; its owner signs")
+        .about("Set the emission shares of a subnet's mechanisms (signed by its owner)")
         .also("subnets mechanisms split|split-emissions"),
         tx("dissolve-network|root-dissolve-network", |subnet: Subnet, _, _| {
             Ok(Call::DissolveNetwork { netuid: subnet.netuid() })
         })
-        .about("Dissolve a subnet; the sudo account signs")
+        .about("Dissolve a subnet (signed by sudo)")
         .also("subnets dissolve"),
     ]
 }
@@ -275,7 +275,7 @@ pub(super) struct RegisterPow {
     /// The owner of the hotkey [default: the signer]
     #[arg(long, value_name = "ACCOUNT")]
     coldkey: Option<String>,
-    /// The number of threads [default: one for each core]
+    /// The number of threads [default: one per core]
     #[arg(long, visible_alias = "num-processes", value_name = "COUNT", value_parser = limits::some_threads)]
     threads: Option<NonZeroUsize>,
 }
