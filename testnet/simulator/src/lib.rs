@@ -129,12 +129,12 @@ pub enum HarnessError {
     NoMechanism(u16, usize),
     #[error("failed to execute block {0} on its parent state: {1}")]
     CannotExecute(u64, taonet_chain::Error),
-    #[error("executing block {0} gives receipts that differ from the chain's")]
+    #[error("the receipts from executing block {0} do not match the chain's")]
     OtherReceipts(u64),
-    #[error("executing block {0} gives events that differ from the chain's")]
+    #[error("the events from executing block {0} do not match the chain's")]
     OtherEvents(u64),
     #[error(
-        "executing block {block} gives a value that differs from the chain's, for the state key {}",
+        "after executing block {block}, the value of state key {} does not match the chain's",
         hex::encode(key)
     )]
     OtherState { block: u64, key: Vec<u8> },

@@ -42,7 +42,7 @@ pub fn share(state: &dyn StateRead, netuid: u16) -> f64 {
 /// A warning for a subnet that gets all new TAO, or none.
 pub fn note(state: &dyn StateRead, netuid: u16) -> Option<&'static str> {
     if netuid != subnets::ROOT && !params::subnet(state, netuid).emission_enabled {
-        return Some("This subnet gets no new TAO, because its parameter `emission_enabled` is off.");
+        return Some("This subnet gets no new TAO, because its `emission_enabled` parameter is off.");
     }
 
     // In a market, a subnet without neurons stands for all others.

@@ -112,7 +112,7 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "emission",
-        "the alpha that the last epoch gave to the neuron",
+        "the alpha that the neuron earned in the last epoch",
         Read::Neuron(|neuron, _| whole(neuron.emission.units())),
     ),
     fact(
@@ -129,10 +129,10 @@ const FACTS: &[Fact] = &[
     fact("unclaimed", "the root dividends that a hotkey's owner can claim", Read::Hotkey(unclaimed)),
     fact("conviction", "the conviction of all locks for the hotkey", Read::Hotkey(conviction)),
     fact("collateral", "the alpha that a miner has locked as collateral", Read::Hotkey(collateral)),
-    fact("commitment", "the block of the hotkey's last commitment; 0 without one", Read::Block(commitment)),
+    fact("commitment", "the block of the hotkey's last commitment, or 0 if none", Read::Block(commitment)),
     fact("registered", "whether the neuron has a UID", Read::NeuronIs(|_| true)),
     fact("permit", "whether it has a validator permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
-    fact("balance", "the free TAO of a coldkey", Read::Account(balance)),
+    fact("balance", "a coldkey's free balance, in TAO", Read::Account(balance)),
     fact(
         "wealth",
         "its balance, plus its stake at the current prices",
@@ -145,7 +145,7 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "basket",
-        "the TAO that its shares in baskets are worth",
+        "the value of its basket shares, in TAO",
         Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, baskets::worth)),
     ),
     fact("price", "the alpha price, in TAO", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
@@ -180,7 +180,7 @@ const FACTS: &[Fact] = &[
     fact("at_block", "whether this block has been reached", Read::AtBlock),
     fact(
         "finalized",
-        "the last final block of a node",
+        "a node's latest finalized block",
         Read::Node(|current, name| {
             current
                 .backend

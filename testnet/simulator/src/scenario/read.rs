@@ -366,7 +366,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         );
     }
     if let Some(slot_ms) = setup.network.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
-        return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
+        return invalid("network.slot_ms", format!("invalid slot time {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
 
     let mut params = setup.network.chain_params();
@@ -436,8 +436,8 @@ fn check_param(
     };
 
     if !fits(param) {
-        let (is, is_not) = if of_network { ("subnets", "the network") } else { ("the network", "a subnet") };
-        let sentence = format!("`{name}` is a parameter of {is}, so it cannot be set for {is_not}");
+        let (is, is_not) = if of_network { ("subnet", "the network") } else { ("network", "a subnet") };
+        let sentence = format!("`{name}` is a {is} parameter, so it cannot be set for {is_not}");
         return Err(Invalid(name_at, sentence));
     }
 
@@ -530,7 +530,7 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
     let check_block = |block: u64, path: String| match block {
         0 => invalid(path, "a scenario starts at block 1"),
         block if block > last => {
-            invalid(path, format!("block {block} is after the end: the scenario has at most {last} blocks"))
+            invalid(path, format!("block {block} is out of range: the scenario has at most {last} blocks"))
         }
         _ => Ok(()),
     };

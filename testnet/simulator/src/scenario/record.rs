@@ -440,7 +440,7 @@ fn describe(action: &Action) -> Option<String> {
     Some(match action {
         Action::SetParam { .. } | Action::Dissolve(_) | Action::Send(_) => return None,
         Action::Try(all) => {
-            format!("calls are attempted by {}", Vec::from_iter(all.keys().cloned()).join(", "))
+            format!("calls attempted by {}", Vec::from_iter(all.keys().cloned()).join(", "))
         }
         Action::Partition(groups) => {
             let sides: Vec<String> = groups.iter().map(|group| group.join(",")).collect();

@@ -99,7 +99,7 @@ impl fmt::Display for Violation {
                 write!(f, "node {node} mistook its own vote at height {height} for another node's")
             }
             Violation::Ledger { height, broken } => write!(f, "after block {height}, {broken}"),
-            Violation::Open { node } => write!(f, "the store of node {node} is damaged after a crash"),
+            Violation::Open { node } => write!(f, "node {node}'s store is corrupted after a crash"),
             Violation::Stuck { height, round } => write!(f, "no progress at height {height}, round {round}"),
             Violation::Slow { height, from, to, latest } => write!(
                 f,
@@ -275,7 +275,7 @@ impl Validity {
             (header.transactions_root == list_root(&ids), "its transactions root does not match"),
             (
                 Message::decode(&message.encode()).as_ref() == Ok(&message),
-                "it changes when it is encoded and decoded",
+                "it does not survive an encoding round trip",
             ),
             (ids.iter().all(|id| self.submitted.contains(id)), "one of its transactions was never submitted"),
             (

@@ -55,7 +55,7 @@ pub(crate) struct Ask {
     #[arg(value_name = "SUBNET")]
     subnets: String,
     #[arg(
-        help = "The input: a text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]"
+        help = "The input: text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]"
     )]
     input: Option<String>,
     /// Wait until the miners have collected the payments, and show how much alpha the payments bought
@@ -67,7 +67,7 @@ pub(crate) struct Ask {
 
 #[derive(Debug, Args)]
 pub(crate) struct Gateway {
-    /// The address to listen on; port 0 takes a free port
+    /// The address to listen on; port 0 picks a free port
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8402")]
     listen: SocketAddr,
     /// Serve only clients that send this key
@@ -222,7 +222,7 @@ impl Ask {
                 output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
                     output.warn(
-                        "blocks are produced on request: run `taonet dev blocks interval` in another terminal",
+                        "blocks are produced manually: run `taonet dev blocks interval` in another terminal",
                     );
                 }
             }
@@ -321,7 +321,10 @@ fn random(end: usize) -> Result<usize, ApiError> {
 /// combined inputs have the same correct answer, such as a written 7 and a spoken 7.
 fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
     let no_examples = || {
-        ApiError::invalid("taonet has no example input for these subnets", "Add an input, or ask see+hear.")
+        ApiError::invalid(
+            "taonet has no example input for these subnets",
+            "Pass an input, or try the built-in subnets: `taonet ask see+hear`.",
+        )
     };
     let sets: Option<Vec<_>> =
         subnets.iter().map(|(_, name)| Some(BuiltIn::named(name)?.test_set())).collect();

@@ -86,7 +86,7 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
         _ if folder == "names" => A_FILE,
         _ if (0..nodes).any(|node| folder == format!("n{node}")) => A_NODE,
         _ if name.parse::<u16>().is_ok() => "a UID",
-        _ if name.starts_with('-') => "an option of a command",
+        _ if name.starts_with('-') => "a command-line option",
         _ if is_hex(name.trim_start_matches("0x")) || name.parse::<AccountId>().is_ok() => {
             "a key or an address"
         }

@@ -77,7 +77,7 @@ fn hint(text: &str, at: usize, message: &str) -> Option<String> {
 
     Some(match (table, unknown) {
         _ if file.contains_key("sudo") && file.contains_key("id") => {
-            "this file is a genesis or a fork: pass it to `taonet up --fork`".to_owned()
+            "this is a genesis or fork file: pass it to `taonet up --fork`".to_owned()
         }
         _ if mentions("schema") && message.starts_with("missing") && !file.contains_key("name") => {
             "a scenario needs `schema`, `name` and `time`; pass a network file to `taonet up --setup`"

@@ -96,7 +96,7 @@ impl Script {
             return Err(format!("Use a time from 0 to {MAX_ACTION_MS} milliseconds."));
         }
         if self.actions.last().is_some_and(|(previous, _)| time < *previous) {
-            return Err("List the actions in order of time.".to_owned());
+            return Err("List the actions in chronological order.".to_owned());
         }
 
         match self.action(action)? {
