@@ -144,8 +144,8 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "wallet",
         "wallet balance //Bob  a development account
-        wallet create ann  a key of your own
-        wallet transfer --to ann --amount 5  signed by //Alice, or by the key after -k",
+        wallet create ann  create your own key
+        wallet transfer --to ann --amount 5  signed by //Alice unless you pass -k",
     ),
     (
         "stake",

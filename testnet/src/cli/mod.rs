@@ -134,7 +134,7 @@ enum Command {
     Wrap {
         /// The folder in which the program starts
         folder: PathBuf,
-        /// A command line for the shell
+        /// The shell command to run
         command: String,
     },
     /// Serve requests from the Python package, one JSON document per line
@@ -147,7 +147,7 @@ enum Command {
     /// Sell the alpha that miners and validators earn, in a network with `market = true`
     #[command(hide = true)]
     Sell {
-        /// The folder of the network
+        /// The network's folder
         folder: PathBuf,
     },
     /// Run one node from its directory, in the foreground

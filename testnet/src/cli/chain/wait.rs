@@ -75,12 +75,12 @@ enum Goal {
     },
     /// Wait until an epoch has run
     Epoch {
-        /// The number of the epoch [default: the next]
+        /// The epoch number [default: the next epoch]
         number: Option<u64>,
     },
     /// Wait until a block is final
     Block {
-        /// The height of the block [default: the next]
+        /// The block height [default: the next block]
         height: Option<u64>,
     },
 }
@@ -199,7 +199,7 @@ impl Wait {
     async fn timeout_error(&self, client: &Client, record: Option<&NetworkRecord>) -> CliError {
         let remedy = match client.control().await.map(|control| control.production()) {
             Ok(Production::Manual | Production::Instant) => {
-                "Blocks are produced only on request: taonet dev warp --epochs 1 --with-neurons. \
+                "Blocks are produced only on request: run `taonet dev warp --epochs 1 --with-neurons`. \
                  To wait longer, use --timeout."
             }
             _ => "See `taonet status` and `taonet logs`, or wait longer with --timeout.",

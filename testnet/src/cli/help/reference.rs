@@ -72,7 +72,7 @@ const EXIT_CODES: [(u8, &str); 8] = [
     (EXIT_STORAGE, "node, miner, validator: the database failed or is damaged, or the node cannot continue"),
     (EXIT_IN_USE, "node, miner, validator: a port or a folder is in use"),
     (EXIT_CONFIG, "node, miner, validator: the settings, the genesis or the folder are wrong"),
-    (EXIT_INTERRUPTED, "Ctrl-C or another signal ended the command"),
+    (EXIT_INTERRUPTED, "the command was interrupted by Ctrl-C or another signal"),
 ];
 
 /// Asserts that a page of the book has this text. With `TAONET_WRITE_PAGES`, writes the page first.

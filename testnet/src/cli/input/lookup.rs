@@ -77,7 +77,7 @@ fn find_by(
         let sentence = format!("{what} in {}", home.path().display());
         let remedy = match name.and_then(|name| Trashed::find(&home.folder(), name)) {
             Some(trashed) => {
-                format!("{START} To restore the deleted one from the trash: {}", trashed.restore_command())
+                format!("{START} To restore the network from the trash: {}", trashed.restore_command())
             }
             None => START.to_owned(),
         };

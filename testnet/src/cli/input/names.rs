@@ -634,7 +634,7 @@ pub(crate) fn quoted(text: &str) -> String {
 pub(crate) fn parameter_hint(name: &str) -> String {
     let right = taonet_chain::params::names::similar(name).filter(|right| *right != name);
     let question = right.map(|right| format!("Did you mean `{right}`? ")).unwrap_or_default();
-    question + "List the parameters with `taonet hparams list`, and add -u for those of a subnet."
+    question + "List the parameters with `taonet hparams list`; add -u for a subnet's parameters."
 }
 
 #[cfg(test)]

@@ -445,7 +445,7 @@ struct Length {
     /// Mine until the subnet has run this many more epochs
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_EPOCHS))]
     epochs: Option<u64>,
-    /// Mine this number of blocks
+    /// Mine this many blocks
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_BLOCKS))]
     blocks: Option<u64>,
     /// Mine until the block emission halves; if that would take hours, mint the missing TAO first
@@ -457,10 +457,10 @@ struct Length {
 pub(crate) struct Warp {
     #[command(flatten)]
     length: Length,
-    /// The subnet to which --epochs refers [default: the forked or the first subnet]
+    /// The subnet that --epochs applies to [default: the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
-    /// Mint nothing: mine every block until the halving, even if it takes hours
+    /// Do not mint the missing TAO; mine every block until the halving, even if it takes hours
     #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
     no_mint: bool,
     /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights

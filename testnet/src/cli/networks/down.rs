@@ -43,7 +43,7 @@ pub(crate) struct Down {
     /// The network's id or a prefix of the id. Defaults to the only network, or to the last unnamed one started in this
     /// folder. To delete a stopped network, give its full name
     id: Option<String>,
-    /// Only stop the network and delete nothing, so that `taonet up --name` resumes it
+    /// Stop the network without deleting it, so that `taonet up --name` can resume it
     #[arg(long)]
     keep: bool,
 }

@@ -44,7 +44,7 @@ const MIN_VALIDATOR_STAKE: u64 = 10_000;
 pub(crate) struct DrillCommand {
     /// The validator [default: the only one that has a command]
     validator: Option<String>,
-    /// The network file with the commands of the validator and of its miners
+    /// The network file that defines the validator and miner commands
     #[arg(long, value_name = "FILE")]
     setup: PathBuf,
     /// Run only these checks

@@ -48,9 +48,9 @@ const NETWORK_FLAGS: [&str; 5] = ["nodes", "hosts", "setup", "consensus", "block
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportNodes {
-    /// The folder to write; it must be new or empty
+    /// The output folder; it must be new or empty
     folder: PathBuf,
-    /// The number of nodes on this computer, up to 64 [default: that of the network file, or 4]
+    /// The number of nodes on this computer, up to 64 [default: from the network file, or 4]
     #[arg(long, conflicts_with = "hosts", value_parser = clap::value_parser!(u16).range(1..))]
     nodes: Option<u16>,
     /// The host names or IPv4 addresses of the computers that will run n0, n1, … [default: this computer]
@@ -61,16 +61,16 @@ pub(crate) struct ExportNodes {
     #[arg(long, value_name = "FILE")]
     setup: Option<PathBuf>,
     /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
-    /// [default: that of the network file, or authority]
+    /// [default: from the network file, or authority]
     #[arg(long, value_name = "MODE")]
     consensus: Option<ConsensusMode>,
-    /// The time between two blocks, such as 250ms [default: `slot_ms` of the network file, or 12s]
+    /// The block time, such as 250ms [default: `slot_ms` in the network file, or 12s]
     #[arg(long, value_name = "TIME", value_parser = block_time)]
     blocks: Option<u64>,
-    /// Write only one node, which joins the existing network with this genesis
+    /// Export a single node that joins an existing network, using its genesis file
     #[arg(long, value_name = "FILE", requires = "bootnode", conflicts_with_all = NETWORK_FLAGS)]
     genesis: Option<PathBuf>,
-    /// A node of that network, as HOST:PORT or a multiaddress; up to 64, separated by commas
+    /// A peer in the network to join, as HOST:PORT or a multiaddress; up to 64, separated by commas
     #[arg(long, value_name = "ADDRESS", value_delimiter = ',', value_parser = bootnode)]
     #[arg(requires = "genesis", conflicts_with_all = NETWORK_FLAGS)]
     bootnode: Vec<Address>,
@@ -124,7 +124,7 @@ fn bootnode(text: &str) -> Result<Address, String> {
 fn block_time(text: &str) -> Result<u64, String> {
     match values::millis(text, None).map_err(|error| error.to_string())? {
         slot_ms @ 1..=MAX_SLOT_MS => Ok(slot_ms),
-        _ => Err(format!("use a time from 1ms to {}s", MAX_SLOT_MS / 1_000)),
+        _ => Err(format!("use a duration from 1ms to {}s", MAX_SLOT_MS / 1_000)),
     }
 }
 
@@ -195,7 +195,7 @@ impl ExportNodes {
 
         export::write(&self.folder, &setup, &neurons, &hosts).map_err(|error| match error.kind() {
             io::ErrorKind::InvalidInput => invalid(error.to_string()),
-            _ => system(format!("failed to write the whole network to {}", self.folder.display()), &error)
+            _ => system(format!("failed to finish writing the network to {}", self.folder.display()), &error)
                 .into(),
         })
     }
@@ -265,7 +265,7 @@ fn instructions(folder: &Path, exported: &Exported) -> String {
         lines.push(format!("  taonet node --dir {}{place}", word(&node.dir)));
     }
 
-    let place = if is_local { "" } else { ", on the host of n0" };
+    let place = if is_local { "" } else { " on n0's host" };
     if let Some(first) = exported.nodes.first() {
         lines.push(format!("\nCheck the network{place}:\n  taonet status --rpc {}", first.rpc));
     }

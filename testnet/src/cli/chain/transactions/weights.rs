@@ -59,7 +59,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Set a validator's weights, time-locked if commit-reveal is on; the hotkey signs")
             .also("weights set"),
         plan_tx("commit-weights|commit-mechanism-weights", commit)
-            .about("Commit weights by their hash and reveal them later; the hotkey signs")
+            .about("Commit a hash of the weights and reveal them later; the hotkey signs")
             .also("weights commit"),
         plan_tx("reveal-weights|reveal-mechanism-weights", reveal)
             .about("Reveal the newest commit that is due; the hotkey signs")
@@ -117,7 +117,7 @@ impl Weights {
     /// Resolves names to UIDs, and warns if all weights are 0, or if a score is rounded to 0.
     async fn prepare(&mut self, session: &Session) -> Result<(), ApiError> {
         if self.weights.iter().all(|weight| *weight == 0.0) {
-            session.output.warn("warning: all weights are 0, so this validator's stake supports no miner");
+            session.output.warn("warning: all weights are 0, so this validator's stake backs no miners");
         }
 
         // The warning below names the neurons as the user typed them.
@@ -132,8 +132,8 @@ impl Weights {
         }
         if !lost.is_empty() {
             session.output.warn(format!(
-                "note: the score of {} is rounded to 0: the highest score is scaled to 65,535, which makes this \
-                 one less than 0.5",
+                "note: the score of {} is rounded to 0: the highest score is scaled to 65,535, which puts this \
+                 one below 0.5",
                 lost.join(", ")
             ));
         }
@@ -255,7 +255,7 @@ impl Secret {
         };
 
         let secret = serde_json::from_str(&text).map_err(|error| {
-            let hint = "Pass the weights and the salt as options.";
+            let hint = "Pass the committed values with --uids, --weights, --salt and --version-key.";
             ApiError::named(
                 Code::InvalidArgument,
                 ErrorName::BadSecret,

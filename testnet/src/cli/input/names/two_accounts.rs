@@ -31,7 +31,7 @@ impl Names {
 
         output::remark(&format!(
             "`{text}` is read as {uri}, because this command needs an ed25519 key; elsewhere it means {OF_SDK}{uri}, \
-             which is another account"
+             which is a different account"
         ));
         self.0.chosen.get_or_init(|| uri.to_owned());
         uri.to_owned()
@@ -63,7 +63,7 @@ impl Names {
         }
         if self.known().in_use.contains(&other) {
             output::remark(&format!(
-                "`{text}` is read as the {kind} key {uri}; this network also uses {other}, which is another account"
+                "`{text}` is read as the {kind} key {uri}; this network also uses {other}, which is a different account"
             ));
         }
     }
