@@ -38,13 +38,13 @@ pub(crate) struct Load {
     /// The mix of transaction types: transfer, stake and weights
     #[arg(long, value_name = "KIND=PART,...", default_value_t)]
     mix: Mix,
-    /// The length of the measurement: seconds, or a duration such as 1.5s or 2min
+    /// How long to measure: a number of seconds, or a duration such as 1.5s or 2min
     #[arg(long, value_name = "S", default_value = "10", value_parser = length)]
     seconds: std::time::Duration,
-    /// Send this number of transactions as fast as possible, and check that blocks come on time
+    /// Send N transactions as fast as possible, and check that blocks are produced on time
     #[arg(long, value_name = "N", conflicts_with_all = ["tps", "seconds", "depth"])]
     flood: Option<usize>,
-    /// The number of sending accounts, in addition to the accounts of --from
+    /// The number of sending accounts, in addition to those passed with --from
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     accounts: u16,
     /// The number of pending transactions per account

@@ -43,7 +43,7 @@ pub(crate) struct Localnet {
     /// Listen only on this address. A non-loopback address requires --insecure
     #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]
     listen: Option<Listen>,
-    /// Let any website, such as Polkadot.js Apps, use the ports
+    /// Allow any website, such as Polkadot.js Apps, to connect
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"], overrides_with = "rpc_cors")]
     rpc_cors: Option<String>,
     /// The first of the three ports

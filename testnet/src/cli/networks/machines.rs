@@ -54,7 +54,7 @@ pub(crate) struct Start {
     /// The name of a node (n0, n1, …) or of a neuron in the network file. With --join, any name [default: guest]
     #[arg(required_unless_present = "join")]
     name: Option<String>,
-    /// Run a node of your own in the network at this address, such as 10.0.0.1 or 10.0.0.1:9850
+    /// Run your own node and join the network at this address, such as 10.0.0.1 or 10.0.0.1:9850
     #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["hosts", "port", "workdir"])]
     join: Option<String>,
     /// The network file; use the same file on every computer
@@ -63,16 +63,16 @@ pub(crate) struct Start {
     /// The host names or IPv4 addresses of the computers that run n0, n1, …
     #[arg(long, required_unless_present = "join", value_delimiter = ',', value_parser = host)]
     hosts: Vec<String>,
-    /// The port of a miner [default: a free one]
+    /// The port that the miner listens on [default: a free one]
     #[arg(long)]
     port: Option<u16>,
-    /// The folder in which your own program starts [default: the folder of the network file]
+    /// Your program's working directory [default: the folder of the network file]
     #[arg(long, value_name = "FOLDER")]
     workdir: Option<PathBuf>,
     /// Accept the risk: the network's keys are public, so anyone who can reach a node controls the network
     #[arg(long)]
     insecure: bool,
-    /// Let any website, such as Polkadot.js Apps, use the node's port for the SDK
+    /// Allow any website, such as Polkadot.js Apps, to connect to the node's SDK port
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
 }
@@ -146,7 +146,7 @@ pub(crate) struct Kubernetes {
     /// The network file
     #[arg(long, value_name = "FILE", required_unless_present = "shards", conflicts_with_all = ["shards", "words"])]
     setup: Option<PathBuf>,
-    /// The prefix of the name of every Kubernetes object
+    /// The name prefix for all Kubernetes objects
     #[arg(long, default_value = "taonet")]
     name: String,
     /// The container image that contains taonet
@@ -155,10 +155,10 @@ pub(crate) struct Kubernetes {
     /// The image that contains taonet and your own programs; the programs start in the image's working directory
     #[arg(long, value_name = "IMAGE")]
     programs_image: Option<String>,
-    /// The number of pods of a Job
+    /// The number of pods in the Job
     #[arg(long, value_name = "N", requires = "words", value_parser = clap::value_parser!(u16).range(1..))]
     shards: Option<u16>,
-    /// The command of the Job: sim storm …, or lab consensus-map …
+    /// The command that the Job runs: sim storm …, or lab consensus-map …
     #[arg(last = true, value_name = "COMMAND")]
     words: Vec<String>,
 }

@@ -47,7 +47,7 @@ pub(crate) enum Members {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("neuron").requires("name"))]
 pub(crate) struct Add {
-    /// Its name [default for a node: the next of n0, n1, …]
+    /// The name of the new node or neuron [default for a node: the next in n0, n1, …]
     name: Option<String>,
     /// Make the node an authority: appoint it, or stake for it and wait for the election
     #[arg(long, conflicts_with = "neuron")]
@@ -61,13 +61,13 @@ pub(crate) struct Add {
     /// The neuron's subnet [default: the forked subnet, or the only subnet]
     #[arg(long, short = 'u', requires = "neuron")]
     netuid: Option<u16>,
-    /// Run your own program, as with `taonet up --run`; with "" nothing runs
+    /// Run your own program, as with `taonet up --run`; pass "" to run nothing
     #[arg(long, value_name = "COMMAND", requires = "neuron")]
     run: Option<String>,
     /// Run the program in this folder [default: the current folder]
     #[arg(long, value_name = "FOLDER", requires = "run")]
     workdir: Option<PathBuf>,
-    /// The program uses the official SDK, so it needs sr25519 keys [default: if its file imports bittensor]
+    /// The program uses the official SDK, so it needs sr25519 keys [default: on if it imports bittensor]
     #[arg(long, requires = "run")]
     sdk: bool,
     /// The policy of a built-in neuron, as in a network file, such as greedy or copier:val-a
@@ -79,7 +79,7 @@ pub(crate) struct Add {
     /// The TAO that the coldkey stakes to the hotkey [default: 100 for a new validator]
     #[arg(long, value_name = "TAO", requires = "neuron")]
     stake: Option<Tao>,
-    /// Do not wait for the neuron's first transaction, and do not hold up mined blocks for it
+    /// Do not wait for the neuron's first transaction, and do not wait for it when mining blocks
     #[arg(long, requires = "neuron")]
     no_wait: bool,
     /// Take over this neuron's UID, like a new registration on a full subnet; `taonet net heal NAME` gives it back
@@ -253,7 +253,7 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
     output.result(&json!({ "id": record.id, "removed": names, "height": height }), || {
         let kept =
             if has_neuron { "a neuron keeps its UID and its stake until it is replaced\n" } else { "" };
-        let moved = moved.map(|name| format!("{name} serves the SDK's endpoint now\n")).unwrap_or_default();
+        let moved = moved.map(|name| format!("{name} now serves the SDK endpoint\n")).unwrap_or_default();
         format!(
             "removed: {}\n{kept}{moved}{}",
             names.join(" "),

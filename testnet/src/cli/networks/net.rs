@@ -78,7 +78,7 @@ pub(crate) enum Net {
     /// Resume the chain after too many authorities have lost their databases
     ///
     /// The nodes continue from the longest chain that any of them has, on a new branch. If a known node does not
-    /// answer, or no node has a block, the command asks first; --yes skips the question. For nodes on other computers,
+    /// respond, or no node has a block, the command asks first; --yes skips the prompt. For nodes on other computers,
     /// specify the authorities with --rpc, or run the command on each computer in turn.
     Recover,
 }
@@ -115,7 +115,7 @@ pub(crate) struct LinkArgs {
     /// The random variation of the latency
     #[arg(long, value_parser = time)]
     jitter: Option<u64>,
-    /// The share of packets that are lost and sent again, at most 50%
+    /// The percentage of packets that are lost and retransmitted, at most 50%
     #[arg(long, value_parser = loss, value_name = "PERCENT")]
     loss: Option<u32>,
     /// Cut the connection
@@ -141,7 +141,7 @@ pub(crate) struct LinkArgs {
 fn time(text: &str) -> Result<u64, taonet_subnets::Error> {
     let millis = values::millis(text, None)?;
     if millis > 60_000 {
-        return Err(taonet_subnets::Error::expected("a time up to a minute, such as 40ms or 0.5s"));
+        return Err(taonet_subnets::Error::expected("a duration of at most a minute, such as 40ms or 0.5s"));
     }
     Ok(millis)
 }

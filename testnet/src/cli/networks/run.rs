@@ -147,7 +147,7 @@ fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<S
     let url = match url {
         Some(url) if network.is_running() => url,
         _ => {
-            let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
+            let message = format!("{} is not running, or has no SDK endpoint", network.id);
             let other_way = "If the program starts its own chain, run: PYTHONPATH=$(taonet shim) COMMAND";
             return Err(CliError::new(message, &format!("{} {other_way}", network.how_to_resume())));
         }

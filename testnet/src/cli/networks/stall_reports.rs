@@ -203,7 +203,7 @@ pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&
     } else if let Some(id) = id
         && error.known_name().is_some_and(ErrorName::leaves_transaction_pending)
     {
-        error.sentence += &format!("; the transaction {id} stays pending");
+        error.sentence += &format!("; the transaction {id} is still pending");
     }
     error
 }

@@ -29,8 +29,8 @@ pub(super) async fn of_block(client: &Client, block: &Block) -> Vec<String> {
 fn supply_warning(event: &Event) -> Option<String> {
     let fields: Value = serde_json::from_str(&event.fields_json).ok()?;
     (fields["error"] == CallError::SupplyExhausted.name()).then(|| {
-        "warning: force_set_balance failed, and the balance is unchanged. Unlike subtensor, taonet never lets more \
-         than 21,000,000 τ exist. Use a smaller balance, such as 100,000 τ."
+        "warning: force_set_balance failed, and the balance is unchanged. Unlike subtensor, taonet caps the supply \
+         at 21,000,000 τ. Use a smaller balance, such as 100,000 τ."
             .to_owned()
     })
 }

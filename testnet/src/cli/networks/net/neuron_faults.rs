@@ -24,21 +24,21 @@ use taonet_subnets::values;
 const MINUTE_MS: u64 = 60_000;
 
 #[derive(Debug, Default, PartialEq, Eq, Args)]
-#[command(next_help_heading = "Only for a neuron")]
+#[command(next_help_heading = "Neuron options")]
 pub(super) struct NeuronArgs {
     /// Stall the connections that are open now; new connections still work
     #[arg(long, group = "status")]
     stall: bool,
-    /// Answer only this many requests in each period, and refuse the others with Retry-After, as a public node does
+    /// Allow only this many requests per period, and reject the rest with Retry-After, as a public node does
     #[arg(long, value_name = "REQUESTS")]
     limit: Option<u32>,
-    /// The period of --limit, from 1s to 1h [default: 1min]
+    /// The period for --limit, from 1s to 1h [default: 1min]
     #[arg(long, value_name = "TIME", requires = "limit", value_parser = period)]
     per: Option<u64>,
     /// Serve state for only this many recent blocks; public nodes keep about 300
     #[arg(long, value_name = "BLOCKS")]
     keep_states: Option<u32>,
-    /// Reject the neuron's next transactions, up to this number
+    /// Reject this many of the neuron's upcoming transactions
     #[arg(long, value_name = "CALLS")]
     fail_next: Option<u32>,
     /// Announce a new runtime version with the next block, and refuse extrinsics that are signed for the old one

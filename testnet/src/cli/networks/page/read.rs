@@ -333,7 +333,7 @@ impl Live {
         let explained = epoch(&trace, &before, netuid, 0, &self.names());
         before.finish()?;
 
-        let remedy = "Request the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
+        let remedy = "Use a block in which an epoch ran: a subnet's `last_epoch` or an epoch's `previous`.";
         let failed = |error| match error {
             HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, remedy),
             _ => disagreement(error).error,

@@ -90,7 +90,7 @@ impl Explorer<'_> {
                 if let Some(error) = &mut missing {
                     let blocks = grouped(SEARCHED_BLOCKS);
                     error.sentence += &format!(", and no hash in the last {blocks} blocks starts with it");
-                    "For an older block or transaction, use its whole hash.".clone_into(&mut error.remedy);
+                    "For an older block or transaction, use its full hash.".clone_into(&mut error.remedy);
                 }
             }
         }
@@ -102,7 +102,7 @@ impl Explorer<'_> {
             (all, _) => {
                 let rows = all.iter().take(MAX_ROWS).map(Match::row).collect();
                 let rest = format!(
-                    "These are the first {MAX_ROWS} of {}. Type more to narrow the search.",
+                    "Showing the first {MAX_ROWS} of {}. Type more to narrow the search.",
                     all.len()
                 );
                 let footer = if all.len() > MAX_ROWS { text(rest) } else { Text::default() };
