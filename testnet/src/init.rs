@@ -138,7 +138,7 @@ impl Dependency {
         let found = folder.canonicalize().ok().filter(|folder| is_checkout(folder));
         found.map(Dependency::Checkout).ok_or_else(|| {
             let remedy =
-                "use --path with the folder of taonet's Cargo.toml, --git with a repository, or --python";
+                "pass --path with the root of a taonet checkout, --git with a repository URL, or --python";
             ApiError::not_found(format!("no checkout of taonet in {}", folder.display()), remedy)
         })
     }

@@ -177,7 +177,7 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
         neurons::restart(&mut trial.network.record, trial.index).await?;
         recovered = trial.recovery(height).await;
     }
-    recovered.map(|_| format!("{sentence}, and worked again under the old version"))
+    recovered.map(|_| format!("{sentence}, and recovered once the old version was restored"))
 }
 
 /// The node refuses to read old states, as a public node that is no archive does.

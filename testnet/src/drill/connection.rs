@@ -115,7 +115,7 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
         if requests <= ALLOWED_REQUESTS && has_had_processor {
             return Ok(match first {
                 None => format!(
-                    "it made {requests} requests in its first minute, of about {ALLOWED_REQUESTS} allowed"
+                    "it made {requests} requests in its first minute (limit: about {ALLOWED_REQUESTS})"
                 ),
                 Some(_) => format!("it made {earlier}{requests} in its {minute}"),
             });

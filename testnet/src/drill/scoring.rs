@@ -95,7 +95,7 @@ impl Subnet {
     pub(super) fn named(&self, name: &str) -> Result<Miner, ApiError> {
         let found = self.0.iter().find(|miner| miner.name == name).cloned();
         found.ok_or_else(|| {
-            ApiError::not_found(format!("{name} was deregistered"), "Give the subnet more UIDs.")
+            ApiError::not_found(format!("{name} was deregistered"), "Raise the subnet's UID limit.")
         })
     }
 
@@ -138,7 +138,7 @@ impl Subnet {
         let name = &other.name;
         let good = percent(good);
         Some(format!(
-            "{name} {does}, but its weight rose from {was} to {is}, while the honest {} has {good}",
+            "{name} {does}, but its weight rose from {was} to {is}, while honest miner {} has {good}",
             miner.name
         ))
     }

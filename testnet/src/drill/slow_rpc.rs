@@ -80,7 +80,7 @@ pub(super) async fn run(trial: &mut Trial<'_>) -> Result<String, Stop> {
     trial.min_block_time = Duration::ZERO;
     trial.heal().await?;
     trial.recovery(height).await?;
-    Ok(format!("it set weights while each answer took {} s", (2 * LATENCY).as_secs()))
+    Ok(format!("it set weights despite {} s of RPC latency", (2 * LATENCY).as_secs()))
 }
 
 /// Mines an interval at once, and waits for weights. `round_time` is the longest that the validator's work should take.

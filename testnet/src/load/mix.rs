@@ -84,7 +84,7 @@ impl FromStr for Mix {
 
         for entry in values::list(text) {
             let (name, part) =
-                entry.split_once('=').ok_or_else(|| format!("`{entry}` is not in the form KIND=PART"))?;
+                entry.split_once('=').ok_or_else(|| format!("`{entry}` is not KIND=PART, e.g. stake=1"))?;
             let part = values::count(part.trim_end_matches('%'))
                 .map_err(|error| format!("invalid number `{part}`: {error}"))?;
 
@@ -92,7 +92,7 @@ impl FromStr for Mix {
                 "transfer" => mix.transfer = part,
                 "stake" => mix.stake = part,
                 "weights" => mix.weights = part,
-                other => return Err(format!("unknown kind `{other}`; use transfer, stake and weights")),
+                other => return Err(format!("unknown kind `{other}`; use transfer, stake or weights")),
             }
         }
 

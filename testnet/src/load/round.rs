@@ -236,7 +236,7 @@ impl Round {
             let busy = self.busy_cores;
             let signatures = self.signature_part * 100.0;
             format!(
-                "the processor: {busy:.1} of {cores} cores in use, {others:.1} of them by other programs; the nodes \
+                "the CPU: {busy:.1} of {cores} cores in use, {others:.1} of them by other programs; the nodes \
                  spend {signatures:.0} % of their time on signatures"
             )
         } else {
@@ -258,7 +258,7 @@ impl fmt::Display for Round {
 
         let row =
             |f: &mut fmt::Formatter<'_>, name: &str, spread: Spread| writeln!(f, "{name:<46} {spread:.0}");
-        row(f, "  per second, in 5 periods: min, median, max", self.per_second_of_fifths)?;
+        row(f, "  per second, over 5 periods: min, median, max", self.per_second_of_fifths)?;
         row(f, "  per block", self.per_block)?;
         row(f, "  ms between blocks", self.interval_ms)?;
 

@@ -332,7 +332,7 @@ impl Health {
         let own_nodes = self.snapshot.nodes.iter().take(self.clients.len());
         let now = own_nodes.map(Facts::mode).find(|mode| *mode != wanted)?;
 
-        let sentence = format!("a command was killed, leaving block production {now} instead of {wanted}");
+        let sentence = format!("a command was killed, leaving block production set to {now}, not {wanted}");
         let remedy =
             format!("Run that command again, or {}.", self.snapshot.command(&format!("dev blocks {wanted}")));
         Some(Problem::lasting(ErrorName::StillHeld, sentence, remedy))

@@ -239,7 +239,7 @@ pub(crate) fn notes(record: &NetworkRecord) -> impl Iterator<Item = String> {
     let has_fault =
         |neuron: &&NeuronRecord| OwnLink::of(neuron).is_some_and(|own| own.faults != NeuronFaults::default());
     record.neurons.iter().filter(has_fault).map(|NeuronRecord { name, .. }| {
-        format!("the link of {name} has an injected fault; clear it with `taonet net heal {name}`")
+        format!("{name}'s connection has an injected fault; clear it with `taonet net heal {name}`")
     })
 }
 

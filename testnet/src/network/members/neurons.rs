@@ -197,13 +197,13 @@ impl Members<'_> {
         if neuron.folder().opened_wallet().is_set() {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
             readiness =
-                Err(ApiError { remedy, ..failure(&new.name, "its program opened an SDK wallet") }.into());
+                Err(ApiError { remedy, ..failure(&new.name, "its SDK wallet needs sr25519 keys") }.into());
         }
 
         // If the program has failed, remove the neuron again. It keeps its UID for another attempt.
         let Err(Diagnosis { mut error, blames_program }) = readiness else { return Ok(added) };
         if blames_program {
-            error.remedy = "fix the program and add it again; if it sends nothing, use --no-wait".into();
+            error.remedy = "fix the program and add it again; pass --no-wait if it sends no transactions".into();
         }
         self.record.remove(&[&new.name]).await?;
         Err(error)
@@ -286,7 +286,7 @@ impl Chain {
             (_, []) => {
                 return Err(ApiError::not_found("the network has no subnet", "Run `taonet subnets create`."));
             }
-            (Some(netuid), _) => format!("the network has no subnet {netuid} for miners and validators"),
+            (Some(netuid), _) => format!("the network has no subnet {netuid} that neurons can join"),
             (None, _) => "the network has several subnets".to_owned(),
         };
 
