@@ -148,7 +148,7 @@ async fn warn_of_missing_nodes(
         return false;
     } else {
         format!(
-            "this node and its peers are not connected to a node for {}. Make sure one is running: the chain stops \
+            "no node for {} is connected to this node or its peers. Make sure one is running: the chain stops \
              once absent authorities hold a third of the voting power.",
             names_of_missing(&|id| newcomers.contains(id))
         )

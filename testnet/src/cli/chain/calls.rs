@@ -31,10 +31,10 @@ pub(crate) struct Arguments {
     /// A name or an address. A neuron's name selects both its keys; use NAME.hot or NAME.cold to select only one
     #[arg(value_name = "ACCOUNT")]
     account: String,
-    /// The first block
+    /// The first block to search
     #[arg(long, value_name = "HEIGHT", default_value_t = 0)]
     since: u64,
-    /// The last block [default: the next one]
+    /// The last block to search [default: the next block]
     #[arg(long, value_name = "HEIGHT")]
     until: Option<u64>,
     /// The number of calls, up to 1,000
@@ -106,7 +106,7 @@ async fn why_waiting(session: &Session, calls: &Calls) -> Result<Vec<String>, Ap
                  restart any client that tracks nonces itself"
             )
         } else if client.control().await.is_ok_and(|control| control.production() == Production::Manual) {
-            "the next block: taonet dev mine 1".to_owned()
+            "the next block; run `taonet dev mine 1`".to_owned()
         } else {
             "the next block".to_owned()
         };

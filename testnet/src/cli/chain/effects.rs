@@ -164,7 +164,7 @@ fn new_subnet(_: &dyn StateRead, ExecutedCall { actor, names, executed, .. }: &E
     let added = executed.events.iter().filter(|event| event.name == EventKind::NetworkAdded.name());
     let remark = |netuid| {
         let start = names.signed_command(&format!("subnets start -u {netuid}"), actor);
-        format!("the subnet has no trades and no emission until its owner runs `{start}`")
+        format!("trading and emissions are disabled until the subnet's owner runs `{start}`")
     };
     added.filter_map(|event| event.netuid).map(remark).collect()
 }
@@ -233,7 +233,7 @@ fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &
 
             let revoke = format!("stake child revoke -u {first} -H {}", names.argument(hotkey));
             vec![format!(
-                "{} lends all its stake weight to the subnet's owner on {} subnet(s), and can lose its \
+                "{} lends all its stake weight to the subnet owners on {} subnet(s), and could lose its \
                  permits there. To revoke this on subnet {first}: {}",
                 names.show(hotkey),
                 netuids.len(),

@@ -26,5 +26,5 @@ pub(crate) fn warning(name: &str) -> Option<String> {
     } else {
         "omit the name to see all events".to_owned()
     };
-    Some(format!("no event is called `{}`; {hint}", printable(name)))
+    Some(format!("there is no event named `{}`; {hint}", printable(name)))
 }

@@ -54,7 +54,7 @@ use taonet_simulator::{
 pub(crate) struct Explain {
     #[command(subcommand)]
     what: Option<Topic>,
-    /// Instead of a command: a word such as vtrust, or the name of a parameter, error, neuron, account or subnet
+    /// A term to explain, such as vtrust, or the name of a parameter, error, neuron, account or subnet
     term: Vec<String>,
     /// Explain as of this block: one of the last 1,000, or one in which an epoch ran [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
@@ -105,7 +105,7 @@ enum Topic {
         /// The validator's hotkey
         hotkey: String,
     },
-    /// Which neuron and which subnet will be deregistered next, and why earlier ones were
+    /// Which neuron and which subnet will be deregistered next, and the reasons for past deregistrations
     #[command(visible_alias = "deregistration")]
     Removal(NeuronOptions),
     /// The TAO and alpha that a block emitted, subnet by subnet
@@ -125,7 +125,7 @@ enum Topic {
         #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash must be 64 hex digits"))]
         hash: Hash,
     },
-    /// An error: its meaning, and what to do
+    /// What an error means, and how to fix it
     Error {
         /// The error's number, its name or a part of its name, or a kind such as rate_limited
         word: String,
@@ -360,7 +360,7 @@ impl Node {
             .map(|cause| stopped(netuid, &cause));
 
         if subnet.last_epoch_block <= subnet.registered_at {
-            let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
+            let message = format!("subnet {netuid} has not run an epoch as of block {}", self.height);
             return Err(CliError::new(
                 message,
                 &stopped.unwrap_or_else(|| {
@@ -592,7 +592,7 @@ impl Node {
         let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
         let scores = self.ask_validators(self.names.netuid(netuid), hotkey);
         if scores.is_empty() {
-            let hint = "Your own validator reports its scores with `chain.report_scores`, or in the file \
+            let hint = "A custom validator can report scores with `chain.report_scores`, or in the file \
                         $TAONET_SCORES_FILE. Built-in validators score the miners that have published an address.";
             return Err(CliError::new("no validator has reported scores for this subnet or miner yet", hint));
         }

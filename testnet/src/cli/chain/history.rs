@@ -103,7 +103,7 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
         if block == now.last_epoch_block {
             let remedy =
                 "This node only has more recent blocks. Query another node, or wait for the next epoch.";
-            return Err(ApiError::not_found(format!("the epoch of block {block} is no longer kept"), remedy));
+            return Err(ApiError::not_found(format!("the epoch at block {block} is no longer kept"), remedy));
         }
         session.output.note(format!(
             "history is only available after block {block}; `taonet up --archive` keeps all epochs"
@@ -113,7 +113,7 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     if rows.is_empty() {
         let with = hotkey.map(|hotkey| format!(" with {}", session.names.of(&hotkey))).unwrap_or_default();
         let hint = next_epoch_hint(client, &now, &session.names).await;
-        return Err(ApiError::not_found(format!("subnet {netuid} has had no epoch{with} yet"), &hint));
+        return Err(ApiError::not_found(format!("subnet {netuid} has not run an epoch{with} yet"), &hint));
     }
 
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", session.names.of(hotkey))).unwrap_or_default();

@@ -104,7 +104,7 @@ fn about_governance() -> Vec<ChainCommand> {
 
 #[derive(Args)]
 struct Proposal {
-    /// The number of the proposal
+    /// The proposal number
     number: u32,
 }
 
@@ -312,7 +312,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
             client.block_at(height).await
         }
         (_, Some(hash)) => client.block_with_hash(&hash).await,
-        _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Use a height, or 64 hex digits.")),
+        _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Pass a block height or hash (64 hex digits).")),
     }?;
 
     screens::add_hotkeys(client, session.output, Some(block.height), &mut block.events).await;
@@ -341,13 +341,13 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// Only the events of this block
+    /// Only show events from this block
     #[arg(long, value_name = "HEIGHT", conflicts_with_all = ["from", "to"])]
     block: Option<u64>,
     /// Only events with this name; can be repeated [default: all, but text output omits empty root claims]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
-    /// Only events of this subnet
+    /// Only show events from this subnet
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
 }
@@ -613,7 +613,7 @@ struct Commits {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
     mechanism: u8,
-    /// Only commits of this hotkey
+    /// Only show commits from this hotkey
     #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
     hotkey: Option<String>,
 }

@@ -129,7 +129,7 @@ impl Swap {
             SwapForecast::NeedsFee(error) => Err(ApiError {
                 sentence: format!(
                     "{new} cannot take over from {old}, so nothing was announced. {} It must agree to the swap \
-                     first, but it has no TAO for the fee of that call.",
+                     first, but it has no TAO for the fee.",
                     error.sentence()
                 ),
                 remedy: format!("Swap to an unused coldkey, or first transfer a little TAO to {new}."),

@@ -172,7 +172,7 @@ pub(super) fn after(
                 let new = names.account_where(|account| swaps::coldkey_hash(account) == *new_coldkey_hash);
                 let new = new.map_or("NEW_COLDKEY".to_owned(), |account| names.argument(&account));
                 format!(
-                    "{} is now blocked from making other calls. From block {} on, finish with: {}",
+                    "{} is now blocked from making other calls. In block {} or later, finish the swap with: {}",
                     names.show(actor),
                     grouped(announced.executable_at),
                     names.signed_command(&format!("wallet swap-coldkey execute {new}"), actor)

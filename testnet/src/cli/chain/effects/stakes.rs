@@ -57,7 +57,7 @@ pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
     let mut remarks = Vec::new();
     if let Some(price) = price_beyond_limit(&done.call, trade) {
         remarks.push(format!(
-            "the limit applies to the pool's price. With the pool's fee, the price per alpha was {price:.6} τ"
+            "the limit applies to the pool's price. Including the pool fee, the price per alpha was {price:.6} τ"
         ));
     }
     remarks.extend(unexpected_amount(done, trade));

@@ -116,7 +116,7 @@ impl Node {
 
         // The hotkey took part in the epoch, but may have lost its UID since.
         if let Some((swap, command)) = swapped {
-            self.output.note(format!("note: {swap}, after this epoch: {command}"));
+            self.output.note(format!("note: {swap}, after this epoch. See: {command}"));
         } else if current_uid.is_err() {
             self.output.note(format!(
                 "the neuron has been deregistered since this epoch: taonet explain deregistration {name} -u {netuid}"
@@ -170,7 +170,7 @@ impl Node {
         value["shortfalls"] = json!(missing.shortfalls);
 
         // The text begins with the swap. The JSON document has no field for it, so it becomes a note.
-        let swapped = swapped.map(|(swap, command)| format!("{swap}, which took over its UID: {command}"));
+        let swapped = swapped.map(|(swap, command)| format!("{swap}. The new key has its UID: {command}"));
         if self.output.json
             && let Some(swapped) = &swapped
         {

@@ -220,7 +220,7 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
         let similar =
             similar.map(|name| format!("Did you mean `taonet explain {name}`? ")).unwrap_or_default();
         let hint =
-            format!("{similar}`taonet explain --help` lists the topics, and `taonet status` the neurons.");
+            format!("{similar}`taonet explain --help` lists the topics; `taonet status` lists the neurons.");
         return Err(CliError::usage(format!("`{term}` is not a known topic, term or name"), &hint));
     }
 

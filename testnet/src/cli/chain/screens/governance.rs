@@ -27,7 +27,7 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
     if let Some(block) = answer.next_count {
         lines = lines.add(
             "offered to",
-            format!("the holders; their voice (voting power) is counted in {}", later(block, answer.height)),
+            format!("the holders; their voting power will be counted in {}", later(block, answer.height)),
         );
     } else if let Some(successor) = &answer.successor {
         lines = lines.add("offered to", successor);
@@ -90,10 +90,10 @@ pub(crate) fn safe_mode(answer: &proto::Governance, names: &Names) -> String {
 pub(crate) fn proposal(answer: &proto::Proposal, names: &Names) -> String {
     let summary = answer.summary.clone().unwrap_or_default();
     let count = later(summary.ends_at, answer.height);
-    let now = if summary.passing { "passes" } else { "fails" };
+    let now = if summary.passing { "passing" } else { "failing" };
     let status = match summary.status.as_str() {
-        "voting" => format!("voting: it currently {now}; the first vote count is in {count}"),
-        "waiting" => format!("waiting: it currently {now}; the final vote count is in {count}"),
+        "voting" => format!("voting: currently {now}; the first vote count is in {count}"),
+        "waiting" => format!("waiting: currently {now}; the final vote count is in {count}"),
         ended => format!("{ended} in block {}", grouped(summary.ends_at)),
     };
 
