@@ -66,12 +66,12 @@ pub(crate) struct Up {
     /// The genesis to start from
     #[arg(long, value_parser = preset::parser(), default_value = PresetName::Dev.name())]
     preset: PresetName,
-    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: that of the
+    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: set by --preset
     /// demo, the file or the fork, otherwise 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// The built-in subnets to start [default: text,hear,see]. Without --dtao or --preset demo, the default is
-    /// `tour` with --bare, or when --run names a `tour` neuron such as m1
+    /// The built-in subnets to start [default: text,hear,see]. With --bare, or --run for a `tour` neuron such as m1,
+    /// the default is `tour`, unless you also pass --dtao or --preset demo
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
@@ -86,7 +86,7 @@ pub(crate) struct Up {
     /// Keep the network running in the background (stop and delete it with: taonet down)
     #[arg(long, short)]
     detach: bool,
-    /// Run until all nodes have finalized this epoch of the subnets, check the economy, print a report, and stop
+    /// Run until all nodes have finalized subnet epoch N, then check the economy, print a report, and stop
     #[arg(long, value_name = "N", conflicts_with = "detach")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=limits::MAX_EPOCHS))]
     until_epoch: Option<u64>,
@@ -118,13 +118,13 @@ pub(crate) struct Up {
     /// Accept the risk of --listen: the network's keys are public, so anyone who can reach it can sign as any account
     #[arg(long)]
     insecure: bool,
-    /// Let any website, such as Polkadot.js Apps, use the SDK's port until the network stops
+    /// Allow any website, such as Polkadot.js Apps, to connect to the SDK's port until the network stops
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
     /// Start the network from a network file or a scenario; the file's programs run in the file's folder
     #[arg(long, value_name = "FILE", conflicts_with_all = ["nodes", "consensus"])]
     setup: Option<PathBuf>,
-    /// Run the programs of --setup in this folder instead
+    /// Run the --setup file's programs in this folder instead
     #[arg(long, value_name = "FOLDER", requires = "setup")]
     workdir: Option<PathBuf>,
     /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
@@ -188,7 +188,7 @@ impl Pace {
 /// Parses the name of a neuron and its command: `m1=python3 miner.py`.
 fn own_program(text: &str) -> Result<(String, String), &'static str> {
     let parts = text.split_once('=').filter(|(name, command)| !name.is_empty() && !command.trim().is_empty());
-    let (name, command) = parts.ok_or("use the neuron's name and a command: m1='python3 miner.py'")?;
+    let (name, command) = parts.ok_or("expected NAME=COMMAND, such as m1='python3 miner.py'")?;
     Ok((name.to_owned(), command.to_owned()))
 }
 

@@ -79,7 +79,7 @@ pub(crate) async fn until_all_end(network: &mut Running, page: &str, screen: &mu
     let id = &record.id;
     let dir = record.dir.display();
     let hint = format!(
-        "The folder {dir} is kept: {program} up --name {id} resumes it, and {program} down {id} removes it."
+        "The data is still in {dir}. Resume with `{program} up --name {id}`, or remove it with `{program} down {id}`."
     );
     CliError::new(format!("{}: all nodes have exited", names.join(" ")), &hint)
 }

@@ -43,7 +43,7 @@ pub(crate) struct Compare {
     /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
     #[arg(long, value_name = "NAME=VALUE")]
     set: Vec<Setting>,
-    /// The subnet of a fork [default: the subnet in the file]
+    /// The subnet to fork [default: the subnet in the file]
     #[arg(long, short = 'u', value_name = "N")]
     netuid: Option<u16>,
     /// How many epochs to run [default: 5 for a fork; a scenario runs to its end]

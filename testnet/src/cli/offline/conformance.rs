@@ -8,14 +8,14 @@ use taonet_conformance::{Failure, yuma::Comparison};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Conformance {
-    /// Check the fast and the reference version of Yuma consensus; each JSON file holds one case
+    /// Check the fast and reference implementations of Yuma consensus; each JSON file holds one case
     Yuma {
-        /// The directory with the files
+        /// The directory containing the test vectors
         dir: PathBuf,
     },
     /// Check the economy: pools, emission, shares, prices, and sequences of blocks
     Econ {
-        /// The directory with the files
+        /// The directory containing the test vectors
         dir: PathBuf,
     },
 }

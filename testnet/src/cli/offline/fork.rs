@@ -47,12 +47,13 @@ const BAR: usize = 24;
 
 #[derive(Debug, Args)]
 pub(crate) struct ForkCommand {
-    /// A node of the other network, such as wss://entrypoint-finney.opentensor.ai:443
+    /// The RPC URL of the network to fork, such as wss://entrypoint-finney.opentensor.ai:443
     url: String,
     /// The subnet
     #[arg(long, short = 'u')]
     netuid: u16,
-    /// Copy the subnet as it was after this block; an old one needs an archive node [default: the last final block]
+    /// Copy the subnet as it was after this block; old blocks require an archive node [default: the latest finalized
+    /// block]
     #[arg(long, value_name = "HEIGHT")]
     block: Option<u64>,
     /// Instead of printing a genesis, replay the subnet's last epoch in a fork and compare the results with the source

@@ -37,7 +37,7 @@ pub(crate) struct Init {
     /// Use taonet from a git repository
     #[arg(long, value_name = "URL")]
     git: Option<String>,
-    /// The commit or tag of the repository [default: the newest]
+    /// The git commit or tag to use [default: the latest commit]
     #[arg(long, requires = "git")]
     rev: Option<String>,
     // An older form, kept for compatibility: it copies taonet's sources into the new crate
@@ -84,7 +84,7 @@ impl Init {
 
         let folder = self.folder.display();
         let mut screen = output.screen();
-        screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
+        screen.done("subnet", format!("{name}, a crate with {} files", files.len()));
         screen.done("taonet", from);
         output.note("these neurons run only on taonet; for mainnet, use --python --sdk");
         if matches!(origin, Dependency::Checkout(_)) && !self.offline {

@@ -17,7 +17,7 @@ use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lab {
-    /// Estimate, by Monte Carlo trials, the emissions that an honest majority keeps against a cabal
+    /// Run Monte Carlo trials to estimate the emissions that an honest majority keeps against a cabal
     ConsensusMap(ConsensusMap),
 }
 
@@ -44,10 +44,10 @@ pub(crate) struct ConsensusMap {
     /// The random seed: the same seed gives the same map
     #[arg(long, default_value_t = Question::default().seed)]
     seed: u64,
-    /// The number of threads [default: one for each core]; the result does not depend on it
+    /// The number of threads, which does not affect the result [default: one per core]
     #[arg(long, value_parser = limits::threads)]
     threads: Option<usize>,
-    /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
+    /// Run only one shard, such as 0/4, and print a partial result for `taonet join`
     #[arg(long, value_name = "I/N", conflicts_with = "out")]
     shard: Option<Shard>,
     /// Write the chart to this file as SVG

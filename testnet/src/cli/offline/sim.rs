@@ -70,10 +70,10 @@ pub(crate) struct Storms {
     seeds: Range<u64>,
     #[command(flatten)]
     length: Length,
-    /// The number of threads, which does not affect the result [default: one for each core]
+    /// The number of threads, which does not affect the result [default: one per core]
     #[arg(long, value_parser = limits::threads)]
     threads: Option<usize>,
-    /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
+    /// Run only one shard, such as 0/4, and print a partial result for `taonet join`
     #[arg(long, value_name = "I/N")]
     shard: Option<Shard>,
 }

@@ -114,7 +114,7 @@ impl Voter {
         if positive == 0 {
             let sentence = format!(
                 "the weights of {name} are all zero and reward no miner. SDK 11 refuses to send such weights, \
-                 so any earlier ones would stay in effect. To pay nobody, give the weight to the subnet's owner."
+                 so any earlier ones would stay in effect. To pay nobody, put all weight on the subnet owner."
             );
             return Some(self.warning("all zero", &sentence));
         }
@@ -259,7 +259,7 @@ impl Check {
         } else {
             return None;
         };
-        Some(voter.warning("never", &format!("{name} sets no weights, because {reason}")))
+        Some(voter.warning("never", &format!("{name} is not setting weights because {reason}")))
     }
 }
 

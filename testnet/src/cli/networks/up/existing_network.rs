@@ -191,7 +191,7 @@ impl Up {
         let is_running = record.is_running();
         let refuse = |why: String| {
             let hint = format!("Omit the option, choose another name, or start over: taonet down {id}");
-            Err(CliError::usage(format!("{id} exists already, {why}"), &hint))
+            Err(CliError::usage(format!("{id} already exists, {why}"), &hint))
         };
 
         // Three sets of values are compared: those at the creation, those that are typed now, and those that the
@@ -218,7 +218,7 @@ impl Up {
             }
 
             return refuse(match present.or(old) {
-                Some(count) if option == "nodes" => format!("with {count} nodes; `taonet net add` adds one"),
+                Some(count) if option == "nodes" => format!("with {count} nodes; add more with `taonet net add`"),
                 None if stored.is_empty() => {
                     format!("and has no record of its original --{option} value")
                 }
@@ -248,7 +248,7 @@ impl Up {
             && self.sdk_port != 0
             && !url.ends_with(&format!(":{}", self.sdk_port))
         {
-            return refuse(format!("and runs with the SDK's endpoint at {url}"));
+            return refuse(format!("and its SDK endpoint is running at {url}"));
         }
 
         Ok(stored.contains_key("setup"))

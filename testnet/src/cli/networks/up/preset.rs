@@ -27,7 +27,7 @@ fn help(preset: PresetName) -> &'static str {
             "A block every 250 ms and active subnets; weights and parameters can be set at any time"
         }
         PresetName::Localnet => {
-            "Like the image subtensor-localnet: its ports, accounts, chain id and parameters; two nodes, no neurons"
+            "Like the subtensor-localnet image: same ports, accounts, chain id and parameters; two nodes, no neurons"
         }
         PresetName::Mainnet => "Blocks every 12 s and mainnet's defaults; no subnet yet",
         PresetName::Sdk => "Like dev with --blocks sdk, for programs that use the official SDK",
