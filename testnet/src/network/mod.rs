@@ -288,7 +288,7 @@ impl Running {
                 }
                 Err(error) if error.is(ErrorName::OpenedWallet) && attempt.has_learned() => {
                     screen.line(format!(
-                        " {}; starting again with sr25519 keys (`sdk = true` avoids this)\n",
+                        " {}; restarting with sr25519 keys (set `sdk = true` to avoid this)\n",
                         error.sentence
                     ));
                 }

@@ -163,7 +163,7 @@ fn method_and_policy(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<
     let unknown = policy.methods().find(|method| !methods.contains(method));
     if let (Some(method), None) = (unknown, &miner.command) {
         let name = &miner.name;
-        return Err(format!("the built-in miner has no method {method}; run your own program as {name}"));
+        return Err(format!("the built-in miner has no method {method}; use your own program for {name}"));
     }
 
     let method = policy.method.clone();

@@ -457,7 +457,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     if preset != Preset::Dev && consensus == ConsensusMode::Stake {
         let name = preset.name();
         let sentence =
-            format!("the {name} preset has no root stake for an election; start in authority mode");
+            format!("the {name} preset has no root stake to elect authorities; use --consensus authority");
         return Err(invalid(sentence));
     }
 

@@ -382,7 +382,7 @@ fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
 /// The failure of a wait for a neuron that still has `lack`. `limit` is the time limit, if that has run out.
 async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> Diagnosis {
     let after = |limit| {
-        format!(" after {limit:?} ({TIMEOUT_VARIABLE}=5min raises this limit, or timeout= in Python)")
+        format!(" after {limit:?} (to wait longer, set {TIMEOUT_VARIABLE}=5min, or timeout= in Python)")
     };
     let mut diagnosis = of_lack(neuron, format!("it has {lack}{}", limit.map(after).unwrap_or_default()));
 

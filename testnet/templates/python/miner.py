@@ -37,7 +37,7 @@ class Axon(BaseHTTPRequestHandler):
         except Refused as why:
             return self.reply(401, {"error": "not_proven", "message": str(why)})
         if not any(neuron.hotkey == sender and neuron.validator_permit for neuron in metagraph):
-            return self.reply(403, {"error": "no_permit", "message": "only validators with a permit may ask"})
+            return self.reply(403, {"error": "no_permit", "message": "a validator permit is required"})
         self.reply(200, {"answer": forward(json.loads(body)["challenge"])})
 
     def reply(self, status, value):

@@ -50,7 +50,7 @@ def ask(miner, sentences):
             if response.chunked:
                 raise ValueError("the answer must not be chunked")
             if len(reply := response.read(MAX_BODY + 1)) > MAX_BODY:
-                raise ValueError(f"the answer is over MAX_BODY, {MAX_BODY} bytes")
+                raise ValueError(f"the answer exceeds MAX_BODY ({MAX_BODY} bytes)")
             return json.loads(reply)["answer"]
         finally:
             deadline.cancel()

@@ -63,7 +63,7 @@ def within(seconds: float, work: Callable[[], T]) -> T:
 
     Thread(target=run, daemon=True).start()
     if not wait([result], seconds).done:
-        raise TimeoutError(f"the node has not answered in {seconds} s")
+        raise TimeoutError(f"the node did not respond within {seconds} s")
     return result.result()
 
 

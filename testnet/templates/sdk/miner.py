@@ -75,23 +75,23 @@ class Request(BaseHTTPRequestHandler):
         if caller.nonce_ns < axon.started_ns:
             return 401, "the request was signed before this miner started, so it may be a replay"
         if caller.hotkey_ss58 not in axon.validators:
-            return 403, "only validators with a permit and enough stake may ask"
+            return 403, "a validator permit and enough stake are required"
         try:
             return 200, json.dumps({"answer": axon.answer(json.loads(body)["question"])})
         except Exception:
             log.exception("no answer for %s", caller.hotkey_ss58)
-            return 500, "the miner has failed on this question"
+            return 500, "the miner failed to answer this question"
 
 
 def main() -> None:
-    parser = options("The miner of my-subnet.")
+    parser = options("Run a miner for my-subnet.")
     option(parser, "--ip --axon.ip", "BT_AXON_IP", "0.0.0.0", help="the address to listen on")
     option(parser, "--port --axon.port", "BT_AXON_PORT", 8091, type=int, help="the port to listen on")
     option(parser, "--external-ip --axon.external_ip", "BT_AXON_EXTERNAL_IP", type=IPv4Address, help="the public IP")
     option(parser, "--external-port --axon.external_port", "BT_AXON_EXTERNAL_PORT", 0, type=int, help="if not --port")
     parser.add_argument("--key-type", default="sr25519", choices=["sr25519", "ed25519"], help="of validators' keys")
-    parser.add_argument("--min-stake", type=float, default=1000, help="the stake weight that a validator needs")
-    parser.add_argument("--lazy", action="store_true", help="answer with `lazy`, for tests")
+    parser.add_argument("--min-stake", type=float, default=1000, help="the minimum validator stake weight")
+    parser.add_argument("--lazy", action="store_true", help="answer with the `lazy` function (for testing)")
     args = parser.parse_args()
     chain = start(args)
     axon = Axon((args.ip, args.port), chain.hotkey, lazy if args.lazy else forward, args.key_type)

@@ -43,7 +43,7 @@ def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool) -
         finally:
             deadline.cancel()
     if len(reply) > MAX_BODY:
-        raise ValueError(f"the answer has more than {MAX_BODY} bytes, which is MAX_BODY in chain.py")
+        raise ValueError(f"the answer exceeds {MAX_BODY} bytes (MAX_BODY in chain.py)")
     if response.status != 200:
         raise ValueError(f"status {response.status}: {reply!r}")
     return json.loads(reply)["answer"]
@@ -103,10 +103,10 @@ class Validator:
     def set_weights(self, metagraph: bt.Metagraph, me: bt.MetagraphNeuron) -> None:
         # The chain would accept the commit, and silently drop it at the reveal.
         if (needed := metagraph.raw["weights_version"]) > VERSION:
-            raise Retry(f"the subnet needs version {needed}, and this validator has {VERSION}; update this program")
+            raise Retry(f"the subnet needs version {needed}, but this validator has {VERSION}; update this program")
         allowed = me.last_update + metagraph.raw["weights_rate_limit"]
         if me.last_update and metagraph.block < allowed:
-            log.info("block %d: the subnet's rate limit allows weights from block %d on", metagraph.block, allowed)
+            log.info("block %d: the rate limit prevents setting weights until block %d", metagraph.block, allowed)
             return
         weights = self.scoring.weights(self.miners(metagraph))
         if not any(weights.values()):
@@ -135,9 +135,9 @@ class Validator:
 
 
 def main() -> None:
-    parser = options("The validator of my-subnet.")
+    parser = options("Run a validator for my-subnet.")
     parser.add_argument("--state", type=Path, help="where to save the scores [default: in ~/.bittensor/my-subnet]")
-    parser.add_argument("--allow-private-ips", action="store_true", help="also ask miners at local addresses")
+    parser.add_argument("--allow-private-ips", action="store_true", help="also query miners at private IPs")
     args = parser.parse_args()
     chain = start(args)
     state = args.state or Path.home() / ".bittensor/my-subnet" / f"{chain.netuid}-{chain.hotkey}.json"

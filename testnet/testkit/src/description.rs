@@ -29,7 +29,7 @@ impl OwnNeurons {
         let Some(subnet) = setup.subnets.iter_mut().find(|subnet| subnet.name == name) else {
             let names = Vec::from_iter(setup.subnets.iter().map(|subnet| subnet.name.as_str()));
             let listed = if names.is_empty() {
-                "the subnets, but the network has no subnets".to_owned()
+                "the subnets (the network has none)".to_owned()
             } else {
                 format!("the subnets {}", names.join(", "))
             };

@@ -91,7 +91,7 @@ impl Programs {
         }
 
         let names = self.missing.join(" ");
-        Some(format!(" in the file, but not in the network: {names}; `taonet net add` registers a neuron"))
+        Some(format!(" in the file, but not in the network: {names}; register them with `taonet net add`"))
     }
 }
 
@@ -116,7 +116,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
         && !new.program.iter().any(may_do_without)
     {
         return Err(format!(
-            "the program of {name} uses the SDK, but {name} is registered with ed25519 keys"
+            "{name}'s program uses the SDK, but {name} is registered with ed25519 keys"
         ));
     }
 

@@ -41,7 +41,7 @@ use tokio::{
 
 /// What to do if the network cannot start again by itself.
 pub(crate) const DECLARE: &str =
-    "it opened its wallet, which has ed25519 keys; set `sdk = true` next to its command";
+    "it opened its wallet, but the keys are ed25519, not sr25519; set `sdk = true` next to its command";
 
 /// How long the other programs may take to open their wallets too, so that one new start serves them all.
 const GRACE: Duration = Duration::from_secs(3);

@@ -99,7 +99,7 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     let differs = |what: String| {
         let ours = env!("CARGO_PKG_VERSION");
         let remedy =
-            format!("Use the network's version of taonet, {}; this is {ours}.", theirs.escape_debug());
+            format!("Use taonet {} to match the network; you have {ours}.", theirs.escape_debug());
         ApiError::named(Code::PolicyViolation, ErrorName::OtherVersion, what, &remedy)
     };
 

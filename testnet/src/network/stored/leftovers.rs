@@ -26,7 +26,7 @@ impl Home {
         if let Some(trashed) = self.discard_leftover(id)? {
             let advice = trashed.advice_after_replacement();
             print_even_if_quiet(&format!(
-                "warning: the folder {id} had no network.json, so a new network replaces it.\n{advice}"
+                "warning: the folder {id} had no network.json, so a new network is replacing it.\n{advice}"
             ));
         }
 

@@ -139,6 +139,6 @@ fn only_copy(owner: &NodeRecord, (_, height): Place, others: &[&NodeRecord]) -> 
     }
 
     let sentence = format!("{} was not removed, because no other node has its block {height}", owner.name);
-    let remedy = format!("Let another node fetch the block with {}, and try again.", steps.join(" and "));
+    let remedy = format!("Run {} so another node can fetch the block, then retry.", steps.join(" and "));
     ApiError::named(Code::PolicyViolation, ErrorName::OnlyCopy, sentence, &remedy)
 }

@@ -319,7 +319,7 @@ impl StateFile {
                 && !uri.contains(char::is_control)
         };
         if !names.iter().all(is_plain) {
-            return Err("an account name refers to something other than a development key".into());
+            return Err("an account name contains whitespace or does not refer to a development key".into());
         }
 
         let neurons = neurons.iter().map(SavedNeuron::record).collect::<Result<_, _>>()?;

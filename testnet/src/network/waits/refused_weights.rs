@@ -67,7 +67,7 @@ pub(crate) fn sentence(validator: &NeuronRecord, error: &ApiError) -> String {
 /// What the validator's author can do about a refusal.
 pub(crate) fn hint(validator: &NeuronRecord, error: &ApiError) -> String {
     let remedy = error.remedy.trim_end_matches('.');
-    format!("fix the weights of {}, which the chain refuses with {}. {remedy}", validator.name, error.name)
+    format!("fix the weights of {}, which the chain rejected with {}. {remedy}", validator.name, error.name)
 }
 
 /// A sentence for each validator whose latest weights were refused.

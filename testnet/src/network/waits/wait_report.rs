@@ -64,8 +64,8 @@ impl Awaited {
         if awaited.missing.is_empty() {
             awaited.missing.extend(match asked {
                 Ok(Ok(())) => None,
-                Ok(Err(error)) => Some(format!("an answer from its first node: {}", error.sentence)),
-                Err(_) => Some("an answer from its first node".to_owned()),
+                Ok(Err(error)) => Some(format!("a response from its first node: {}", error.sentence)),
+                Err(_) => Some("a response from its first node".to_owned()),
             });
         }
 

@@ -330,7 +330,7 @@ fn plan(
 
 fn too_large(path: &Path) -> ApiError {
     let sentence = format!(
-        "the project is too large to copy for isolated programs: with {} the copy would exceed \
+        "the project is too large to copy for isolated programs: adding {} would exceed the limit of \
          {} GiB or {MAX_FILES} files",
         path.display(),
         MAX_BYTES >> 30

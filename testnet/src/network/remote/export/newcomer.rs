@@ -82,7 +82,7 @@ fn free_sockets(genesis: &Genesis, bootnodes: &[Address]) -> io::Result<Sockets>
     };
     candidates.find(|sockets| is_free(sockets.p2p) && is_free(sockets.rpc)).ok_or_else(|| {
         io::Error::other(format!(
-            "no free port among the {PORTS_TRIED} starting at {P2P_PORT}, or those starting at {RPC_PORT}"
+            "failed to find free ports: tried {PORTS_TRIED} pairs, starting at {P2P_PORT} and {RPC_PORT}"
         ))
     })
 }
