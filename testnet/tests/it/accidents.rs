@@ -75,7 +75,7 @@ fn exhaustive_a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a
     run(&home, "net partition n0,n1 / n2,n3");
     let waiting = spawn(&home, &format!("wait block {next}"));
     assert_eq!(run(&home, "status")["well"], false);
-    ends(spawn(&home, TRANSFER), 1, &["no quorum", "2 of 4", "net heal", "stays pending"]);
+    ends(spawn(&home, TRANSFER), 1, &["no quorum", "2 of 4", "net heal", "is still pending"]);
     run(&home, "net heal");
     ends(waiting, 0, &[]);
     ends(spawn(&home, TRANSFER), 0, &[]);

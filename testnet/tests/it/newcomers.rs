@@ -139,15 +139,15 @@ fn the_names_of_a_network_are_explained_and_suggested() {
 fn an_explanation_waits_only_for_a_first_epoch_that_is_near_and_comes_by_itself() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "manual"]);
-    assert!(refusal(&home, "explain epoch").contains("has had no epoch"));
+    assert!(refusal(&home, "explain epoch").contains("has not run an epoch"));
     for words in ["dev checkpoint early", "dev set-param tempo 50000 -u 1", "dev blocks interval"] {
         assert!(typed(&home, words).status.success(), "{words}");
     }
-    assert!(refusal(&home, "explain epoch").contains("has had no epoch"));
+    assert!(refusal(&home, "explain epoch").contains("has not run an epoch"));
     for words in ["dev revert early", "dev blocks interval"] {
         assert!(typed(&home, words).status.success(), "{words}");
     }
-    assert!(refusal(&home, "explain epoch --block 1").contains("has had no epoch"));
+    assert!(refusal(&home, "explain epoch --block 1").contains("has not run an epoch"));
     assert!(home.json(&["explain", "neuron", "m1", "--json"])["block"].as_u64() >= Some(20));
 }
 

@@ -233,7 +233,7 @@ fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
     }
     for (line, part, stops) in [
         ("authorities set-mode stake --dry-run", "too few candidates", false),
-        ("authorities join -k //Ferdie --dry-run", "not connected to a node for //Ferdie", false),
+        ("authorities join -k //Ferdie --dry-run", "no node for //Ferdie is connected", false),
         ("authorities join -k //Bob", "", false),
         ("authorities set-mode stake", "the authorities will be //Bob (100.00 %)", false),
         ("authorities join -k //Ferdie --dry-run", "No node is connected for //Ferdie", true),

@@ -159,7 +159,7 @@ fn exhaustive_the_beginning_of_a_hash_is_found_in_the_last_thousand_blocks() {
     assert_eq!(server.json("POST /api/view", &beginning)["path"], path);
     home.json(&["dev", "mine", "1", "--json"]);
     let (_, answer) = server.send("POST /api/view", &server.headers(), &beginning);
-    assert!(answer.contains("last 1,000 blocks") && answer.contains("whole hash"), "{answer}");
+    assert!(answer.contains("last 1,000 blocks") && answer.contains("full hash"), "{answer}");
     assert_eq!(server.json("POST /api/view", &format!("search/{hash}"))["path"], path);
 }
 

@@ -36,7 +36,7 @@ fn a_kept_network_keeps_its_revision_and_a_new_one_has_the_newest() {
     json(&home, &up);
     json(&home, "down --keep");
     write("revision = 2");
-    assert_says(&printed(&home, &up), "exists already");
+    assert_says(&printed(&home, &up), "already exists");
     write("");
     assert_eq!(json(&home, &up)["resumed"], true);
     assert_eq!(json(&home, "status")["revision"], 1);

@@ -30,7 +30,7 @@ fn a_filter_warns_of_each_unknown_event() {
     let output = home.taonet(&Vec::from_iter(line.split(' ')));
     let text = said(&output);
     assert!(output.status.success() && text.contains("`Trasnfer`; did you mean `Transfer`?"), "{text}");
-    assert_eq!(text.matches("no event is called").count(), 1, "{text}");
+    assert_eq!(text.matches("there is no event named").count(), 1, "{text}");
 }
 
 #[test]

@@ -299,7 +299,7 @@ fn a_drill_changes_no_file_of_the_user() {
     File::create(at("repo/subnet/model/huge")).and_then(|file| file.set_len(1 << 31)).expect("a file");
     let report = drill(&home, "work/repo/subnet", "true");
     assert!(
-        report.contains("model/huge the copy would exceed 1 GiB") && report.contains("absolute paths"),
+        report.contains("model/huge would exceed the limit of 1 GiB") && report.contains("absolute paths"),
         "{report}"
     );
     let mut left = fs::read_dir(home.0.path()).expect("a folder").flatten();

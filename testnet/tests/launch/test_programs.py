@@ -138,7 +138,7 @@ def test_a_bad_answer_counts_as_none(name, monkeypatch):
 def test_a_question_or_an_answer_that_is_too_large_is_named(caplog):
     caplog.set_level("INFO")
     with miner_that_sends(OK + b'\r\n{"answer": "' + b"x" * 32 * 1024 + b'"}') as axon:
-        assert ask(axon) is None and "more than 32768 bytes, which is MAX_BODY" in caplog.text
+        assert ask(axon) is None and "exceeds 32768 bytes (MAX_BODY" in caplog.text
         with pytest.raises(ValueError, match="a question of 5000016 bytes is too large"):
             ask(axon, question="x" * 5_000_000)
 
@@ -190,7 +190,7 @@ def test_the_programs_leave_a_node_that_stands_still_or_never_answers(follow, mo
     assert follow(id, block=lambda _: 7, count=20)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
     monkeypatch.setattr("chain.STALL_SECONDS", 0.5)
     assert follow(lambda chain: chain.ask(lambda _: Event().wait()), count=1)[1] == 2
-    assert "has not answered in 0.5 s" in caplog.text
+    assert "did not respond within 0.5 s" in caplog.text
 
 
 def test_a_private_address_is_asked_only_if_that_is_allowed():
@@ -211,7 +211,7 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
 
     # Neither refused weights nor a restart repeat a round, or its weights.
     net.epochs(1)
-    with pytest.raises(chains.Retry, match="needs version 2, and this validator has 1; update this program"):
+    with pytest.raises(chains.Retry, match="needs version 2, but this validator has 1; update this program"):
         restart_and_step()
     net.set_param("commit_reveal_enabled", False)
     net.set_param("weights_version", 1)
@@ -239,7 +239,7 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
     net.set_param("weights_set_rate_limit", 100)
     caplog.set_level("INFO")
     restart_and_step()
-    assert f"rate limit allows weights from block {net['judge'].last_update + 100} on" in caplog.text
+    assert f"rate limit prevents setting weights until block {net['judge'].last_update + 100}" in caplog.text
     chain.client.close()
 
 

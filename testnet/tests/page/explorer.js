@@ -329,7 +329,7 @@ describe('the explorer', () => {
     await shows('#view .hint', 'Rows 101 to 150 of 150');
     await follow(link('UID 149'), 'Neuron m-150, UID 149');
     await search('m-');
-    await shows('#view .hint', 'These are the first 100 of');
+    await shows('#view .hint', 'Showing the first 100 of');
   });
 
   it('has Buy beside the bar of `text`, on a desktop and on a phone', async () => {

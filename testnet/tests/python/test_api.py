@@ -45,7 +45,7 @@ def test_weights_bonds_scores_and_history(net):
 @pytest.mark.filterwarnings("error")
 def test_an_unknown_event_name_warns(net):
     for name, hint in [("EpochRun", "`EpochRan`"), ("kappaset", "`KappaSet`"), ("ParamSet", "its own"), ("", "all")]:
-        with pytest.warns(UserWarning, match=f"no event is called `{name}`.*{hint}") as caught:
+        with pytest.warns(UserWarning, match=f"there is no event named `{name}`.*{hint}") as caught:
             assert net.events(name) == []
         assert caught[0].filename == __file__
 

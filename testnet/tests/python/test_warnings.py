@@ -108,8 +108,8 @@ CASES = {
     "hidden zeros": (network(lambda _: {"a": 0}, HIDDEN), epochs, "ref are all zero"),
     "zeros by hand": (network(), lambda sim: sim.set_weights("ref", {"a": 0}), "ref are all zero"),
     "padded": (network(lambda _: {"a": 1, "b": 0}, {"min_allowed_weights": 2}), epochs, "fewer non-zero"),
-    "no permit": (network(both, stake=0), epochs, "ref sets no weights.*permit"),
-    "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late sets no weights.*rate limit"),
+    "no permit": (network(both, stake=0), epochs, "ref is not setting weights.*permit"),
+    "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late is not setting weights.*rate limit"),
     "unscored": (network(both, TWO_MECHANISMS), epochs, "no validator scores mechanism 1"),
     "expired": (network(both), short_warps, "ref have expired.*Omit wait=False"),
     "empty": (network(then({"a": 1}, {})), epochs, "ref returned no scores"),
@@ -162,7 +162,7 @@ def test_a_network_warns_of_the_weights_of_its_programs(taonet):
         net.epochs(2)
 
     net.add_validator("poor", tao=0, command="exec sleep 3600")
-    with pytest.warns(UserWarning, match="poor sets no weights"):
+    with pytest.warns(UserWarning, match="poor is not setting weights"):
         net.epochs(2)
 
 

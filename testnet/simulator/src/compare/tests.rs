@@ -109,7 +109,7 @@ fn a_wrong_setting_is_refused_with_its_reason() {
         ("kappa", "a parameter and its value"),
         ("kapa=1", "did you mean `kappa`?"),
         ("kappa=70000", "0 to 65535"),
-        ("dear.tao_weight=1", "a parameter of the network"),
+        ("dear.tao_weight=1", "a network parameter"),
         ("runtime=495", "--runtime"),
     ];
     for (text, says) in table {

@@ -147,7 +147,7 @@ fn a_parameter_that_does_not_exist_or_takes_no_such_value_is_refused() {
     read(&full).expect("the file is valid");
     let table = [
         ("era_length = 5", "era_lenght = 5", "line 9, column 12: there is no parameter", "`era_length`?"),
-        ("era_length = 5", "kappa = 5", "line 9, column 12: `kappa` is a parameter of subnets", ""),
+        ("era_length = 5", "kappa = 5", "line 9, column 12: `kappa` is a subnet parameter", ""),
         ("era_length = 5", "era_length = 'x'", "line 9, column 25: invalid value `x`", "; use "),
         (
             "params = { kappa",
@@ -157,7 +157,7 @@ fn a_parameter_that_does_not_exist_or_takes_no_such_value_is_refused() {
         ),
         ("{ kappa = 5", "{ kappa = 70000", "line 17, column 20: invalid value `70000`", "0 to 65535"),
         ("name = \"kappa\"", "name = \"kapa\"", "line 27, column 46: there is no parameter", "`kappa`?"),
-        ("subnet = \"tour\", name", "name", "line 27, column 29: `kappa` is a parameter of subnets", ""),
+        ("subnet = \"tour\", name", "name", "line 27, column 29: `kappa` is a subnet parameter", ""),
         ("value = \"5\"", "value = \"much\"", "line 27, column 63: invalid value `much`", "0 to 65535"),
     ];
     refused(&full, &table);
@@ -167,16 +167,16 @@ fn a_parameter_that_does_not_exist_or_takes_no_such_value_is_refused() {
 fn blocks_after_the_end_are_refused() {
     let full = full();
     let table = [
-        ("block = 40", "block = 61", "line 26, column 9: block 61 is after the end", "at most 60"),
+        ("block = 40", "block = 61", "line 26, column 9: block 61 is out of range", "at most 60"),
         ("block = 30", "block = 0", "line 22, column 9: a scenario starts at block 1", ""),
-        ("block 60", "block 61", "line 33, column 8: block 61 is after the end", "at most 60"),
+        ("block 60", "block 61", "line 33, column 8: block 61 is out of range", "at most 60"),
         ("block 60", "block 0", "line 33, column 8: a scenario starts at block 1", ""),
         ("blocks = 60", "blocks = 9999", "line 12, column 20: a scenario can have at most 7200 blocks", ""),
-        ("slot_ms = 250", "slot_ms = 0", "line 8, column 11: invalid slot of 0 ms", ""),
+        ("slot_ms = 250", "slot_ms = 0", "line 8, column 11: invalid slot time 0 ms", ""),
         (
             "slot_ms = 250",
             "slot_ms = 9000000000000",
-            "line 8, column 11: invalid slot of 9000000000000 ms",
+            "line 8, column 11: invalid slot time 9000000000000 ms",
             "",
         ),
         (
@@ -227,7 +227,7 @@ fn errors_in_a_description_have_a_position() {
         ("tempo", "tmepo", "line 5, column 1: unknown field", "`tempo`?"),
         ("authorities = 1", "authorities = 0", "line 2, column 15: cannot produce blocks with 0", "1 to 128"),
         ("authorities = 1", "authorities = 70", "line 2, column 15: at most 64 nodes", ""),
-        ("authorities = 1", "slot_ms = 0", "line 2, column 11: invalid slot of 0 ms", ""),
+        ("authorities = 1", "slot_ms = 0", "line 2, column 11: invalid slot time 0 ms", ""),
         ("authorities = 1", "params = { era_lenght = 5 }", "line 2, column 12: there is no parameter", ""),
         ("or-opt", "or opt", "line 6, column 37: unknown policy", "use the name of a method"),
         ("authorities = 1", "link = { latency_ms = 5 }", "line 2, column 8: only a scenario", ""),

@@ -312,7 +312,10 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
             client.block_at(height).await
         }
         (_, Some(hash)) => client.block_with_hash(&hash).await,
-        _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Pass a block height or hash (64 hex digits).")),
+        _ => Err(ApiError::invalid(
+            format!("invalid block `{text}`"),
+            "Pass a block height or hash (64 hex digits).",
+        )),
     }?;
 
     screens::add_hotkeys(client, session.output, Some(block.height), &mut block.events).await;

@@ -203,7 +203,8 @@ impl Members<'_> {
         // If the program has failed, remove the neuron again. It keeps its UID for another attempt.
         let Err(Diagnosis { mut error, blames_program }) = readiness else { return Ok(added) };
         if blames_program {
-            error.remedy = "fix the program and add it again; pass --no-wait if it sends no transactions".into();
+            error.remedy =
+                "fix the program and add it again; pass --no-wait if it sends no transactions".into();
         }
         self.record.remove(&[&new.name]).await?;
         Err(error)

@@ -115,9 +115,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
         && !new.is_idle()
         && !new.program.iter().any(may_do_without)
     {
-        return Err(format!(
-            "{name}'s program uses the SDK, but {name} is registered with ed25519 keys"
-        ));
+        return Err(format!("{name}'s program uses the SDK, but {name} is registered with ed25519 keys"));
     }
 
     Ok(NeuronRecord {

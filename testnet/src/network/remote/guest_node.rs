@@ -98,8 +98,7 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     let theirs = client.status().await?.version;
     let differs = |what: String| {
         let ours = env!("CARGO_PKG_VERSION");
-        let remedy =
-            format!("Use taonet {} to match the network; you have {ours}.", theirs.escape_debug());
+        let remedy = format!("Use taonet {} to match the network; you have {ours}.", theirs.escape_debug());
         ApiError::named(Code::PolicyViolation, ErrorName::OtherVersion, what, &remedy)
     };
 

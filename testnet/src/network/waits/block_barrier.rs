@@ -78,7 +78,9 @@ async fn failed_weights(
     if calls.iter().any(|call| call.result != CallOutcome::Failed) {
         return Ok(None);
     }
-    Ok(calls.last().map(|call| format!("the epoch will run without new weights from {}; {call}", validator.name)))
+    Ok(calls
+        .last()
+        .map(|call| format!("the epoch will run without new weights from {}; {call}", validator.name)))
 }
 
 /// Waits until the running built-in validators are ready for the block after `height`.

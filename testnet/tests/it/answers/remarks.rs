@@ -28,7 +28,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
         )
     };
     net.has_no_note(&buy("10", 1.1));
-    net.says(&buy("0.1", 1.0002), &["With the pool's fee, the price per alpha was"]);
+    net.says(&buy("0.1", 1.0002), &["Including the pool fee, the price per alpha was"]);
     net.says(
         &(buy("1000", 1.01) + " --allow-partial"),
         &["of 1,000.0000 τ could be traded within the limit"],
@@ -40,7 +40,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
         )
     };
     net.has_no_note(&sell("1", 0.9));
-    net.says(&sell("0.1", 0.9998), &["With the pool's fee, the price per alpha was"]);
+    net.says(&sell("0.1", 0.9998), &["Including the pool fee, the price per alpha was"]);
     net.says(&(sell("20", 0.999) + " --allow-partial"), &["of 20.0000 α could be traded within the limit"]);
     net.says(
         "stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey val-c --amount 5000",

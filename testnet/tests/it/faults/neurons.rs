@@ -107,7 +107,7 @@ fn a_fault_that_cannot_apply_says_so() {
         ("net link n0 --fail-next 1", "apply only to neurons"),
         ("net link judge --latency 11s", "must not exceed 10s"),
         ("net link judge --limit 1 --per 10ms", "between one second and one hour"),
-        ("net link nobody --cut", "has no node or neuron nobody"),
+        ("net link nobody --cut", "has no node or neuron named nobody"),
         ("net heal nobody", "has no neuron nobody"),
     ] {
         let error = network.error(line);
@@ -186,7 +186,7 @@ fn exhaustive_a_program_keeps_its_address_for_the_sdk_when_that_node_is_removed(
 
 #[test]
 fn a_fault_that_outlasts_a_resume_is_mentioned() {
-    const NOTE: &str = "the link of val-a has an injected fault";
+    const NOTE: &str = "val-a's connection has an injected fault";
     let network = Network(Home::new());
     network.0.up_in_real_time(&["--name", "a"]);
     network.run("net link val-a --cut");

@@ -105,7 +105,7 @@ fn an_invalid_script_says_what_to_do() {
         ("0-cut-n0-", "from n0 to n3"),
         ("0-cut-n0.n1-n1", "different nodes"),
         ("10001-wait", "from 0 to 10000"),
-        ("5-wait_4-wait", "in order of time"),
+        ("5-wait_4-wait", "in chronological order"),
         ("0-restart-n1", "Crash n1 before"),
         ("0-crash-n1_5-crash-n1", "Restart n1 before"),
         (too_many.as_str(), "at most 40"),

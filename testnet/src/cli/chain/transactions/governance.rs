@@ -309,9 +309,7 @@ pub(super) fn protection() -> Vec<ChainCommand> {
             .about("End safe mode early (signed by governance)")
             .also("safe-mode leave"),
         plan_tx("set-guard", set_guard)
-            .about(
-                "Set a daily spending limit or a rescuer key; changes that weaken protection are delayed",
-            )
+            .about("Set a daily spending limit or a rescuer key; changes that weaken protection are delayed")
             .also("guard set"),
         tx("remove-guard", |(), _, _| Ok(Call::SetGuard { daily: None, rescuer: None }))
             .about("Remove the signer's spending limit and rescuer key after a delay")

@@ -101,10 +101,8 @@ impl Explorer<'_> {
             ([Match::View(_, path)], _) => self.at(path).await,
             (all, _) => {
                 let rows = all.iter().take(MAX_ROWS).map(Match::row).collect();
-                let rest = format!(
-                    "Showing the first {MAX_ROWS} of {}. Type more to narrow the search.",
-                    all.len()
-                );
+                let rest =
+                    format!("Showing the first {MAX_ROWS} of {}. Type more to narrow the search.", all.len());
                 let footer = if all.len() > MAX_ROWS { text(rest) } else { Text::default() };
                 let sections = vec![Section { title: "", columns: &["Result"], rows, footer }];
                 Ok(View { path: format!("search/{wanted}"), title, sections, continued: None })
