@@ -44,7 +44,7 @@ struct Options {
     /// Follow the network with this genesis file, instead of the development network
     #[arg(long, conflicts_with = "authority")]
     genesis: Option<PathBuf>,
-    /// The address for other nodes; port 0 takes a free port
+    /// The address for other nodes; port 0 picks a free port
     #[arg(long, default_value = "127.0.0.1:0")]
     listen: Address,
     /// The addresses of other nodes

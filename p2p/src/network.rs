@@ -45,7 +45,7 @@ pub struct Config {
     pub key: Keypair,
     /// The network of this node. Peers of other networks are refused.
     pub network: taonet_chain::Network,
-    /// The addresses to listen on, usually one. Port 0 takes any free port.
+    /// The addresses to listen on, usually one. Port 0 picks any free port.
     pub listen: Vec<Address>,
     /// Peers to stay connected to. They are dialed again, with growing pauses, whenever they disconnect.
     pub peers: Vec<Address>,

@@ -103,7 +103,7 @@ impl NodeConfig {
 
         let sentence =
             format!("the {name} would be unencrypted on {address}, which is not a loopback address");
-        let remedy = "configure tls under [rpc] (gRPC API only); listen on 127.0.0.1 behind an \
+        let remedy = "configure tls under [rpc] (gRPC API only); or listen on 127.0.0.1 behind an \
                       SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
 
         // Point at the line of node.toml, unless the address comes from the command line.

@@ -73,14 +73,14 @@ pub struct P2pTable {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RpcTable {
-    /// The address of gRPC and `/metrics`; port 0 takes a free port.
+    /// The address of gRPC and `/metrics`; port 0 picks a free port.
     pub address: SocketAddr,
     /// A file with the token that every client must send.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<PathBuf>,
     /// Allows listening on a non-loopback address without TLS.
     pub insecure: bool,
-    /// The address of the Substrate endpoint, which serves the official SDK and btcli; port 0 takes a free port.
+    /// The address of the Substrate endpoint, which serves the official SDK and btcli; port 0 picks a free port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub substrate: Option<SocketAddr>,
     /// The certificate for TLS. If it is set, the API accepts only TLS connections.

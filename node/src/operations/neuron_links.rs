@@ -363,7 +363,8 @@ impl NeuronLink {
             None => Ok(()),
             Some(old) => {
                 self.refuse(|hits| &mut hits.outdated);
-                let sentence = format!("it was signed for runtime version {old}, but the node has {now}");
+                let sentence =
+                    format!("it was signed for runtime version {old}, but the node is running {now}");
                 let remedy = "Read the runtime version again before signing.";
                 Err(ApiError::named(Code::InvalidArgument, ErrorName::BadSignature, sentence, remedy))
             }

@@ -118,7 +118,7 @@ def with_market(overrides: Mapping[str, Any] | None, market: Market | None) -> d
 
 def subnets(description: Mapping[str, Any], what: str) -> list[dict[str, Any]]:
     if not description.get("subnet"):
-        raise invalid(f"{what} needs a subnet, and the description has none", "Add one under `subnet`.")
+        raise invalid(f"{what} needs a subnet, and the description has none", "Add a subnet under the `subnet` key.")
     return list(description["subnet"])
 
 

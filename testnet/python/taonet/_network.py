@@ -284,7 +284,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         shared = [name for name in names if self._saved and name in self._saved.states]
         if nodes := [name for name in shared if name in self._nodes]:
             sentence = f"cannot remove node {nodes[0]}, which this module's tests share"
-            raise invalid(sentence, "Kill it, or start another network.")
+            raise invalid(sentence, "Use `kill`, or start a separate network.")
         if shared:
             self.kill(*shared)
         if others := [name for name in names if name not in shared]:
@@ -404,7 +404,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         if state and (state not in ("running", "paused") or name not in self):
             if self._saved and name in self._saved.states:
                 sentence = f"cannot replace {name}, which this module's tests share"
-                raise invalid(sentence, "Use `register` and `restart`, or a new name.")
+                raise invalid(sentence, "Use a new name, or call `register` and `restart`.")
             self.remove(name)
         try:
             return str(self._wait(["net", "add", name, "--netuid", netuid, *options], timeout)["hotkey"])

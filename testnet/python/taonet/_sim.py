@@ -403,7 +403,7 @@ class Sim(AnyNetwork):
 
     def _check_not_asking(self) -> None:
         if self._is_asking:
-            raise invalid("a neuron's function cannot produce blocks", "Send transactions from the test.")
+            raise invalid("a neuron's function cannot produce blocks", "Send transactions from the test body instead.")
 
     def _advance(self, until: dict[str, Any], ask: bool, timeout: Duration | None) -> None:
         """Makes blocks up to a height or an epoch. With `ask`, miners commit and validators score when they are due."""

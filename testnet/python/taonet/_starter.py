@@ -205,7 +205,7 @@ def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]
 
     for path in overrides:
         if rules := re.fullmatch(r"(?:network\.(?:params\.)?)?(runtime|revision)", path):
-            raise invalid(f"cannot override a saved network's {rules[1]}", "Omit it, or start without `state`.")
+            raise invalid(f"cannot override a saved network's {rules[1]}", "Omit either the override or `state`.")
         if OF_GENESIS.match(path):
             note = f"the override {path} has no effect on a saved network"
             print(f"note: {note}", file=sys.stderr)

@@ -328,7 +328,7 @@ fn check_description(description: &Table) -> Result<(String, NetworkSpec), ApiEr
     let setup = read_setup(&text).map_err(|error| {
         let (line, _, sentence) = error.in_file();
         let line = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
-        let remedy = "Use the same keys as in a network file.";
+        let remedy = "Use the same field names as in a network file.";
         ApiError::invalid(format!("invalid description at `{line}`: {sentence}"), remedy)
     })?;
     Ok((text, setup))

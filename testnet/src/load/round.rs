@@ -236,7 +236,7 @@ impl Round {
             let busy = self.busy_cores;
             let signatures = self.signature_part * 100.0;
             format!(
-                "the CPU: {busy:.1} of {cores} cores in use, {others:.1} of them by other programs; the nodes \
+                "the processor: {busy:.1} of {cores} cores in use, {others:.1} of them by other programs; the nodes \
                  spend {signatures:.0} % of their time on signatures"
             )
         } else {

@@ -157,7 +157,7 @@ fn a_name_with_another_meaning_gets_a_note_and_is_refused_if_its_folder_is_taken
         ("all", "every process"),
         ("names", "a file"),
         ("n0", "a node"),
-        ("-v", "an option"),
+        ("-v", "a command-line option"),
         (seed.as_str(), "a key"),
     ];
     for (name, meaning) in table {

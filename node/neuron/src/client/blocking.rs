@@ -37,7 +37,7 @@ impl BlockingClient {
             ApiError::named(
                 Code::Internal,
                 ErrorName::System,
-                format!("failed to start the runtime: {error}"),
+                format!("failed to start the async runtime: {error}"),
                 remedy,
             )
         })?;

@@ -79,7 +79,7 @@ impl Gateway {
         self.guard.check_upgrade(&request).map_err(|error| {
             let remedy = "Call the gateway from a program, not from a web page. If the gateway has an API key, send \
                           that key; otherwise use an IP address or localhost in the URL.";
-            let sentence = "the API key is wrong, or a web page sent the request";
+            let sentence = "invalid API key, or the request came from a browser";
             ApiError { sentence: sentence.into(), remedy: remedy.into(), ..error }
         })?;
 

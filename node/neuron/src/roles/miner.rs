@@ -65,7 +65,7 @@ pub struct MinerArgs {
     /// method in the policy overrides --method.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", default_value = "honest")]
     pub policy: MinerPolicy,
-    /// The address to listen on; port 0 takes a free port. If the node is remote, defaults to the local address
+    /// The address to listen on; port 0 picks a free port. If the node is remote, defaults to the local address
     /// used to connect to it.
     #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
     pub listen: SocketAddr,

@@ -127,14 +127,14 @@ class Attack:
             "a string as its name": isinstance(self.name, str),
             "a list of functions as `parts`": isinstance(self.parts, (list, tuple)),
             "a function as `weights`": self.weights is None or callable(self.weights),
-            "either `weights` or a `policy`": not (self.weights and self.policy),
+            "either `weights` or a `policy`, not both": not (self.weights and self.policy),
             "1 to 8 UIDs, or 0 if it has a validator": self.uids in range(0 if self._validates else 1, 9),
-            "1 or more epochs in `registers_every`": self.registers_every in (None, *range(1, 1001)),
+            "`registers_every` to be from 1 to 1000": self.registers_every in (None, *range(1, 1001)),
             "`stakes` to be a list of shares above 0 and below 1": isinstance(self.stakes, Sequence)
             and all(isinstance(share, float) and 0 < share < 1 for share in self.stakes),
-            "0 to 500 epochs in `works_first`": isinstance(self.works_first, int) and 0 <= self.works_first <= 500,
+            "`works_first` to be from 0 to 500": isinstance(self.works_first, int) and 0 <= self.works_first <= 500,
             "a non-negative `miner_stake`": is_number(self.miner_stake) and 0 <= self.miner_stake < math.inf,
-            "`registers_every` and one UID for `same_hotkey`": not self.same_hotkey
+            "`registers_every` and `uids=1` when `same_hotkey` is set": not self.same_hotkey
             or (self.registers_every and self.uids == 1),
             "a UID and no validator when `as_leader` is set": not self.as_leader or (self.uids and not self._validates),
             "`one_coldkey` and `same_hotkey` to be off when `as_leader` is set": not self.as_leader

@@ -246,7 +246,7 @@ def group_of(setting: Setting) -> Group:
 def with_commit_reveal(plain: AuditRow, hidden: AuditRow) -> list[AuditRow]:
     """A validator's rows without and with commit-reveal. The first recommends it if the attack needs more stake."""
     if plain.smallest_stake and hidden.verdict != "unclear" and (hidden.smallest_stake or 1) > plain.smallest_stake:
-        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it fails at {plain.smallest_stake:.0%} stake")
+        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it loses at {plain.smallest_stake:.0%} stake")
     return [plain, hidden]
 
 

@@ -73,7 +73,7 @@ impl fmt::Display for Line {
             Event::Resumed => ("resume", "an operator resumes the chain, on a new branch".to_owned()),
             Event::Mined => ("mine", "mined blocks by signing with a quorum's keys".to_owned()),
             Event::Reverted => ("revert", "goes back to an earlier block, on a new branch".to_owned()),
-            Event::Followed => ("follow", "drops its chain for another branch".to_owned()),
+            Event::Followed => ("follow", "discards its chain and syncs another branch".to_owned()),
             Event::Cut { to } => ("cut", format!("messages to node {to} are lost")),
             Event::Healed { to } => ("heal", format!("messages to node {to} arrive again")),
         };

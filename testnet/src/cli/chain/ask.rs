@@ -222,7 +222,7 @@ impl Ask {
                 output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
                     output.warn(
-                        "blocks are produced manually: run `taonet dev blocks interval` in another terminal",
+                        "blocks are not produced at intervals: run `taonet dev blocks interval` in another terminal",
                     );
                 }
             }

@@ -88,7 +88,7 @@ enum Topic {
         /// The kind of payment
         #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
         kind: String,
-        /// The subnet [default: the forked or the first subnet]
+        /// The subnet [default: the forked subnet, or the first one]
         #[arg(long, short = 'u')]
         netuid: Option<u16>,
     },
@@ -134,7 +134,7 @@ enum Topic {
 
 #[derive(Debug, Default, Args)]
 struct EpochOptions {
-    /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
+    /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// The mechanism of the subnet
@@ -159,7 +159,7 @@ struct PairOptions {
 struct NeuronOptions {
     /// The name or UID of a neuron [default: all]
     neuron: Option<String>,
-    /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
+    /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
 }

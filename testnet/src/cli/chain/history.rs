@@ -34,7 +34,7 @@ pub(crate) struct History {
     /// The name or UID of a neuron [default: the whole subnet]
     #[arg(value_name = "NEURON")]
     neuron: Option<String>,
-    /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
+    /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// The number of epochs

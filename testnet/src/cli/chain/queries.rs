@@ -569,7 +569,7 @@ struct Subnet {
     /// Short for --netuid
     #[arg(value_name = "NETUID", hide = true)]
     positional: Option<u16>,
-    /// The subnet [default: the forked or the first subnet]
+    /// The subnet [default: the forked subnet, or the first one]
     #[arg(long = "netuid", short = 'u')]
     named: Option<u16>,
 }

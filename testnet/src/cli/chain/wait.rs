@@ -53,7 +53,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct Wait {
     #[command(subcommand)]
     goal: Goal,
-    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or the forked or the first subnet]
+    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or the forked subnet, or the first one]
     #[arg(long, short = 'u', global = true)]
     netuid: Option<u16>,
     /// Fail after this time: seconds, or a duration such as 1.5s or 5min

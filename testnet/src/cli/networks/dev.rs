@@ -457,7 +457,7 @@ struct Length {
 pub(crate) struct Warp {
     #[command(flatten)]
     length: Length,
-    /// The subnet that --epochs applies to [default: the forked or the first subnet]
+    /// The subnet that --epochs applies to [default: the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// Do not mint the missing TAO; mine every block until the halving, even if it takes hours

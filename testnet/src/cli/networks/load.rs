@@ -92,7 +92,7 @@ impl Load {
         let output = Output::from(global);
         let mut screen = output.screen();
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-        let runtime = runtime.map_err(|error| system("failed to start the runtime", &error))?;
+        let runtime = runtime.map_err(|error| system("failed to start the async runtime", &error))?;
         let round = runtime.block_on(async {
             // Send the load, but give up if the first node shows that no blocks can come.
             let (address, access) = target.nodes.first().cloned().unwrap_or_default();

@@ -108,7 +108,7 @@ pub(crate) struct Up {
     /// Skip disk syncs, for a throwaway network. Its data survives kill -9, but not a power cut
     #[arg(long)]
     no_sync: bool,
-    /// The port for the official SDK and btcli, if it is free; 0 takes any free port
+    /// The port for the official SDK and btcli, if it is free; 0 picks any free port
     #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
     sdk_port: u16,
     /// Let other computers use and join the network at this address, such as 10.0.0.1 or 0.0.0.0. Each node uses two

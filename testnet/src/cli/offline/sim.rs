@@ -311,7 +311,7 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
             ("Byzantine nodes", format!("{twins} with a duplicate key, {byzantine} others")),
             ("punished", format!("{punished} times, only Byzantine nodes")),
             ("set changes", format!("{set_changes} requested, {eras} eras")),
-            ("recovery", format!("{recovery:.1} s and {rounds} rounds at worst")),
+            ("recovery", format!("at most {recovery:.1} s and {rounds} rounds")),
         ];
         rows.map(|(name, value)| format!("{name:<18} {value}\n")).concat()
     });

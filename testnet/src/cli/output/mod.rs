@@ -185,7 +185,7 @@ pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Re
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     // With the box, the runtime is compiled for each type of result, and not for each command.
     let work: Pin<Box<dyn Future<Output = _>>> = Box::pin(work);
-    runtime.map_err(|error| system("failed to start the runtime", &error))?.block_on(work)
+    runtime.map_err(|error| system("failed to start the async runtime", &error))?.block_on(work)
 }
 
 /// Completes when the reader of stdout closes the pipe, as `head` does in `taonet logs | head`. Never completes if

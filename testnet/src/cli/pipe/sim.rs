@@ -593,7 +593,7 @@ impl World {
         if self.sim.height() == MAX_HEIGHT {
             return Err(ApiError::invalid(
                 format!("a Sim cannot go past block {MAX_HEIGHT}"),
-                "Use a shorter tempo.",
+                "Run fewer epochs, or use a shorter tempo.",
             ));
         }
 

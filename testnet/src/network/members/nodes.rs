@@ -110,7 +110,7 @@ impl Members<'_> {
         let mut numbers = named.into_iter().chain(next..KEYS).chain(0..next);
         numbers
             .find(is_free)
-            .ok_or_else(|| failure("the network", "no development key or port is free for a new node"))
+            .ok_or_else(|| failure("the network", "all node names, or their ports, are already in use"))
     }
 
     /// Creates a node's folder with a copy of a running node's chain, starts the node, and waits until it has synced.

@@ -164,7 +164,7 @@ pub(super) fn folder(home: &Home, id: &str) -> io::Result<PathBuf> {
 pub(super) fn check_stopped(dir: &Path) -> io::Result<()> {
     let lock = fs::File::open(NodeDir::at(dir).database_lock());
     if lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock))) {
-        return Err(invalid(format!("this node is already running, in {}", dir.display())));
+        return Err(invalid(format!("this node is already running in {}", dir.display())));
     }
     Ok(())
 }

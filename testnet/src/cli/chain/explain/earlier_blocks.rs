@@ -170,7 +170,8 @@ impl Node {
         value["shortfalls"] = json!(missing.shortfalls);
 
         // The text begins with the swap. The JSON document has no field for it, so it becomes a note.
-        let swapped = swapped.map(|(swap, command)| format!("{swap}. The new key has its UID: {command}"));
+        let swapped =
+            swapped.map(|(swap, command)| format!("{swap}. The new key took over the UID: {command}"));
         if self.output.json
             && let Some(swapped) = &swapped
         {

@@ -16,7 +16,7 @@ const SPANS: [u64; 5] = [100, 50, 20, 5, 1];
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("order"))]
 pub(super) struct TradeOptions {
-    /// The subnet [default: the forked or the first subnet]
+    /// The subnet [default: the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// Explain a purchase of alpha with this amount of TAO

@@ -56,22 +56,22 @@ const SALT_NUMBERS: usize = 8;
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("set-weights|set-mechanism-weights", set)
-            .about("Set a validator's weights, time-locked if commit-reveal is on; the hotkey signs")
+            .about("Set a validator's weights, time-locked if commit-reveal is on (signed by the hotkey)")
             .also("weights set"),
         plan_tx("commit-weights|commit-mechanism-weights", commit)
-            .about("Commit a hash of the weights and reveal them later; the hotkey signs")
+            .about("Commit a hash of the weights and reveal them later (signed by the hotkey)")
             .also("weights commit"),
         plan_tx("reveal-weights|reveal-mechanism-weights", reveal)
-            .about("Reveal the newest commit that is due; the hotkey signs")
+            .about("Reveal the newest commit that is due (signed by the hotkey)")
             .also("weights reveal"),
         plan_tx("reveal-batch|batch-reveal-weights", reveal_all)
-            .about("Reveal all due commits with a single transaction; the hotkey signs")
+            .about("Reveal all due commits with a single transaction (signed by the hotkey)")
             .also("weights reveal-batch|batch-reveal"),
         plan_tx(
             "commit-timelocked|commit-timelocked-weights|commit-timelocked-mechanism-weights",
             commit_timelocked,
         )
-        .about("Commit time-locked weights, which are revealed automatically; the hotkey signs")
+        .about("Commit time-locked weights, which are revealed automatically (signed by the hotkey)")
         .also("weights commit-timelocked"),
     ]
 }

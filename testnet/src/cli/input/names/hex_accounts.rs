@@ -31,7 +31,7 @@ impl Names {
     fn check_secret(&self, digits: [u8; 32]) -> Result<(), ApiError> {
         let Some(name) = self.of_account(&AccountId(digits)) else { return Ok(()) };
         let sentence = format!("these 64 hex digits are the public key of {name}, not a secret seed");
-        Err(ApiError::invalid(sentence, "Use its name instead."))
+        Err(ApiError::invalid(sentence, "Pass the account's name instead."))
     }
 
     /// Checks digits that are used as a secret key, and remembers their account as the signer.

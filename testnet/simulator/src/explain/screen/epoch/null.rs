@@ -46,7 +46,11 @@ pub(super) fn steps(page: &mut Page, epoch: &Epoch) {
     page.formula("incentive = the leader's weight / the sum of its weights that count");
 
     let dividends = staked.iter().map(|neuron| entry(neuron, neuron.dividends));
-    page.list_or(" 4 dividends", dividends, "none: without stake, the miners get the validators' alpha too");
+    page.list_or(
+        " 4 dividends",
+        dividends,
+        "none: nothing is staked, so the validators' alpha goes to the miners",
+    );
     page.formula("dividends = share of all stake; permits, activity and stake_threshold do not matter");
 }
 
