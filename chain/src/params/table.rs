@@ -177,9 +177,9 @@ params! {
         ValueNotInBounds as "AlphaSigmoidSteepness"
         "How steeply liquid alpha moves a bond rate from alpha_low to alpha_high.";
     21 min_burn u64 = 500_000, 0..=999_999_999 Rao Subnet Owner(0, 999_999_999), Frozen Setting, ValueNotInBounds
-        as "MinBurn" "The lowest price of a registration; below max_burn.";
+        as "MinBurn" "The minimum registration cost; must be below max_burn.";
     22 max_burn u64 = 100_000_000_000, 100_000_001..=ALL_RAO Rao Subnet Owner(100_000_001, ALL_RAO), Frozen Setting,
-        ValueNotInBounds as "MaxBurn" "The highest price of a registration; above min_burn.";
+        ValueNotInBounds as "MaxBurn" "The maximum registration cost; must be above min_burn.";
     23 burn_half_life u16 = 360, 1..=36_100 Blocks UserSubnet Owner(1, 36_100), Frozen Setting, InvalidValue
         as "BurnHalfLife" "The half-life of the registration price, in blocks.";
     24 burn_increase_mult u128 = 23_242_897_532_874_035_200, 18_446_744_073_709_551_616..=55_340_232_221_128_654_848
@@ -293,7 +293,7 @@ params! {
         as "NetworkMinLockCost" emits "NetworkMinLockCostSet" "The minimum lock cost of a subnet.";
     1_014 lock_reduction_interval u64 = 100_800, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "NetworkLockReductionInterval" emits "NetworkLockCostReductionIntervalSet"
-        "How many blocks it takes for the lock cost of a new subnet to fall by the last price paid.";
+        "The decay period of the subnet lock cost. In each period, it drops by the amount paid for the last subnet.";
     1_015 network_immunity_period u64 = 1_296_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "NetworkImmunityPeriod" "How many blocks a new subnet is protected from being replaced.";
     1_016 start_call_delay u64 = 0, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds as "StartCallDelay"

@@ -239,7 +239,7 @@ impl Session {
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
             let list =
                 self.names.command_line().other(&format!("stake list {}", self.names.argument(&actor)));
-            let hint = &format!("`{list}` shows its stakes and their hotkeys.");
+            let hint = &format!("Run `{list}` to see which hotkeys it has staked to.");
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
 

@@ -210,7 +210,7 @@ impl Kubernetes {
 
 #[derive(Debug, Args)]
 pub(crate) struct Join {
-    /// Files with the output of the shards [default: the standard input]
+    /// The output files of the shards [default: the standard input]
     files: Vec<PathBuf>,
     /// Write the experiment's chart to this file as SVG
     #[arg(long, value_name = "FILE.svg")]
