@@ -94,7 +94,7 @@ enum Command {
     Explain(explain::Explain),
     /// Create your own subnet, with a miner, a validator and tests
     Init(init::Init),
-    /// Test whether your validator survives the failures that occur on mainnet
+    /// Test whether your validator survives common mainnet failures
     Drill(drill::DrillCommand),
     /// Explore rewards and consensus in a browser, without a network
     Playground(playground::Playground),

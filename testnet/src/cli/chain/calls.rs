@@ -165,13 +165,14 @@ pub(super) async fn first_refusal(
     let since = match counted {
         _ if !first.is_about_weights() => String::new(),
         Some(block) => format!(" Its weights last counted in block {block}."),
-        None => " None of the weights it has sent since then have counted.".into(),
+        None => " No weights from it have counted since.".into(),
     };
 
-    let among = if calls.is_cut { " among its recent calls" } else { "" };
+    let among = if calls.is_cut { " in recent history" } else { "" };
     let name = names.show(&hotkey);
-    let sentence =
-        format!("The first refusal{among} was at {first}.{since} `taonet calls {name}` lists its calls.");
+    let sentence = format!(
+        "Its first refused call{among} was at {first}.{since} `taonet calls {name}` lists its calls."
+    );
     Ok(Some((first.clone(), sentence)))
 }
 

@@ -316,8 +316,12 @@ impl Up {
                 Some(height) => height,
                 None => TimeControl::of(&network.record).await?.switch_to(production).await?,
             };
-            let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
-            screen.done("blocks", format!("paused at {height}; mine the next block with: {next}"));
+            let next = if production == Production::Manual {
+                "mine the next block with: taonet dev mine 1"
+            } else {
+                "each transaction produces a block"
+            };
+            screen.done("blocks", format!("paused at {height}; {next}"));
         }
 
         let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };

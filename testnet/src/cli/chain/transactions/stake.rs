@@ -549,7 +549,7 @@ fn set_children(to: Children, signer: AccountId, names: &Names) -> Result<Call, 
     let children = to.children.len();
     let proportions = to.proportions.len();
     if children != proportions {
-        let sentence = format!("got {children} children but {proportions} proportions");
+        let sentence = format!("--children and --proportions differ in length: {children} and {proportions}");
         return Err(ApiError::invalid(sentence, "Pass one proportion for each child."));
     }
 

@@ -354,8 +354,11 @@ fn the_transaction_of_another_account_is_read_like_any_other() {
 #[test]
 fn invalid_arguments_are_errors() {
     for (words, error) in [
-        ("set-weights 1 --uids 0,1 --weights .5", "got 2 UIDs but 1 weights"),
-        ("set-children 1 --children //a,//b --proportions 1", "got 2 children but 1 proportions"),
+        ("set-weights 1 --uids 0,1 --weights .5", "--uids and --weights differ in length: 2 and 1"),
+        (
+            "set-children 1 --children //a,//b --proportions 1",
+            "--children and --proportions differ in length: 2 and 1",
+        ),
         ("set-mechanism-split 1 --parts 0,0", "all parts are 0"),
         (
             "set-root-claim-type swap --netuids 1",

@@ -188,7 +188,7 @@ impl Weights {
         let uids = self.uids.len();
         let weights = self.weights.len();
         if uids != weights {
-            let sentence = format!("got {uids} UIDs but {weights} weights");
+            let sentence = format!("--uids and --weights differ in length: {uids} and {weights}");
             return Err(ApiError::invalid(sentence, "Pass one weight for each UID."));
         }
 
