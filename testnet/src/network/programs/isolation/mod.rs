@@ -171,7 +171,7 @@ pub(crate) fn link_warning(record: &NetworkRecord) -> Result<Option<String>, Api
         RECOMMENDATION
     };
     Ok(Some(format!(
-        "these files are too large to copy and were linked instead, so the programs can modify the originals: \
+        "the programs can change these files of yours, which are linked because they are too large to copy: \
          {}. {remedy}",
         listed(&large)
     )))
