@@ -107,7 +107,7 @@ fn a_fault_that_cannot_apply_says_so() {
         ("net link n0 --fail-next 1", "apply only to neurons"),
         ("net link judge --latency 11s", "must not exceed 10s"),
         ("net link judge --limit 1 --per 10ms", "between one second and one hour"),
-        ("net link nobody --cut", "has no node or neuron named nobody"),
+        ("net link nobody --cut", "has no node or neuron nobody"),
         ("net heal nobody", "has no neuron nobody"),
     ] {
         let error = network.error(line);

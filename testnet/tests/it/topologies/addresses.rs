@@ -84,6 +84,8 @@ fn an_unusable_external_address_is_refused() {
     {
         let mut node = net.start_with(0, &format!("external_address = '{address}'"));
         until("the node ends", || node.process.try_wait().expect("a child").is_some());
-        assert!(node.log().contains(reason) && node.log().contains("node.toml"), "{}", node.log());
+
+        let log = crate::home::on_one_line(node.log().as_bytes());
+        assert!(log.contains(reason) && log.contains("node.toml"), "{log}");
     }
 }
