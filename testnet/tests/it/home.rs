@@ -161,7 +161,7 @@ pub(crate) fn said(output: &Output) -> String {
     on_one_line(&[&output.stdout[..], &output.stderr].concat())
 }
 
-fn on_one_line(printed: &[u8]) -> String {
+pub(crate) fn on_one_line(printed: &[u8]) -> String {
     Vec::from_iter(String::from_utf8_lossy(printed).split_whitespace()).join(" ")
 }
 
