@@ -96,12 +96,12 @@ with bittensor.Subtensor("{localnet.url}") as client, warnings.catch_warnings(re
     for prefix in taonet_removed.REMOVED.values():
         client.substrate.rpc_request("state_getKeysPaged", ["0x" + prefix, 1])
     for warning in caught:
-        print(str(warning.message).removeprefix("this program"))
+        print(str(warning.message).removeprefix("this program reads "))
 """
     lines = localnet.run("taonet", "run", "--", sys.executable, "-c", script).splitlines()
 
-    assert len(lines) == 7 and lines[0] == " reads Swap.AlphaSqrtPrice, which mainnet has removed"
-    assert all(line in Path(localnet.record["nodes"][0]["log"]).read_text() for line in lines)
+    assert len(lines) == 7 and lines[0] == "Swap.AlphaSqrtPrice, which mainnet has removed"
+    assert all(f"a client read {line}" in Path(localnet.record["nodes"][0]["log"]).read_text() for line in lines)
 
 
 def test_a_thousand_transactions_of_one_account_all_arrive(start):
