@@ -139,6 +139,10 @@ fn is_inherited_until_exec(pid: u32, descriptor: &OsStr) -> bool {
 
     // During `exec`, the process is no longer marked as a fork, and has no command line yet.
     let is_loading = || fs::read(folder.join("cmdline")).is_ok_and(|line| line.is_empty());
-    flags.is_some_and(|flags| flags & OFlags::CLOEXEC.bits() != 0)
-        && (stat(pid).is_some_and(|stat| stat.is_fork) || is_loading())
+    if flags.is_some_and(|flags| flags & OFlags::CLOEXEC.bits() != 0) {
+        return stat(pid).is_some_and(|stat| stat.is_fork) || is_loading();
+    }
+
+    // `exec` clears that flag before it closes the files, so only the standard streams are sure to stay open.
+    !matches!(descriptor.to_str(), Some("0" | "1" | "2")) && is_loading()
 }
