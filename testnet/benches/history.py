@@ -1,6 +1,7 @@
 """Measures old and large chains. It needs Linux, and about twenty minutes.
 
-The program may be of an earlier release. Then put that release's Python package on `PYTHONPATH`.
+The program may be of an earlier release. Then put that release's Python package on `PYTHONPATH`. To compare
+releases on the same chain, run each program with the same `--day FOLDER`, beginning with the oldest.
 """
 
 from __future__ import annotations
