@@ -139,8 +139,8 @@ async fn warn_of_missing_nodes(
 
     let text = if stops_chain {
         format!(
-            "this stops the chain when the new authorities take their seats: {}. No node is connected for {}. \
-             Start their nodes first.",
+            "this stops the chain when the new authorities take their seats ({}). No node is connected \
+             for {}. Start their nodes first.",
             quorum(after),
             names_of_missing(&|id| after.power(id) > 0)
         )

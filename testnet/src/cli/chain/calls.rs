@@ -165,7 +165,7 @@ pub(super) async fn first_refusal(
     let since = match counted {
         _ if !first.is_about_weights() => String::new(),
         Some(block) => format!(" Its weights last counted in block {block}."),
-        None => " No weights from it have counted since.".into(),
+        None => " None of its weights have counted since then.".into(),
     };
 
     let among = if calls.is_cut { " in recent history" } else { "" };

@@ -291,7 +291,7 @@ struct Node {
 
 /// The sentence that says why a subnet emits no alpha.
 fn stopped(netuid: u16, cause: &str) -> String {
-    format!("Subnet {netuid} emits no alpha, so its epochs run but pay nothing, because {cause}.")
+    format!("Subnet {netuid} runs epochs that pay nothing. It emits no alpha, because {cause}.")
 }
 
 impl Node {

@@ -343,7 +343,7 @@ impl Session {
         effects::print(self, signer.account(), &call, &executed).await;
         if self.fee_returned_to_signer(&executed, status).await {
             self.output.note(format!(
-                "{} proposed this block and got the fee back",
+                "{} got the fee back as the proposer of this block",
                 self.names.of(&executed.signer)
             ));
         }
@@ -451,8 +451,8 @@ impl Session {
         if !netuids.is_empty() {
             let claim = self.names.signed_command("root claim", signer);
             self.output.note(format!(
-                "warning: unclaimed root dividends are lost when stake leaves root. Claim them on these subnets \
-                 first (`{claim}`): {}",
+                "warning: unclaimed root dividends are lost when stake leaves root. First run `{claim}` to \
+                 claim them from these subnets: {}",
                 netuids.join(", ")
             ));
         }

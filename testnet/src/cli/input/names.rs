@@ -411,7 +411,7 @@ impl Names {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
                     self.distrust(
-                        &format!("the name `{text}` comes from a network file, so it is not trusted"),
+                        &format!("names from a network file, such as `{text}`, are not trusted here"),
                         "Use the address.",
                     );
                 }
@@ -583,7 +583,7 @@ impl Names {
         };
 
         self.distrust(
-            &format!("subnet names are unsafe: any owner can name a subnet `{text}`"),
+            &format!("subnet names are unsafe here, because any owner can name a subnet `{text}`"),
             "Use the netuid.",
         );
         let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;

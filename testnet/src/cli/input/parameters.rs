@@ -34,7 +34,7 @@ pub(crate) fn find(name: &str, netuid: Option<u16>, names: &Names) -> Result<&'s
                 "Choose the subnet with -u.".to_owned()
             } else {
                 let netuid = names.netuid(None).to_string();
-                format!("Choose one with -u, such as subnet {netuid}. {}", line.with(NETUID, &netuid).retry())
+                format!("Choose a subnet, as in `-u {netuid}`. {}", line.with(NETUID, &netuid).retry())
             };
             Err(ApiError::invalid(format!("`{name}` is a per-subnet parameter"), &hint))
         }

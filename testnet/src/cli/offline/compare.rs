@@ -255,7 +255,10 @@ fn largest_changes(whose: &str, rows: &[Row]) -> String {
     if shown.is_empty() {
         format!("All {others} are unchanged.\n")
     } else {
-        format!("{}{others} more, {same} of them unchanged: see --report or --json\n", table(whose, &shown))
+        format!(
+            "{}{others} more not shown ({same} unchanged); use --report or --json to see all\n",
+            table(whose, &shown)
+        )
     }
 }
 

@@ -282,8 +282,11 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     let mut sentences = Vec::new();
     let is_newer = source > latest.into() && !Runtime::LATEST.has_rules_of(source);
     if !genesis.runtime().has_rules_of(source) {
-        let newer =
-            if is_newer { format!(", but taonet only supports up to {latest}") } else { String::new() };
+        let newer = if is_newer {
+            format!(", but taonet only supports runtimes up to {latest}")
+        } else {
+            String::new()
+        };
         sentences.push(format!(
             "The source ran runtime {source}{newer}. The fork follows runtime {own}, so its emissions may differ."
         ));
@@ -291,13 +294,14 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
 
     if is_newer && record.not_modelled.is_empty() {
         sentences.push(
-            "taonet recognizes all of the source's storage items, but its rules may have changed.".to_owned(),
+            "taonet recognizes all of the source's storage items, but the source's rules may have changed."
+                .to_owned(),
         );
     } else if !record.not_modelled.is_empty() {
         let named = record.not_modelled[..record.not_modelled.len().min(NAMED)].join(", ");
         let more = record.not_modelled.len().saturating_sub(NAMED);
         let more = if more > 0 {
-            format!(", and {more} more in `not_modelled` of the fork's file")
+            format!(", and {more} more (see `not_modelled` in the fork's file)")
         } else {
             String::new()
         };

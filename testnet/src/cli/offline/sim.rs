@@ -309,7 +309,7 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
             ("disks lost", report.wiped.to_string()),
             ("partitions", format!("{partitions} two-way, {one_way} one-way")),
             ("Byzantine nodes", format!("{twins} with a duplicate key, {byzantine} others")),
-            ("punished", format!("{punished} times, only Byzantine nodes")),
+            ("punished", format!("{punished} times, never an honest node")),
             ("set changes", format!("{set_changes} requested, {eras} eras")),
             ("recovery", format!("at most {recovery:.1} s and {rounds} rounds")),
         ];

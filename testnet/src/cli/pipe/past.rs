@@ -100,7 +100,7 @@ pub(super) fn events(
 /// What each coldkey has paid and earned from the genesis up to the block `last`.
 pub(super) fn results(client: &BlockingClient, netuid: u16, last: u64) -> Result<Results, ApiError> {
     let incomplete = || {
-        let sentence = "computing results requires all blocks, but the node has pruned the oldest";
+        let sentence = "computing results requires all blocks, but the node has pruned the oldest ones";
         ApiError::not_found(sentence, "Start the network with --archive.")
     };
 

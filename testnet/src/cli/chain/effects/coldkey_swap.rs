@@ -128,8 +128,8 @@ impl Swap {
             }
             SwapForecast::NeedsFee(error) => Err(ApiError {
                 sentence: format!(
-                    "{new} cannot take over from {old}, so nothing was announced. {} It must agree to the swap \
-                     first, but it has no TAO for the fee.",
+                    "{new} cannot take over from {old}, so nothing was announced. {} The new coldkey must \
+                     agree to the swap first, but it has no TAO for the fee.",
                     error.sentence()
                 ),
                 remedy: format!("Swap to an unused coldkey, or first transfer a little TAO to {new}."),

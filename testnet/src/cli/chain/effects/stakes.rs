@@ -213,7 +213,8 @@ pub(super) fn after(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> {
     };
     let remark = |(netuid, stake): (u16, u64)| {
         format!(
-            "{} remain on subnet {netuid}: this stake is locked, too small to sell, or not tradable now{limit}",
+            "{} remain on subnet {netuid}: this stake is locked, is too small to sell, or cannot be traded \
+             right now{limit}",
             figures::stake(netuid, stake)
         )
     };

@@ -101,7 +101,7 @@ impl Node {
         let Some((uid, taken_over)) = self.uid_in(epoch, hotkey)? else {
             if let Some((swap, command)) = swapped {
                 return Err(CliError::new(
-                    format!("{swap}, and has no UID"),
+                    format!("{swap}, so it no longer has a UID"),
                     &format!("Look up the new key: {command}"),
                 ));
             }
@@ -119,7 +119,8 @@ impl Node {
             self.output.note(format!("note: {swap}, after this epoch. See: {command}"));
         } else if current_uid.is_err() {
             self.output.note(format!(
-                "the neuron has been deregistered since this epoch: taonet explain deregistration {name} -u {netuid}"
+                "the neuron has been deregistered since this epoch. To see why: taonet explain \
+                 deregistration {name} -u {netuid}"
             ));
         }
 

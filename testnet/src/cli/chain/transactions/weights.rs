@@ -132,8 +132,8 @@ impl Weights {
         }
         if !lost.is_empty() {
             session.output.warn(format!(
-                "note: the score of {} is rounded to 0: the highest score is scaled to 65,535, which puts this \
-                 one below 0.5",
+                "note: the score of {} is rounded to 0: weights are integers, scaled so that the highest \
+                 score becomes 65,535",
                 lost.join(", ")
             ));
         }
