@@ -208,7 +208,8 @@ error::errors! {
         Basket { hotkey: AccountId, owed: u64, shares: u64 }
             "the basket of {hotkey} has {shares} shares, but its holders are owed {owed}";
         Authority { authority: AccountId }
-            "the authority set and the active authority terms disagree about {authority}, or it is a jailed authority";
+            "the authority set and the active authority terms disagree about {authority}, or it is \
+             jailed but still in the set";
         Proposal { number: u32 } "proposal {number} does not match the list of proposals or the stored votes";
         Handover "the state of the governance handover is inconsistent";
         Leftover { table: &'static str, netuid: u16 }

@@ -152,7 +152,8 @@ impl Error {
             Error::Invalid(reason) => (reason.name(), reason.code(), reason.remedy()),
             Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
-                let remedy = "Wait for earlier transactions to be included, or raise the tip by 10 %.";
+                let remedy = "Wait for earlier transactions to be included, or replace one by resending \
+                              its nonce with a 10 % higher tip.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
             Error::Conflict => (

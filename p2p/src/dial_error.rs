@@ -120,7 +120,8 @@ impl Cause {
             Cause::NoAnswer => "check the address, that the host is up, and that no firewall blocks the port",
             Cause::PortClosed => "start that node, or compare the address with p2p.listen in its node.toml",
             Cause::Silent => {
-                "check the port, whether that node is paused or overloaded, and that no other node is using your key"
+                "check that the port is correct, that the node is not paused or overloaded, and that no \
+                 other node is using your key"
             }
             Cause::OtherProtocol | Cause::OtherKeyType => {
                 "use the p2p.listen port from that node's node.toml, not its API port"

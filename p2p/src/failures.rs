@@ -57,7 +57,7 @@ impl Failing {
         let cause = self.cause.as_ref()?;
         let mut hint = cause.hint().to_owned();
         if self.target.is_learned {
-            hint += ". If its port is forwarded, set p2p.external_address on that node";
+            hint += ". If that node uses port forwarding, set p2p.external_address in its node.toml";
         }
 
         Some(DialFailure {

@@ -162,7 +162,9 @@ fn two_meanings(written: &str, separator: char) -> Error {
     } else if whole == "0" {
         format!("`{written}` has a comma; use `{small}`")
     } else {
-        format!("`{written}` has a comma; use `{small}` for a fraction, or `{whole}{fraction}`")
+        format!(
+            "`{written}` has a comma; use `{small}` for a fraction, or `{whole}{fraction}` for an integer"
+        )
     })
 }
 

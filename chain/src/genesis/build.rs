@@ -401,7 +401,7 @@ pub(super) fn set_owner(
 ) -> Result<(), Error> {
     if !stakes::is_new_or_owned(state, hotkey, coldkey) || accounts::is_subnet_account(hotkey) {
         let sentence = format!("the hotkey {hotkey} already belongs to another coldkey, or to a subnet");
-        return Err(Error::genesis(field, sentence, "Always list a hotkey with the same coldkey."));
+        return Err(Error::genesis(field, sentence, "Use the same coldkey wherever this hotkey is listed."));
     }
     stakes::own(state, hotkey, coldkey);
     Ok(())

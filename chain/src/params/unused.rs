@@ -85,7 +85,7 @@ pub(crate) fn note_on_cutoff(value_of: &dyn Fn(ParamId) -> Option<i128>, is_dump
     let needed = |tempo: i128| {
         let factor = cutoff.checked_mul(1_000)?.checked_add(tempo - 1)? / tempo;
         let is_allowed = is_dump || factor_param.allows(factor);
-        is_allowed.then(|| format!("; for this cutoff, set `activity_cutoff_factor = {factor}`"))
+        is_allowed.then(|| format!("; to get this cutoff, set `activity_cutoff_factor = {factor}`"))
     };
 
     Some(format!(

@@ -168,7 +168,7 @@ impl ForkRecord {
         // after such a change on a running network. `self.mechanisms` does not include the first mechanism.
         if !self.mechanism_split.is_empty() && self.mechanisms.len().saturating_add(1) == usize::from(count) {
             if !is_valid_split(&self.mechanism_split, count) {
-                let sentence = "the split has more shares than mechanisms, or they do not add up to 65535";
+                let sentence = "the split must add up to 65535 and have at most one share per mechanism";
                 return Err(invalid("mechanism_split", sentence));
             }
             epochs::set_split(state, netuid, Some(&self.mechanism_split));

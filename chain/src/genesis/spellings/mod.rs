@@ -130,7 +130,7 @@ fn with_line_numbers(text: &str, mut found: Vec<Remark>, others: &str) -> Vec<St
     found.sort();
     if let Some(&(at, _)) = found.get(REMARKS) {
         let more = found.split_off(REMARKS).len();
-        found.push((at, format!("starting at this line, {more} more {others}")));
+        found.push((at, format!("from this line on, {more} more {others}")));
     }
 
     found.into_iter().map(|(at, remark)| format!("line {}: {remark}", line_at(text, at))).collect()
@@ -252,8 +252,8 @@ fn base_units_remark(key: &str, units: u64, takes_whole: bool) -> String {
     let whole = values::show_amount(units);
     let zeros = if takes_whole { "" } else { "000000000" };
     format!(
-        "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, use \
-         \"{units}{zeros}\""
+        "{key} = {units} is read as base units (RAO), so it equals \"{whole}\"; if you meant whole TAO or \
+         alpha, use \"{units}{zeros}\""
     )
 }
 

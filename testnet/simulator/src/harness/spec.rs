@@ -380,7 +380,8 @@ impl SubnetSpec {
     pub(crate) fn task(&self) -> Result<AnyTask, HarnessError> {
         if let Some(path) = self.questions.as_ref().filter(|questions| tables::is_like_path(questions)) {
             let sentence = format!(
-                "`{path}` looks like a path; pass the file's contents instead, or end it with \\n if it is a question"
+                "`{path}` looks like a path; pass the file's contents instead. If it really is a question, \
+                 end it with \\n"
             );
             return Err(HarnessError::Questions(taonet_subnets::Error::Parse(sentence)));
         }

@@ -422,7 +422,8 @@ impl View<'_> {
         };
         if self.directory.with_own_consensus.iter().any(ran_now) {
             return Err(HarnessError::backend(format!(
-                "block {} ran your own consensus function, which taonet cannot explain; print the metagraph instead",
+                "taonet cannot explain block {}, because its epoch used your own consensus function; print \
+                 the metagraph instead",
                 self.height
             )));
         }

@@ -599,7 +599,7 @@ fn check_set_param(action: &Action, path: &str) -> Valid {
     if check_param(name, value, subnet.is_none(), at("name"), at("value"))?.who == WhoMaySet::Fixed {
         return Err(Invalid(
             at("name"),
-            format!("`{name}` is fixed when a network starts: set it under `params`"),
+            format!("`{name}` cannot change after the network starts; set it under `params`"),
         ));
     }
     Ok(())

@@ -212,7 +212,7 @@ fn on_subnet(subnet: &Value) -> Vec<Finding> {
     if plain == "root" {
         found.push((
             "name".to_owned(),
-            format!("the subnet `{name}` is not the root network, which has netuid 0"),
+            format!("naming a subnet `{name}` does not make it the root network (netuid 0)"),
         ));
     }
 

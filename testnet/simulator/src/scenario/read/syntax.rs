@@ -80,7 +80,8 @@ fn hint(text: &str, at: usize, message: &str) -> Option<String> {
             "this is a genesis or fork file: pass it to `taonet up --fork`".to_owned()
         }
         _ if mentions("schema") && message.starts_with("missing") && !file.contains_key("name") => {
-            "a scenario needs `schema`, `name` and `time`; pass a network file to `taonet up --setup`"
+            "a scenario needs `schema`, `name` and `time`; if this is a network file, pass it to \
+             `taonet up --setup`"
                 .to_owned()
         }
         (_, Some("nodes" | "authorities")) => {

@@ -58,7 +58,9 @@ impl Transition<'_> {
         let precommits = counted(committed.block.certificate.signatures.len(), "precommit");
         let reason = match self.message() {
             Some(Message::Vote(vote)) if vote.kind == VoteKind::Prevote => {
-                format!("[has|have] enough prevotes to precommit {block}, for a total of {precommits}")
+                format!(
+                    "[has|have] enough prevotes to precommit {block}, which brings the total to {precommits}"
+                )
             }
             Some(Message::Votes(_)) => {
                 format!(
@@ -203,7 +205,7 @@ impl Transition<'_> {
                 "[has|have] {prevotes} for {block}, so [it locks|they lock] the block and [precommits|precommit]"
             )
         } else if self.timed_out(Step::Prevote) {
-            "did not get a block with a quorum of prevotes in time, so [it precommits|they precommit] nil"
+            "did not get a quorum of prevotes for a block in time, so [it precommits|they precommit] nil"
                 .to_owned()
         } else {
             format!("[has|have] {prevotes} for nil, so [it precommits|they precommit] nil")
@@ -270,7 +272,7 @@ impl Transition<'_> {
             return format!("{gets}, but {obstacle}");
         }
         if !self.before.wants_vote(vote) {
-            return format!("{gets}, but has already counted that node");
+            return format!("{gets}, but has already counted that node’s vote");
         }
 
         let count = self.count(vote.round, vote.kind, vote.value);
