@@ -88,7 +88,7 @@ fn missed_revert_error(snapshot: &HealthSnapshot) -> Option<ApiError> {
         return None;
     }
 
-    let remedy = "This moves all nodes to the newest branch.";
+    let remedy = "Follow the advice above to bring all nodes onto the same branch.";
     let sentence = format!("{}; {}", problem.sentence, problem.remedy);
     Some(ApiError::named(Code::Internal, problem.name, sentence, remedy))
 }

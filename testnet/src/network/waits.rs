@@ -364,8 +364,8 @@ pub(crate) fn is_lost(neuron: &NeuronRecord, facts: &Facts, left: Duration) -> b
 pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
     match (neuron.is_validator(), &neuron.program) {
         (true, _) => "set no weights",
-        (false, Some(_)) => "published no axon and no commitment",
-        (false, None) => "published no axon",
+        (false, Some(_)) => "not published an axon or a commitment",
+        (false, None) => "not published an axon",
     }
 }
 

@@ -548,8 +548,9 @@ impl MiningGoal {
                     mint(time_control, minted).await?;
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
-                        "the next halving is {blocks} blocks away, but it is triggered by total issuance:\n\
-                         minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; pass --no-mint to skip this"
+                        "the next halving is {blocks} blocks away, but it depends on total issuance, so\n\
+                         {whole} τ was minted for {HOLDER} to bring it within {LAST} blocks;\n\
+                         pass --no-mint to mine every block instead"
                     ));
                     return Ok(MiningGoal { blocks: LAST, minted, epochs });
                 }

@@ -165,7 +165,7 @@ impl ExportNodes {
         // An edited genesis would be that of another network, so the usual hint to correct the file does not apply.
         let genesis = load_genesis(file).map_err(|error| {
             let mut error = CliError { error: error.into(), exit_code: EXIT_USAGE };
-            error.error.remedy = format!("{HINT} If you already did, update taonet.");
+            error.error.remedy = format!("{HINT} If this file came from there, update taonet.");
             error
         })?;
 

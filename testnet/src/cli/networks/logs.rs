@@ -152,7 +152,7 @@ impl LogPrinter<'_> {
         {
             let counts: Vec<String> =
                 longer.iter().map(|(all, name)| format!("{} of {name}", all - lines)).collect();
-            let note = format!("earlier lines omitted: {}; --lines {most} shows all", counts.join(", "));
+            let note = format!("earlier lines omitted ({}); see all with --lines {most}", counts.join(", "));
             self.output.warn(crate::cli::output::for_stderr("note: ", &note).trim_end());
         }
         Ok(())

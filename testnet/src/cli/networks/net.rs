@@ -306,7 +306,7 @@ async fn heal(
         lines.extend(neuron_faults::give_uids_back(record, &names).await?);
     }
 
-    Ok(if lines.is_empty() { format!("no fault to heal: {}", names.join(" ")) } else { lines.join("\n") })
+    Ok(if lines.is_empty() { format!("no faults to heal for {}", names.join(" ")) } else { lines.join("\n") })
 }
 
 /// Opens all links between nodes, and waits until the nodes agree again. `all` also removes latency, jitter and loss.

@@ -199,7 +199,7 @@ pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&
         error.sentence = format!("{what}; the transaction may have been executed");
         let check = id.map_or("check the state".to_owned(), |id| format!("run `taonet query tx {id}`"));
         error.remedy =
-            format!("`taonet status` shows why a node exited. Before you resend the transaction, {check}.");
+            format!("Run `taonet status` to check the nodes. Before you resend the transaction, {check}.");
     } else if let Some(id) = id
         && error.known_name().is_some_and(ErrorName::leaves_transaction_pending)
     {

@@ -131,7 +131,8 @@ impl NetworkRecord {
         match Box::pin(self.checkpoint_before_seats()).await {
             Ok(name) => {
                 format!(
-                    "if the guest nodes leave permanently, `taonet dev revert {name}` returns to this block"
+                    "if the guest nodes leave permanently, return to this block with \
+                     `taonet dev revert {name}`"
                 )
             }
             Err(error) => {

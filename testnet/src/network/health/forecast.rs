@@ -119,7 +119,7 @@ pub(crate) async fn will_stop(
         return None;
     }
 
-    Some(format!("warning: this stops the chain, because it leaves {after}"))
+    Some(format!("warning: this stops the chain ({after})"))
 }
 
 /// Returns a warning if `change` would make the chain depend on guest nodes, which run on other people's computers.

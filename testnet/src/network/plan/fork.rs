@@ -102,7 +102,7 @@ impl Fork {
             let free = ranked.iter().copied().find(|uid| !taken.contains(uid));
             let uid = chosen(name)
                 .or(free)
-                .ok_or_else(|| format!("the fork has no {} left for {name}", role.name()))?;
+                .ok_or_else(|| format!("the fork has no {} left for {name} to replace", role.name()))?;
 
             match copied.get(uid) {
                 None => {

@@ -161,7 +161,7 @@ pub(crate) fn warn_of_files(home: &Path) {
         return;
     }
     for file in own_files(home) {
-        warn(&format!("a program saved {}, which is outside your real home folder", file.display()));
+        warn(&format!("a program saved {}, but it was not moved to your home folder", file.display()));
     }
 }
 

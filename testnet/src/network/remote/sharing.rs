@@ -158,7 +158,7 @@ impl Sharing<'_> {
         let sentence = format!("this computer no longer has the address {ip}, so others cannot reach {id}");
         // The second command has no backticks, because it cannot be run as it is.
         let remedy = format!(
-            "`taonet down --keep {id}`; then, with the computer's new address: \
+            "run `taonet down --keep {id}`, then resume the network at this computer's new address: \
              taonet up -d --name {id} --insecure --listen ADDRESS"
         );
         Some(Problem::lasting(ErrorName::AddressGone, sentence, remedy))

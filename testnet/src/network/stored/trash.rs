@@ -126,7 +126,7 @@ pub(crate) fn remedy(network: &NetworkDir) -> String {
         return "Remove it yourself.".into();
     }
     format!(
-        "Copy out any files that your programs saved before you delete it.\n{}",
+        "Before you delete the folder, copy out the files that your programs saved.\n{}",
         work.sentences().join("\n")
     )
 }

@@ -116,7 +116,8 @@ pub(super) async fn give_uids_back(
     for name in names {
         if let Some(Replaced { uid, by, .. }) = record.give_uid_back(name).await? {
             lines.push(format!(
-                "healed: {name} has UID {uid} again, and {by} has none; to publish its axon: taonet restart {name}"
+                "healed: {name} has UID {uid} again, and {by} has none; \
+                 to publish {name}'s axon again, run: taonet restart {name}"
             ));
         }
     }
@@ -150,7 +151,7 @@ pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
     for row in rows {
         let hits = row.hits_in_words();
         if !hits.is_empty() {
-            text += &format!("{} was hit: {hits}\n", row.name);
+            text += &format!("faults triggered for {}: {hits}\n", row.name);
         }
     }
     if rows.iter().any(|row| row.is_partial) {

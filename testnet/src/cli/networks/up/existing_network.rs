@@ -226,7 +226,7 @@ impl Up {
                 }
                 _ if option == "state" => "and was not started from this state file".to_owned(),
                 Some(old) => format!("with --{option} {old}"),
-                None => format!("and --{option} cannot change it"),
+                None => format!("and --{option} applies only to a new network"),
             });
         }
 
