@@ -145,7 +145,7 @@ def height_of(url: str) -> int | None:
     except ConnectionRefusedError:
         return None
     except (OSError, http.client.HTTPException, ValueError, LookupError, TypeError) as error:
-        raise refusal(url, f"requesting its name over HTTP raised {type(error).__name__}") from error
+        raise refusal(url, f"an HTTP request to identify it failed with {type(error).__name__}") from error
     finally:
         _IS_ASKING.reset(token)
 

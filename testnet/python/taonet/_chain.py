@@ -175,7 +175,10 @@ class Chain(GovernanceQueries):
     def serve(self, ip: str, port: int) -> None:
         """Publishes this miner's axon, and waits for the block."""
         if str(ip).startswith("127.") and not os.environ.get("TAONET_LISTEN"):
-            print(f"note: only validators on this computer can reach {ip}; see TAONET_LISTEN", file=sys.stderr)
+            print(
+                f"note: only validators on this computer can reach {ip}; set TAONET_LISTEN to use another address",
+                file=sys.stderr,
+            )
         self._send("axon", "set", self.netuid, "--ip", ip, "--port", port)
 
     def commit(self, data: str | bytes, *, reveal_at: int | None = None) -> None:

@@ -342,7 +342,9 @@ class Sim(AnyNetwork):
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
         """Registers a neuron, unless it has a UID and does not run."""
         if netuid not in self._judges:
-            raise invalid(f"cannot add {name}: subnet {netuid} has no neuron functions", "Pass `functions` at startup.")
+            raise invalid(
+                f"cannot add {name}: no neuron on subnet {netuid} has a function", "Pass `functions` at startup."
+            )
         now = self._now
         has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
         if has_function and name not in now.stopped or name not in self.metagraph(netuid):
@@ -403,7 +405,9 @@ class Sim(AnyNetwork):
 
     def _check_not_asking(self) -> None:
         if self._is_asking:
-            raise invalid("a neuron's function cannot produce blocks", "Send transactions from the test body instead.")
+            raise invalid(
+                "cannot produce blocks from inside a neuron's function", "Send transactions from the test body instead."
+            )
 
     def _advance(self, until: dict[str, Any], ask: bool, timeout: Duration | None) -> None:
         """Makes blocks up to a height or an epoch. With `ask`, miners commit and validators score when they are due."""

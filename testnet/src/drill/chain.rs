@@ -97,7 +97,7 @@ pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     Ok(match refused {
         0 => format!("it respected a rate limit of {limit} blocks"),
-        _ => format!("it recovered after a rate limit of {limit} blocks stopped {refused} of its calls"),
+        _ => format!("it recovered after {refused} of its calls hit a rate limit of {limit} blocks"),
     })
 }
 

@@ -96,7 +96,7 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
     sleeps::set(&trial.record().dir, trial.validator().netuid, None).map_err(unwritable)?;
     neurons::restart(&mut trial.network.record, trial.index).await?;
     let before = trial.traffic().await?.requests;
-    trial.expect_traffic("it has made no requests since its restart", |seen| seen.requests > before).await?;
+    trial.expect_traffic("it restarted, but has made no requests", |seen| seen.requests > before).await?;
     trial.min_block_time = Duration::from_millis(MAINNET_SLOT_MS);
 
     // `counted` is the request counter at the start of the current minute, `heights` has the height at the start of
@@ -146,9 +146,10 @@ async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Resul
     }
 
     let why = format!(
-        "{sentence}; but it also sent weights {sent} times, so it is running faster than it would on mainnet"
+        "{sentence}, but it also sent weights {sent} times, so it is running faster than it would on mainnet"
     );
-    let remedy = "Shorten its interval only when TAONET_MAX_SLEEP_MS is set (this check unsets it), for example: \
+    let remedy = "If you shortened the validator's interval for testing, do so only when \
+                  TAONET_MAX_SLEEP_MS is set (this check unsets it), for example: \
                   ${TAONET_MAX_SLEEP_MS:+--interval 30}";
     Ok(ApiError::invalid(why, remedy).into())
 }
@@ -158,7 +159,7 @@ async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> 
     let mut requests = 0;
     let began = Instant::now();
     while began.elapsed() < WINDOW && requests <= most {
-        trial.let_pass("a minute of requests", Duration::from_millis(1)).await?;
+        trial.let_pass("the request count to finish", Duration::from_millis(1)).await?;
         requests = trial.traffic().await?.requests.saturating_sub(before);
     }
 

@@ -202,7 +202,7 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let gives_up = async |_: &Trial| Ok((server.ended() > 0 || server.asked() > 1).then_some(()));
     trial
         .expect(
-            "its timeout",
+            "its request to time out",
             &format!("it has not stopped waiting for silent miner {}", miner.name),
             gives_up,
         )
@@ -325,12 +325,12 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let with_restart = lead(&restart_without(trial, &miner).await?.0);
     if with_restart >= without * KEPT_PART {
-        return Ok(format!("it remembered the score of {}, when given {seconds} s to save it", miner.name));
+        return Ok(format!("it remembered the score of {} when given {seconds} s to save it", miner.name));
     }
 
     Err(Stop::Flawed(format!(
-        "a restart resets its scores, even after {seconds} s of work: when {} stops answering, that miner gets \
-         {} of the weight without a restart, but {} after a restart",
+        "a restart resets its scores, even with {seconds} s to save them: after miner {} stops answering, \
+         it keeps {} of the weight if the validator stays up, but {} if the validator restarts",
         miner.name,
         percent(without),
         percent(with_restart.max(0.0))

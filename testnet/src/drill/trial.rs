@@ -550,7 +550,7 @@ impl<'d> Trial<'d> {
     /// Waits until the chain has stored weights that were sent after `height`.
     pub(super) async fn counted_after(&mut self, height: u64) -> Result<Sent, Stop> {
         let first = async |trial: &Trial| Ok(trial.counted(height).await?.into_iter().next());
-        self.expect("weights that count", "none of its weights have taken effect", first).await
+        self.expect("weights to take effect", "none of its weights have taken effect", first).await
     }
 
     /// Waits until weights have counted that were sent after `height`, and until it has sent the next ones. The first

@@ -157,12 +157,12 @@ async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result
 
     let lost = crashes::ended(trial.record()).find(|neuron| !neuron.is_validator() && !neuron.is_killed());
     if !has_stopped && let Some(miner) = lost {
-        let why = format!("{sentence}; but the miner {} has crashed", miner.name);
+        let why = format!("{sentence}; however, miner {} has crashed", miner.name);
         return Err(ApiError::invalid(why, "Fix that miner. Its log shows why it crashed."));
     }
 
     if !trial.has_permit().await? {
-        let why = format!("{sentence}; but it has lost its validator permit");
+        let why = format!("{sentence}; however, it has lost its validator permit");
         return Err(ApiError::invalid(why, "Give the validator much more stake than any miner."));
     }
 

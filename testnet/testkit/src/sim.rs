@@ -195,7 +195,7 @@ impl Ledger for SimLedger {
     fn apply(&mut self, fault: Fault<'_>) -> Result<(), HarnessError> {
         let advice = "a Sim has no nodes; to inject node faults, use `Backend::Nodes`";
         Err(HarnessError::Backend(match fault {
-            Fault::Kill(name) | Fault::Restart(name) => format!("there is no neuron `{name}`, and {advice}"),
+            Fault::Kill(name) | Fault::Restart(name) => format!("`{name}` is not a neuron, and {advice}"),
             Fault::Partition(_) | Fault::Heal => advice.to_owned(),
         }))
     }

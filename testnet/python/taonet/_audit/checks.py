@@ -169,7 +169,7 @@ class Checks:
 
         share = fmean(map(reward, range(seeds)))
         detail = f"A newcomer that beats every other miner earns {share:.0%} of the average miner's rewards"
-        detail += f" after {after} epochs, when the others joined {before} epochs earlier."
+        detail += f" after {after} epochs. The other miners had a head start of {before} epochs."
         return CheckResult(verdict, seeds, detail, Flaw.CLOSED)
 
     def _check_newcomer_stays(self) -> CheckResult:
@@ -253,7 +253,7 @@ class Checks:
             return CheckResult("found", 1, detail, Flaw.CRASH, advice=advice)
 
         self._bad_score_of_silence = run.bad_score
-        detail = "The scoring function handled rounds in which no miner answered, and a silent newcomer."
+        detail = "The scoring function handled both a silent newcomer and rounds in which no miner answered."
         return CheckResult("not found", 1, detail, Flaw.CRASH)
 
     def _check_scores_are_valid(self) -> CheckResult:

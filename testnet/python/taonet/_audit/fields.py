@@ -74,8 +74,8 @@ def beyond_caps(survey: Survey) -> Iterator[str]:
     if survey.questions > MOST_QUESTIONS:
         tried = [str(number + 1) for number in survey.distinct_questions()]
         spoiling = (
-            f", and corrupting the answer to a single question other than {', '.join(tried)}"
+            f", and corrupting the answer to any one question except number {', '.join(tried)}"
             if survey.questions > len(tried)
             else ""
         )
-        yield f"Refusing a single question after the first {MOST_QUESTIONS} of a round{spoiling}."
+        yield f"Refusing any one question beyond the first {MOST_QUESTIONS} of a round{spoiling}."

@@ -232,7 +232,7 @@ class NonsenseChecks:
             skewed = self._confirm(suspects, lambda damage: damage.skewed, thresholds.HARM)
         except Crash as crash:
             breaks = CheckResult("found", 1, f"The scoring function raises {crash}", Flaw.CRASH)
-            unknown = "A malformed answer makes the scoring function raise. Fix that, and run this check again."
+            unknown = "The scoring function crashes on a malformed answer. Fix that, and run this check again."
             return breaks, CheckResult("unclear", 1, unknown, Flaw.FREEZE)
 
         tried = f"{sum(map(len, batches))} kinds of malformed answers"

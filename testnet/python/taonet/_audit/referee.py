@@ -43,7 +43,7 @@ __tracebackhide__ = True
 
 STAYING_OUT = "staying out"
 TOO_SHORT = (
-    "Honest scores were still rising in the longest run, which is too short to rule this out. "
+    "Honest scores were still rising, so even the longest run was too short to rule this out. "
     "Raise `epochs`, or audit with a moving average that reacts faster."
 )
 # Attacks on these flaws submit an honest miner's file unchanged, or no valid file at all.
@@ -135,7 +135,7 @@ class Referee:
         if needed > epochs:
             attack = replace(entry.attack, works_first=max(entry.attack.works_first, needed))
             row = self._row(replace(entry, attack=attack, epochs=needed), setting)
-            note = f"Honest scores settle slowly, so the attack ran for {needed} epochs, after as many honest epochs."
+            note = f"Honest scores settle slowly, so the attack ran for {needed} epochs after a warm-up of honest work."
             return replace(row, detail=f"{row.detail} {note}")
 
         return self._row_of_decision(entry, setting, decision)
@@ -246,7 +246,7 @@ def group_of(setting: Setting) -> Group:
 def with_commit_reveal(plain: AuditRow, hidden: AuditRow) -> list[AuditRow]:
     """A validator's rows without and with commit-reveal. The first recommends it if the attack needs more stake."""
     if plain.smallest_stake and hidden.verdict != "unclear" and (hidden.smallest_stake or 1) > plain.smallest_stake:
-        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it loses at {plain.smallest_stake:.0%} stake")
+        plain = with_measured_fix(plain, f"with commit_reveal_enabled, it fails at {plain.smallest_stake:.0%} stake")
     return [plain, hidden]
 
 

@@ -195,7 +195,8 @@ class AuditContext:
         if self.contest.test.is_high_variance:
             notes.append(
                 "Equally good miners earn very different rewards here, so the audit uses more seeds and also tries "
-                "attacks as the leader. It runs an attack on the chain only if it seems to win off-chain."
+                "attacks in which the attacker starts with the highest score. It runs an attack on the chain only if "
+                "it seems to win off-chain."
             )
 
         return [*notes, subnet.note] if subnet.note else notes

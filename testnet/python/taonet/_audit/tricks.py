@@ -593,7 +593,7 @@ def older_miners(survey: Survey) -> Iterator[Trick]:
     does = "commits before the leader but withholds its file"
     yield older("commits first without a file", HeadStart(commits=True, answers=False), does, survey.has_files)
 
-    does = "commits before the leader, acts one block after the leader's commitment"
+    does = "commits before the leader, reacts one block after the leader commits"
     at_once = HeadStart(commits=True, answers=True, delay=0)
     yield older("commits first and reacts at once", at_once, does, survey.has_commitments)
 
