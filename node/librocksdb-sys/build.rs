@@ -37,7 +37,7 @@ fn main() -> ExitCode {
     let mut reasons = String::new();
     for library in candidates() {
         if is_native && let Err(error) = library.probe() {
-            let place = library.folder.map_or("the system's".into(), |folder| folder.display().to_string());
+            let place = library.folder.map_or("system library".into(), |folder| folder.display().to_string());
             reasons += &format!("  {place}: {error}\n");
             continue;
         }

@@ -204,8 +204,9 @@ impl Driver {
                  peers and wait; `taonet status` shows each node's height, and `taonet net recover` resumes the chain"
             ),
             Some(Rejoining::BelowLastSigned) => tracing::error!(
-                "this key has signed at height {}, but no authority has a block after {}, so this node is not voting; \
-                 restore a database that has those blocks, or discard them with `taonet net recover`",
+                "this key has signed at height {}, but no authority has a block after {}, so this node is \
+                 not voting; restore a database that has the missing blocks, or discard them with \
+                 `taonet net recover`",
                 self.replica.last_signed().map_or(0, |last| last.height),
                 self.replica.head().height
             ),

@@ -36,8 +36,8 @@ pub(super) async fn read(config: &NodeConfig) -> Result<Option<SocketAddr>, Erro
 
     // A failure of the DNS must not keep an authority from starting.
     tracing::warn!(
-        "failed to resolve the external address {text}; peers will use its port with the IP address that this node \
-         connects from"
+        "failed to resolve the external address {text}; peers will instead use the IP address that this \
+         node connects from, with the configured port"
     );
     Ok(Some(address.socket()))
 }

@@ -116,7 +116,8 @@ impl Follower {
                     if failures == node_urls.len() {
                         tracing::warn!(
                             "none of the network's nodes is responding, so this node is waiting; if they have moved, \
-                             run `taonet start --join` with their new address; {url}: {error}"
+                             run `taonet start --join` with their new address (last error, from {url}: \
+                             {error})"
                         );
                     }
                 }

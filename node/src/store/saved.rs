@@ -400,7 +400,10 @@ fn check_size(path: &Path, bytes: usize) -> Result<(), Error> {
     if bytes as u64 <= MAX_STATE_FILE_BYTES {
         return Ok(());
     }
-    let sentence = format!("the chain and its history take more than {} MiB", MAX_STATE_FILE_BYTES >> 20);
+    let sentence = format!(
+        "the chain and its history take more than {} MiB, the limit for a state file",
+        MAX_STATE_FILE_BYTES >> 20
+    );
     Err(Error::config(
         path,
         sentence,

@@ -43,7 +43,8 @@ fn unverified(error: Error) -> ApiError {
 /// dishonest.
 fn reverted(branch: u32) -> ApiError {
     let sentence = format!(
-        "the network was reverted to a checkpoint, and signatures from before the revert are invalid on branch {branch}"
+        "the network was reverted to a checkpoint, so signatures from before the revert are invalid; it is \
+         now on branch {branch}"
     );
     let remedy = "Trust a block produced after the revert: --trust HEIGHT:HASH.";
     ApiError::named(Code::PolicyViolation, ErrorName::TakenBack, sentence, remedy)

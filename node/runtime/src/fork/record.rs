@@ -149,7 +149,7 @@ fn commitments(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkC
         source.note_on(
             netuid,
             Effect::Nothing,
-            format!("skipped commitments with an unknown or oversized field: {left_out}"),
+            format!("commitments with an unknown or oversized field were skipped ({left_out} in total)"),
         );
     }
     all

@@ -181,7 +181,8 @@ impl Endpoint {
     fn explain_bad_signature(&self, error: &mut ApiError, transaction: &Transaction) {
         let is_mortal = transaction.body.valid_until != u64::MAX;
         let expired = if is_mortal { "have expired, or " } else { "" };
-        error.sentence = format!("it may {expired}be signed for another chain, runtime version or account");
+        error.sentence =
+            format!("it may {expired}have been signed for another chain, runtime version or account");
         error.remedy = "Sign it again.".into();
 
         if !self.context.genesis.has_substrate_hashes() {
@@ -189,7 +190,8 @@ impl Endpoint {
                              with { era: 0 }.";
         }
         if transaction.extrinsic().is_some_and(Extrinsic::checks_metadata) {
-            error.remedy += " The metadata hash must match this node's metadata, for TAO with 9 decimals.";
+            error.remedy +=
+                " Compute the metadata hash from this node's metadata, with the symbol TAO and 9 decimals.";
         }
     }
 

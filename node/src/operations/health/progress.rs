@@ -60,7 +60,7 @@ impl HealthSnapshot {
         // The suggested timeout covers the time until the clock has caught up, with a margin.
         let seconds = ahead.saturating_add(node.patience_ms.saturating_mul(4)) / 1_000;
         let wait = self.command(&format!("wait block {} --timeout {seconds}", node.height.saturating_add(1)));
-        let wait = if self.is_local() { format!(": {wait}") } else { String::new() };
+        let wait = if self.is_local() { format!("; to wait for it, run {wait}") } else { String::new() };
         let remedy = format!(
             "if that computer's clock is wrong, fix it. Otherwise, block production resumes in {time}{wait}"
         );
@@ -229,7 +229,7 @@ impl HealthSnapshot {
             "the transaction {id} has been pending on {name} for {time} and has not reached all authorities"
         );
         let remedy = format!(
-            "{}, which drops the transaction, then resend it to an authority",
+            "{} (this drops the transaction), then resend the transaction to an authority",
             self.restart(&node.account)
         );
         Some(

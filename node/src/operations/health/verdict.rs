@@ -199,8 +199,8 @@ impl HealthSnapshot {
         let is_new = |account| self.facts(account).is_some_and(|node| !node.has_blocks());
         if !self.is_local() && best.has_blocks() && others.iter().all(is_new) {
             let sentence = format!("waiting for {} to join branch {}", self.names_of(&others), best.branch);
-            let remedy = "wait: a node without blocks switches to its peers' branch after about ten seconds"
-                .to_owned();
+            let remedy =
+                "wait about ten seconds; a node without blocks then switches to its peers' branch".to_owned();
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
 
@@ -237,8 +237,9 @@ impl HealthSnapshot {
                 format!("{names} moved to branch {}, but a quorum is still on the old branch", best.branch);
 
             // With a `last-signed` from the later branch, every start would count as the loss of a database.
-            let remedy =
-                format!("stop {names}, move the db folder and the last-signed file aside, and start again");
+            let remedy = format!(
+                "stop {names}, move each node's db folder and last-signed file aside, and start it again"
+            );
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }
 

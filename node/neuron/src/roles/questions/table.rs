@@ -234,8 +234,9 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
             lines.add_line(line, &row.cells.iter().collect::<Vec<_>>().join("\t"));
         } else if width > allowed {
             return Err(format!(
-                "line {line}: expected {allowed} cells, not {width}; put text with {separator:?} in double quotes, \
-                 or name all columns in a header, with `answer` and `input` among them"
+                "line {line}: expected {allowed} cells, not {width}; put double quotes around text that \
+                 contains {separator:?}, or add a header that names every column, including `answer` and \
+                 `input`"
             ));
         } else {
             let (answer, input) = columns.unwrap_or((0, 1));

@@ -103,8 +103,8 @@ fn can_change(cause: &Note, kind: &Compared, netuid: u16, emission_differs: bool
 fn erased_weights(uids: &[u16]) -> Option<String> {
     (!uids.is_empty()).then(|| {
         format!(
-            "That block revealed weights set by or for {}, but a registration in the same block erased them. The fork \
-             uses the older weights. Check another epoch.",
+            "That block revealed weights set by or for {}, but a registration in the same block erased them, \
+             so the fork had to use the older weights. Check another epoch.",
             listed("UID", uids)
         )
     })

@@ -292,7 +292,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
         let volume = optional::<u128>(source, "SubnetVolume", netuid);
         let reserve = optional(source, RESERVE.item, netuid);
         if optional(source, "NetworksAdded", netuid) == Some(false) {
-            skip("emission", "a transaction in that block dissolved it", netuid);
+            skip("emission", "dissolved by a transaction in that block", netuid);
             continue;
         }
 
@@ -303,7 +303,7 @@ fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut C
         if is_stale {
             skip(
                 "emission",
-                "no emission in the fork, and the source network still reports the previous block's amounts",
+                "the fork emitted nothing, and the source network still reports the previous block's amounts",
                 netuid,
             );
         } else {
