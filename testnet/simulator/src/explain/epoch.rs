@@ -382,8 +382,9 @@ pub struct Sums {
 }
 
 // The values of `Unearned::because`.
-const NO_OWNER: &str = "the subnet has no owner with a hotkey";
-const ABOVE_HALF: &str = "root's share was recycled, and miners get only half of the remaining alpha";
+const NO_OWNER: &str = "the subnet has no owner, or its owner has no hotkey";
+const ABOVE_HALF: &str = "root's share was recycled, and miners get only half of the total that is left, \
+    so the recycling also reduced their rewards";
 const IDLE_MECHANISM: &str = "in one mechanism, no miner earned anything";
 pub(super) const FROZEN_BONDS: &str = "no bond can grow while bonds_moving_average is 100 %";
 

@@ -54,7 +54,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let votes =
         first_four(voters.iter().map(|voter| format!("{} has {}", voter.name, percent(voter.vote))), ", ");
     let silent = (epoch.silent_stake >= VISIBLE)
-        .then(|| format!(" The other {} rated nobody.", percent(epoch.silent_stake)));
+        .then(|| format!(" The other {} of the vote rated nobody.", percent(epoch.silent_stake)));
     let staked = vec![
         "Anybody can deposit tokens with a validator. These tokens are its stake. A validator’s share of all stake is \
          its vote, which decides how much its weights count.".to_owned(),
@@ -72,7 +72,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     };
     let sum = format!(
         "The chain multiplies each clipped weight by the validator’s vote, and adds up the results for each miner. \
-         The total of all miners is {ranks:.4}. A miner’s share is its own sum divided by this total."
+         These sums total {ranks:.4}. A miner’s share is its own sum divided by this total."
     );
 
     // Step 5: the payments, and the quiz question.
@@ -121,7 +121,7 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
     let rule = format!(
         "A miner’s consensus is the highest weight that at least {} of the vote supports. A validator supports \
          every weight up to the one it gave. Any weight above the consensus is clipped: the excess does not count. \
-         Validators with less stake than that cannot overpay a friend.",
+         So validators with too little of the vote cannot overpay a friend.",
         percent(epoch.rules.kappa)
     );
     let example = if cell.weight - cell.clipped < VISIBLE {

@@ -30,7 +30,8 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
     let lends = if children::counted_children(state, netuid, hotkey).is_empty() {
         ""
     } else {
-        " Stake that the hotkey lends to its child keys does not count, including their share of new stake."
+        " Stake that the hotkey lends to its child keys does not count, and part of any new stake would \
+         be lent too."
     };
 
     format!(

@@ -168,7 +168,8 @@ impl<'s> Pay<'s> {
             let weight = from.weight_for(miner).weight;
             let block = grouped(next.epoch.block);
             format!(
-                "This has since changed: {} gives {} {weight:.4}, which counts in block {block}.",
+                "This has since changed: {} now gives {} a weight of {weight:.4}, which will count in \
+                 block {block}.",
                 from.name, to.name
             )
         })

@@ -398,7 +398,7 @@ impl Causes<'_> {
             voter.vote > 0.0 && voter.notes.iter().any(|note| note.contains(commits::HIDDEN))
         };
         if self.serves_since(miner).is_none() && !has_commitment() {
-            "it has published no axon and no commitment, and the validators gave it no weight".into()
+            "it has not published an axon or a commitment, and the validators gave it no weight".into()
         } else if self.epoch.neurons.iter().any(is_hiding) {
             "the validators' revealed weights omit it, and their newer commits are still hidden".into()
         } else {

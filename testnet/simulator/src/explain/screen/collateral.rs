@@ -24,7 +24,7 @@ pub fn collateral(all: &[Locked]) -> String {
             step!(
                 page,
                 " floor",
-                "{floor} α: the owner's earnings are locked until the collateral reaches it"
+                "{floor} α; the owner's earnings are locked until the collateral reaches this floor"
             );
         } else if collateral.min_locked > 0 {
             step!(page, " floor", "{floor} α stay locked until `taonet collateral set-min` lowers the floor");
@@ -35,7 +35,8 @@ pub fn collateral(all: &[Locked]) -> String {
             step!(
                 page,
                 " release",
-                "{drain_ratio:.3} α for each α earned, so {name} must earn {to_earn} α more"
+                "each α earned unlocks {drain_ratio:.3} α, so {name} must earn another {to_earn} α to \
+                 unlock all that can be released"
             );
         }
         if !collateral.registered {

@@ -9,7 +9,9 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     let bar = percent(gate.bar);
     let next = grouped(gate.next_bar_in_block);
     let chosen = match gate.rank {
-        0 => format!("the share at which the sum of the largest shares reached {}", percent(gate.quantile)),
+        0 => {
+            format!("the share at which the running total, largest first, reached {}", percent(gate.quantile))
+        }
         rank if usize::from(rank) > gate.subnets.len() => {
             format!("the smallest share, because there are fewer than {rank} subnets")
         }
@@ -22,7 +24,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     step!(page, " gate", "the emission bar is {bar}, set from {chosen}. It is updated in block {next}");
     page.step(
         "",
-        "a subnet whose share equals the bar keeps half of it; larger ones keep more, smaller ones less",
+        "a subnet at the bar keeps half of its share; those above it keep more, and those below it less",
     );
     page.formula(&format!(
         "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",
@@ -38,8 +40,8 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     page.table(2, ["SUBNET", "BEFORE", "KEPT", "SHARE", "GAIN(τ)"], &rows);
 
     if gate.subnets.iter().any(|subnet| subnet.before > gate.bar && subnet.kept < 0.25) {
-        let why = "← far above the bar, the calculation overflows and a subnet keeps nothing, as in subtensor. To \
-                   raise the bar: taonet dev set-param emission_bar_rank 1";
+        let why = "← if a share is far above the bar, the calculation overflows and the subnet keeps \
+                   nothing, as in subtensor. To raise the bar: taonet dev set-param emission_bar_rank 1";
         page.step("", why);
     }
 }

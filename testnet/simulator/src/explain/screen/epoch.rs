@@ -485,7 +485,7 @@ fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) 
     step!(
         page,
         "",
-        "the metagraph counts {shown} α of dividends in its emission, but it was paid {} α",
+        "the metagraph counts {shown} α of dividends for this neuron, but it was paid {} α",
         tokens(paid)
     );
 
@@ -562,7 +562,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     if voters.iter().all(|(_, weight)| weight.weight == 0.0) {
         let place = match epoch.mechanisms.len() {
             0 | 1 => String::new(),
-            _ => format!("in mechanism {} (others: --mechanism N) ", epoch.mechanism),
+            _ => format!("in mechanism {} (use --mechanism N for the others), ", epoch.mechanism),
         };
         step!(page, label, "{place}it received no weight that counts, so its incentive is 0");
         return;
@@ -642,7 +642,11 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let earned = share(weights.iter().map(|weight| weight.bond * incentive(weight)).sum());
     let stake = if epoch.rules.bond_formula == 2 { " × its stake" } else { "" };
     let dividends = share(neuron.dividends);
-    step!(page, "", "dividends {dividends}: its bonds earn {earned}{stake}, as a share of the total");
+    step!(
+        page,
+        "",
+        "dividends {dividends}: bond earnings of {earned}{stake}, normalized over all validators"
+    );
     page.formula(
         "share = its new bond / the new bonds of all validators with that neuron; earns = share × incentive",
     );

@@ -222,7 +222,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     step!(page, " root", "the moving prices sum to {}, {verdict}", page.prices()(emission.price_sum));
 
     page.line("");
-    page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
+    page.line(&format!("1 Shares of the TAO: by {}", emission.share_rule));
     let share_rule = emission.share();
     if share_rule == Some(Share::PriceAndMiners) {
         page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
@@ -325,9 +325,9 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
             ", so all the TAO becomes liquidity"
         },
     );
-    step!(page, "", "({rule}; the root proportion is {})", percent(subnet.root_proportion));
+    step!(page, "", "(the added α is {rule}; the root proportion is {})", percent(subnet.root_proportion));
     page.formula("added α = min(the subnet's τ / price, limit); added τ = added α × price");
-    step!(page, "", "{} τ and {} α into the pool", tokens(subnet.tao_in), tokens(subnet.alpha_in));
+    step!(page, "", "{} τ and {} α go into the pool", tokens(subnet.tao_in), tokens(subnet.alpha_in));
     for waiting in rules.reservoirs.iter().filter(|waiting| waiting.netuid == subnet.netuid) {
         emission_effects::reservoir(page, waiting);
     }

@@ -34,7 +34,7 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         let paid = amount(*paid);
         step!(page, " dissolved", "subnet {netuid} in block {when}, where {name} had paid {paid} τ");
         let command = format!("taonet wallet balance {name} --block {block}");
-        step!(page, "", "the TAO in its pool was divided among the holders: {command}");
+        step!(page, "", "the TAO in its pool was divided among the alpha holders: {command}");
     }
     page.finish()
 }
