@@ -240,7 +240,7 @@ impl Round {
                  spend {signatures:.0} % of their time on signatures"
             )
         } else {
-            "latency (probably): CPU, block space and mempool were below their limits".to_owned()
+            "latency, probably: CPU, block space and mempool were below their limits".to_owned()
         }
     }
 }

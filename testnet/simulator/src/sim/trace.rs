@@ -101,7 +101,7 @@ fn received(from: usize, message: &Message) -> (&'static str, String) {
             (kind, format!("height {} round {} {value} from {from}", vote.height, vote.round))
         }
         Message::Abstain { height, below } => {
-            ("abstain", format!("height {height} before round {below} from {from}"))
+            ("abstain", format!("height {height}, rounds below {below}, from {from}"))
         }
         Message::Votes(votes) => ("votes", count(votes.len())),
         Message::Fetch(height) => ("fetch", format!("node {from} requests blocks from height {height} on")),

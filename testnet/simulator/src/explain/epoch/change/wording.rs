@@ -102,7 +102,7 @@ impl Pair<'_> {
             Kind::Sharing => {
                 "the dividends are divided differently between stake on the subnet and stake on root".into()
             }
-            Kind::Rounding => "amounts are rounded".into(),
+            Kind::Rounding => "rounding".into(),
         }
     }
 
