@@ -197,7 +197,7 @@ fn usual_slips_get_a_hint() {
         (setup, "seed\u{a0}= 1\n", "a no-break space"),
         ("up --fork", "id\u{a0}= 1\n", "a no-break space"),
         ("up --fork", NETWORK, "pass it to --setup"),
-        ("scenario check", NETWORK, "pass a network file to `taonet up --setup`"),
+        ("scenario check", NETWORK, "pass it to `taonet up --setup`"),
     ];
     for (words, text, says) in table {
         write(&home, "n.toml", text);

@@ -73,7 +73,7 @@ fn a_name_creates_a_network_or_resumes_it_and_no_option_is_ignored() {
         ("--runtime latest", "with --runtime 425"),
         ("--preset localnet", "with --preset dev"),
         ("--subnets see", "with --subnets tour"),
-        ("--archive", "--archive cannot change it"),
+        ("--archive", "--archive applies only to a new network"),
         ("--blocks 12s", "block time of 250 ms"),
         ("--run m1=true", "no neuron m1"),
         ("--name y", "different networks"),

@@ -32,7 +32,7 @@ fn what_is_left_out_is_named() {
     until("the program ends", || printed(&home, &["logs", "m1"]).0.contains("the program has ended"));
     let (last, note) = printed(&home, &["logs", "m1"]);
     assert!(last.starts_with("m1     13\n") && last.contains("\nm1     not UTF-8: \\xff\n"), "{last}");
-    assert_eq!(note, "note: earlier lines omitted: 12 of m1; --lines 32 shows all\n");
+    assert_eq!(note, "note: earlier lines omitted (12 of m1); see all with --lines 32\n");
     let (all, note) = printed(&home, &["--json", "logs", "m1", "--lines", "32"]);
     let line = |line| serde_json::from_str::<Value>(line).expect("JSON")["line"].clone();
     let all = Vec::from_iter(all.lines().map(line));

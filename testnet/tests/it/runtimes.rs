@@ -54,7 +54,7 @@ fn a_kept_network_keeps_its_revision_and_a_new_one_has_the_newest() {
 fn a_network_without_a_runtime_has_the_first_and_names_the_newest() {
     let home = Home::new();
     assert_says(&printed(&home, "up --runtime 430"), "the runtimes are 425, 495");
-    assert_says(&printed(&home, QUIET), "for the newer 495, add --runtime latest");
+    assert_says(&printed(&home, QUIET), "to use 495, add --runtime latest");
     assert_eq!(number(&json(&home, "status"), "runtime"), 425);
     assert_eq!(json(&home, "explain emission")["gate"], Value::Null);
     assert_says(&printed(&home, "subnets split 1"), "18.00 %");

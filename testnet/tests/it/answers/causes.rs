@@ -68,7 +68,7 @@ fn exhaustive_a_miner_hears_why_the_weights_are_missing() {
     net.epoch();
     net.explains("m2", "mined nothing: it published its axon in block");
     net.explains("m3", "mined nothing: the validators gave it no weight.");
-    net.explains("m4", "mined nothing: it has published no axon and no commitment");
+    net.explains("m4", "mined nothing: it has not published an axon or a commitment");
 
     net.set("commit_reveal_enabled true; reveal_period 3");
     net.all_vote("--uids m3 --weights 1");

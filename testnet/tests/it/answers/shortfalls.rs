@@ -30,7 +30,7 @@ fn exhaustive_weights_that_have_come_since_the_epoch_are_named_with_their_block(
     for screen in ["neuron m3", "weight val-a m3", "epoch", "payment miners", "removal m3"] {
         net.says(&format!("explain {screen}"), &mended);
     }
-    net.says("explain weight val-a m3", &["val-a gives m3 0.5000, which counts in block 40"]);
+    net.says("explain weight val-a m3", &["gives m3 a weight of 0.5000, which will count in block 40"]);
     assert!(!net.says("explain neuron m3 --block 20", &[]).contains("block 40"));
     net.epoch();
     net.says("explain neuron m3", &["50.00 % of the miners' emissions"]);

@@ -377,7 +377,7 @@ fn the_check_finds_a_reason_that_is_false_or_unknown() {
     for (uid, summary) in [
         (
             4,
-            "m2 mined nothing: it has published no axon and no commitment, and the validators gave it no weight.",
+            "m2 mined nothing: it has not published an axon or a commitment, and the validators gave it no weight.",
         ),
         (5, "m3 mined nothing: val-a gave it weight 0, and no validator gave it more."),
         (5, "m3 mined nothing: the moon is full."),

@@ -76,7 +76,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     }),
     ("no validator gave it more", |facts, uid| facts.support(uid) == 0.0 && facts.has_zero(uid)),
     ("it gave weight 0", |facts, uid| facts.weights(uid).iter().any(|(_, value)| *value == 0)),
-    ("no axon and no commitment", |facts, uid| facts.axon(uid).is_none() && !facts.has_zero(uid)),
+    ("an axon or a commitment", |facts, uid| facts.axon(uid).is_none() && !facts.has_zero(uid)),
     ("the validators gave it no weight", |facts, uid| facts.support(uid) == 0.0),
     ("the weights for it did not count", |facts, uid| {
         facts.support(uid) == 0.0 && facts.uids().any(|voter| facts.weight(voter, uid).is_some())
