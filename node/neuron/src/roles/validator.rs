@@ -520,7 +520,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             let set = async { chain.execute(weights_call(ballot, chain, round).await?).await };
             let result = set.await;
             if let Err(error) = &result {
-                tracing::warn!("weights were not set: {error} {}", error.remedy);
+                let sentence = error.to_string();
+                tracing::warn!("weights were not set: {}. {}", sentence.trim_end_matches('.'), error.remedy);
             }
             JobResult::WeightsSet { accepted: result.is_ok() }
         }

@@ -18,7 +18,7 @@ mod stakes;
 use super::{proxy_calls, session::Session};
 use crate::cli::{
     input::names::Names,
-    output::{for_stderr, grouped},
+    output::{counted, for_stderr, grouped},
 };
 use taonet_chain::{
     AccountId, BlockContext, Call, ConsensusMode, Hash,
@@ -231,12 +231,12 @@ fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &
             let netuids = Vec::from_iter(subnets::netuids(state).into_iter().filter(lends));
             let Some(first) = netuids.first() else { return Vec::new() };
 
+            let count = counted(netuids.len() as u64, "subnet");
             let revoke = format!("stake child revoke -u {first} -H {}", names.argument(hotkey));
             vec![format!(
-                "{} lends all its stake weight to the subnet owners on {} subnet(s), and could lose its \
-                 permits there. To revoke this on subnet {first}: {}",
+                "{} lends all its stake weight to the subnet's owner on {count}, and could lose its \
+                 permit there. To revoke this on subnet {first}: {}",
                 names.show(hotkey),
-                netuids.len(),
                 names.signed_command(&revoke, actor)
             )]
         }

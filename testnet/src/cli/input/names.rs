@@ -411,7 +411,7 @@ impl Names {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
                     self.distrust(
-                        &format!("names from a network file, such as `{text}`, are not trusted here"),
+                        &format!("the name `{text}` comes from a network file"),
                         "Use the address.",
                     );
                 }
@@ -582,10 +582,7 @@ impl Names {
             return Ok(0);
         };
 
-        self.distrust(
-            &format!("subnet names are unsafe here, because any owner can name a subnet `{text}`"),
-            "Use the netuid.",
-        );
+        self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
         let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
 

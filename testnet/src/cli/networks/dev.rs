@@ -21,8 +21,8 @@ use crate::{
     cli::{
         input::{limits, lookup::find, names::Names},
         output::{
-            CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, duration, prefix,
-            table::Table,
+            CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, counted, duration,
+            prefix, table::Table,
         },
     },
     network::{
@@ -589,11 +589,6 @@ async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
     let account = key(HOLDER)?.account();
     let call = Call::DevFund { account, amount: Tao::new(amount) };
     time_control.client().signer(signer).submit(call).await.map(drop)
-}
-
-/// Formats a count with its noun: `1 node`, `4 nodes`.
-fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]

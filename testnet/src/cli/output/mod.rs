@@ -267,6 +267,11 @@ pub(crate) fn prefix(hash: &str) -> &str {
     hash.get(..8).unwrap_or("-")
 }
 
+/// Formats a count with its noun: `1 node`, `4 nodes`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
 /// Formats a duration with one unit: `45 s`, `12 min`, `22 h`.
 pub(crate) fn duration(seconds: f64) -> String {
     match seconds {

@@ -108,9 +108,9 @@ impl Members<'_> {
             name.and_then(|name| name.strip_prefix('n')?.parse::<u16>().ok()).filter(|number| *number < KEYS);
         let next = (0..KEYS).rev().find(has_node).map_or(0, |last| last + 1);
         let mut numbers = named.into_iter().chain(next..KEYS).chain(0..next);
-        numbers
-            .find(is_free)
-            .ok_or_else(|| failure("the network", "all node names, or their ports, are already in use"))
+        numbers.find(is_free).ok_or_else(|| {
+            failure("the network", "all development keys for nodes, or their ports, are in use")
+        })
     }
 
     /// Creates a node's folder with a copy of a running node's chain, starts the node, and waits until it has synced.

@@ -96,13 +96,16 @@ fn url_of(address: &str) -> String {
 async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> {
     let client = access.connect(url).await?;
     let theirs = client.status().await?.version;
+    let ours = env!("CARGO_PKG_VERSION");
     let differs = |what: String| {
-        let ours = env!("CARGO_PKG_VERSION");
-        let remedy = format!("Use taonet {} to match the network; you have {ours}.", theirs.escape_debug());
+        let remedy = format!(
+            "Use the same build of taonet as the network. It runs {}, and you have {ours}.",
+            theirs.escape_debug()
+        );
         ApiError::named(Code::PolicyViolation, ErrorName::OtherVersion, what, &remedy)
     };
 
-    if theirs != env!("CARGO_PKG_VERSION") {
+    if theirs != ours {
         return Err(differs(format!("{url} is running a different version")));
     }
 

@@ -53,7 +53,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
 
     net.has_no_note("wallet transfer --to //Dave --amount 1");
     net.says("wallet transfer --to val-b --amount 1", &["val-b is a hotkey", "it is not staked"]);
-    net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on subnets 1"]);
+    net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on subnet 1"]);
 }
 
 #[test]
@@ -105,10 +105,10 @@ fn a_swap_on_root_says_that_the_links_of_subnets_stay_behind() {
     net.run("dev set-param tx_rate_limit 0; dev set-param pending_childkey_cooldown 0");
     net.run("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions 0.1");
     let swap = "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u";
-    net.says(&format!("{swap} 0 --dry-run"), &["to its pending children on subnets 1"]);
+    net.says(&format!("{swap} 0 --dry-run"), &["to its pending children on subnet 1"]);
     net.epoch();
     for more in [" --dry-run", " --dry-run --json", ""] {
-        let says = "these childkey links stay with the old hotkey: to its children on subnets 1.";
+        let says = "these childkey links stay with the old hotkey: to its children on subnet 1.";
         net.says(&format!("{swap} 0{more}"), &[says]);
     }
     assert!(!net.says(&format!("{swap} 1"), &[]).contains("links stay"));

@@ -23,20 +23,26 @@ fn listed(parts: impl IntoIterator<Item = (bool, String)>) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join("; "))
 }
 
-/// Formats netuids as a sorted list without duplicates, such as `1, 3`.
-fn netuid_list(netuids: impl IntoIterator<Item = u16>) -> String {
+/// Names subnets in order and without duplicates, such as `subnet 1` or `subnets 1, 3`. Empty if there are none.
+fn subnet_list(netuids: impl IntoIterator<Item = u16>) -> String {
     let netuids: std::collections::BTreeSet<u16> = netuids.into_iter().collect();
-    netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")
+    let numbers = netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
+
+    match netuids.len() {
+        0 => String::new(),
+        1 => format!("subnet {numbers}"),
+        _ => format!("subnets {numbers}"),
+    }
 }
 
 /// What a coldkey has besides its free balance.
 pub(super) fn holdings(state: &dyn StateRead, coldkey: &AccountId) -> Option<String> {
-    let staked = netuid_list(query::account(state, coldkey).stakes.iter().map(|stake| stake.netuid));
+    let staked = subnet_list(query::account(state, coldkey).stakes.iter().map(|stake| stake.netuid));
     let reserved = accounts::reserved(state, coldkey);
     let grants = proxies::grants(state, coldkey).len();
 
     listed([
-        (!staked.is_empty(), format!("stake on subnets {staked}")),
+        (!staked.is_empty(), format!("stake on {staked}")),
         (!reserved.is_zero(), format!("{} τ in deposits", amount(reserved.units()))),
         (grants > 0, format!("proxies ({grants})")),
     ])
@@ -56,12 +62,12 @@ pub(super) fn before(
         let is_swapped = |netuid: u16| only.is_none_or(|only| only == netuid);
 
         let registered = neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid);
-        let lost = netuid_list(registered.filter(|&netuid| {
+        let lost = subnet_list(registered.filter(|&netuid| {
             is_swapped(netuid) && has_open_commits(state, netuid, hotkey, executed.height)
         }));
         if !lost.is_empty() {
             remarks.push(format!(
-                "the committed weights on subnets {lost} refer to the old hotkey and can never be revealed"
+                "the committed weights on {lost} refer to the old hotkey and can never be revealed"
             ));
         }
 
@@ -100,12 +106,12 @@ fn has_open_commits(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, heig
 
 /// The subnets for which a condition holds, as text.
 fn subnets_where(state: &dyn StateRead, holds: impl Fn(u16) -> bool) -> String {
-    netuid_list(subnets::netuids(state).into_iter().filter(|netuid| holds(*netuid)))
+    subnet_list(subnets::netuids(state).into_iter().filter(|netuid| holds(*netuid)))
 }
 
 /// Describes what a swapped hotkey still has, besides its links to parent and child hotkeys.
 fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
-    let uids = netuid_list(neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid));
+    let uids = subnet_list(neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid));
     let staked = subnets_where(state, |netuid| !stakes::hotkey_total(state, netuid, hotkey).is_zero());
     let locked = subnets_where(state, |netuid| {
         let sum = |perpetual| locks::lock_sum(state, netuid, Some(hotkey), perpetual);
@@ -114,15 +120,15 @@ fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     let owned = subnets_where(state, |netuid| {
         subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
     });
-    let dividends = netuid_list(claims::rates(state, hotkey).into_iter().map(|(netuid, _)| netuid));
+    let dividends = subnet_list(claims::rates(state, hotkey).into_iter().map(|(netuid, _)| netuid));
     let balance = accounts::balance(state, hotkey);
 
     listed([
-        (!uids.is_empty(), format!("its UIDs on subnets {uids}")),
-        (!staked.is_empty(), format!("the stake delegated to it on subnets {staked}")),
-        (!locked.is_empty(), format!("the stake locked to it on subnets {locked}")),
-        (!owned.is_empty(), format!("its role as owner hotkey on subnets {owned}")),
-        (!dividends.is_empty(), format!("any unclaimed root dividends from subnets {dividends}")),
+        (!uids.is_empty(), format!("its UIDs on {uids}")),
+        (!staked.is_empty(), format!("the stake delegated to it on {staked}")),
+        (!locked.is_empty(), format!("the stake locked to it on {locked}")),
+        (!owned.is_empty(), format!("its role as owner hotkey on {owned}")),
+        (!dividends.is_empty(), format!("any unclaimed root dividends from {dividends}")),
         (!balance.is_zero(), format!("its own balance of {} τ", amount(balance.units()))),
     ])
 }
@@ -135,9 +141,9 @@ fn links_left(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     let pending = subnets_where(state, |netuid| children::pending(state, netuid, hotkey).is_some());
 
     let links = listed([
-        (!lent.is_empty(), format!("to its children on subnets {lent}")),
-        (!borrowed.is_empty(), format!("to its parents on subnets {borrowed}")),
-        (!pending.is_empty(), format!("to its pending children on subnets {pending}")),
+        (!lent.is_empty(), format!("to its children on {lent}")),
+        (!borrowed.is_empty(), format!("to its parents on {borrowed}")),
+        (!pending.is_empty(), format!("to its pending children on {pending}")),
     ])?;
 
     Some(format!(

@@ -54,7 +54,7 @@ pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
         .add("slot", format_args!("{} ms", status.slot_ms))
         .add("safe mode", governance::safe_mode_state(status.safe_mode_until, status.height))
         .add("authorities", authorities.join(" "))
-        .add("era", format_args!("{era} in {consensus_mode} mode, until block {last_block}"))
+        .add("era", format_args!("{era}, until block {last_block} ({consensus_mode} mode)"))
         .0
 }
 

@@ -28,7 +28,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Show how a subnet's alpha is divided")
             .also("subnets split"),
         state_tx("set-subnet-emission-weights|set-subnet-emission-weights-v2", plan)
-            .about("Set how a subnet's alpha is divided (signed by the subnet owner); miners get the rest")
+            .about("Set how a subnet's alpha is divided; miners get any remainder (signed by its owner)")
             .also("subnets set-split"),
     ]
 }
