@@ -66,7 +66,7 @@ impl InvalidTransaction {
             }
             Self::Expired(_) => ("Expired", Code::Expired, "Sign it again with a later expiry height."),
             Self::BadSignature => {
-                let remedy = "Sign with the signer account's key.";
+                let remedy = "Sign with the key of the sending account.";
                 ("BadSignature", Code::InvalidArgument, remedy)
             }
             Self::UnknownBlock => {

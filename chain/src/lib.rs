@@ -136,11 +136,11 @@ error::errors! {
             "{call} cannot be called on this network: it is not modelled, although subtensor has this call";
         StorageKey(start: String)
             "System.set_storage cannot write the item with the key 0x{start}. It can only write parameters, \
-             SubnetOwner, SubnetMovingPrice, NetworkLastLockCost and Drand; change other state with its call, or \
-             with `taonet dev`. Only taonet refuses this; subtensor would accept any key";
+             SubnetOwner, SubnetMovingPrice, NetworkLastLockCost and Drand. To change other state, use the \
+             corresponding call or `taonet dev`. Only taonet refuses this; subtensor would accept any key";
         StorageValue(item: &'static str)
             "System.set_storage cannot write this {item}: the key or the value has the wrong type, or the value is \
-             out of range. The book's Parameters page lists the ranges; subtensor would accept any value";
+             out of range. See the manual's Parameters page for ranges. Subtensor would accept any value";
         NestedBatch "a batch contains a development call, or batches are nested too deeply";
         UnequalLists "the lists of revealed weights have different lengths";
         NotText "a text field is not valid UTF-8. Only taonet refuses this; subtensor would accept any bytes";
@@ -159,7 +159,8 @@ error::errors! {
         BlockAuthorities "the block's header has the wrong authority set hash";
         BlockLists "the block's transactions or evidence do not match the hashes in its header";
         BlockTooLarge "the block exceeds its size limit, its cost limit or its evidence limit";
-        Evidence(index: usize) "evidence item {index} of the block is invalid, too old or already punished";
+        Evidence(index: usize)
+            "evidence item {index} of the block is invalid or too old, or its offense was already punished";
         Transaction(index: usize, error: InvalidTransaction) "transaction {index} of the block: {error}";
         BlockResult "executing the block does not produce the result in its header";
 
@@ -208,8 +209,8 @@ error::errors! {
         Basket { hotkey: AccountId, owed: u64, shares: u64 }
             "the basket of {hotkey} has {shares} shares, but its holders are owed {owed}";
         Authority { authority: AccountId }
-            "the authority set and the active authority terms disagree about {authority}, or it is \
-             jailed but still in the set";
+            "the authority set and the active authority terms disagree about {authority}, or that \
+             authority is jailed but still in the set";
         Proposal { number: u32 } "proposal {number} does not match the list of proposals or the stored votes";
         Handover "the state of the governance handover is inconsistent";
         Leftover { table: &'static str, netuid: u16 }

@@ -144,9 +144,11 @@ impl Genesis {
 
         // `AuthoritySet::new` drops invalid entries.
         if set.len() != self.authorities.len() {
-            let sentence =
-                format!("the list has a duplicate, a voting power of 0, or over {MAX_AUTHORITIES} entries");
-            let hint = "List each account once, with a power above 0.";
+            let sentence = format!(
+                "an authority is listed twice or has no voting power, or the list has more than \
+                 {MAX_AUTHORITIES} entries"
+            );
+            let hint = "List each account once, with a voting power above 0.";
             return Err(Error::genesis("authorities", sentence, hint));
         }
 
@@ -289,7 +291,7 @@ impl GenesisSubnet {
     fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64, symbol: String) -> Result<(), Error> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
-            let sentence = format!("netuid {} is 0 (root), used twice, or above 4095", self.netuid);
+            let sentence = format!("netuid {} is out of range or used twice", self.netuid);
             let hint = "Give each subnet a unique netuid from 1 to 4095.";
             return Err(Error::genesis(format!("{field}.netuid"), sentence, hint));
         }

@@ -130,14 +130,15 @@ params! {
     /// The parameters of one subnet.
     struct SubnetParams SUBNET
     1 tempo u16 = 360, 0..=65_535 Blocks Subnet Owner(360, 50_400), Frozen Blocks(360), TempoOutOfBounds as "Tempo"
-        "Blocks between two epochs; 0 disables epochs.";
+        "The number of blocks between epochs; 0 disables epochs.";
     2 immunity_period u16 = 4_096 / 5_000, 0..=65_535 Blocks Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         as "ImmunityPeriod" "How many blocks a new neuron is immune. Immune neurons are replaced last.";
     3 max_allowed_uids u16 = 256, 1..=2_500 Count Subnet Owner(1, 2_500), Frozen Setting, ValueNotInBounds
         as "MaxAllowedUids"
         "The number of neuron slots; at least min_allowed_uids and the neuron count. Over 256 requires Null consensus.";
     4 min_allowed_uids u16 = 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds as "MinAllowedUids"
-        "The lower bound for max_allowed_uids. A new bound must be below max_allowed_uids and the neuron count.";
+        "The lowest value allowed for max_allowed_uids. It can only be set below max_allowed_uids and the \
+         neuron count.";
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
         as "MaxAllowedValidators" "The number of validator permits; not above max_allowed_uids.";
     6 min_non_immune_uids u16 = 10, 0..=65_535 Count Subnet Root, Open Free, ValueNotInBounds as "MinNonImmuneUids"
@@ -159,7 +160,7 @@ params! {
         ActivityCutoffFactorMilliOutOfBounds as "ActivityCutoffFactorMilli" emits "ActivityCutoffFactorMilliSet"
         "How long a validator stays active without setting weights, in thousandths of a tempo.";
     13 kappa u16 = 32_767, 0..=65_535 Part16 Subnet Root, Open Free, ValueNotInBounds as "Kappa"
-        "The share of stake that must support a weight.";
+        "The share of stake that must support a weight for it to count toward consensus.";
     14 bonds_moving_average u64 = 900_000, 0..=1_000_000 Millionths Subnet Owner(0, 975_000), Frozen Setting,
         ValueNotInBounds as "BondsMovingAverage" "The fraction of the old bonds that carries over to the next epoch.";
     15 bonds_penalty u16 = 65_535, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
@@ -187,7 +188,8 @@ params! {
         as "BurnIncreaseMult" "The factor by which each registration raises the price.";
     25 registration_allowed bool = true, 0..=1 Flag Subnet Root, Open Free, ValueNotInBounds
         as "NetworkRegistrationAllowed" emits "RegistrationAllowed"
-        "Whether neurons may register by burn. A subnet that nobody can join emits nothing.";
+        "Whether neurons can register by burning TAO. A subnet that is closed to all registration gets no \
+         emission.";
     26 serving_rate_limit u64 = 50, 0..=U64_MAX Blocks Subnet Owner(0, U64_MAX), Frozen Setting, ValueNotInBounds
         as "ServingRateLimit"
         "How many blocks a hotkey must wait before republishing its axon or Prometheus address.";
@@ -199,7 +201,7 @@ params! {
         as "SubnetEmissionEnabled" emits "SubnetEmissionEnabledSet"
         "Whether the subnet gets a share of each block's TAO emission.";
     30 subtoken_enabled bool = false, 0..=1 Flag Subnet Root, Frozen Free, ValueNotInBounds as "SubtokenEnabled"
-        "Whether the subnet's token can be traded; set by the start call.";
+        "Whether the subnet's token can be traded. Starting the subnet turns this on.";
     31 ema_price_halving u64 = 201_600, 0..=U64_MAX Blocks Subnet Root, Open Free, ValueNotInBounds
         as "EMAPriceHalvingBlocks"
         "The subnet age at which the moving price adapts at half its maximum speed. Older subnets adapt faster.";
@@ -246,7 +248,8 @@ params! {
         ValueNotInBounds as "MaxDifficulty" "The maximum proof-of-work difficulty.";
     48 adjustment_interval u16 = 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds
         as "AdjustmentInterval"
-        "Blocks between two adjustments of price and difficulty; used only if registration_rule is interval.";
+        "The number of blocks between adjustments to the registration price and difficulty; used only if \
+         registration_rule is interval.";
     49 adjustment_alpha u64 = 0, 0..=U64_MAX Part64 Subnet Owner(0, U64_MAX), Frozen Setting, ValueNotInBounds
         as "AdjustmentAlpha"
         "The weight of the old registration price in each adjustment; used only if registration_rule is interval.";
@@ -297,7 +300,7 @@ params! {
     1_015 network_immunity_period u64 = 1_296_000, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
         as "NetworkImmunityPeriod" "How many blocks a new subnet is protected from being replaced.";
     1_016 start_call_delay u64 = 0, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds as "StartCallDelay"
-        "Blocks between the creation of a subnet and its start.";
+        "How many blocks an owner must wait after creating a subnet before starting it.";
     1_017 min_delegate_take u16 = 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds as "MinDelegateTake"
         "The lowest take (share of dividends) that a validator can set.";
     1_018 childkey_take_min u16 = 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds as "MinChildkeyTake"
@@ -316,7 +319,7 @@ params! {
         as "TxChildkeyTakeRateLimit" emits "TxChildKeyTakeRateLimitSet"
         "How many blocks a hotkey must wait between increases to its childkey take.";
     1_025 pending_childkey_cooldown u64 = 7_200, 0..=U64_MAX Blocks Network Root, Open Free, ValueNotInBounds
-        as "PendingChildKeyCooldown" "Blocks until a change of children takes effect.";
+        as "PendingChildKeyCooldown" "How many blocks it takes for a change to child hotkeys to take effect.";
     1_026 num_root_claims u64 = 5, 0..=50 Count Network Root, Open Free, InvalidNumRootClaim as "NumRootClaim"
         "The maximum number of automatic root claims per block.";
     1_027 unlock_rate u64 = 934_866, 1..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds as "UnlockRate"
@@ -362,9 +365,10 @@ params! {
     1_050 share_rule u8 = 0, 0..=(Share::LAST) ShareRule Network Root, Open Free, ValueNotInBounds
         "How TAO emission is split among subnets: price_and_miners (current), price (2025) or flow (2025/26).";
     1_051 injection_rule u8 = 0, 0..=(Injection::LAST) InjectionRule Network Root, Open Free, ValueNotInBounds
-        "The cap on injected alpha: root_proportion (current), block_emission (2025) or alpha_emission (2025/26).";
+        "The rule that caps the alpha injected into a subnet's pool: root_proportion (current), \
+         block_emission (2025) or alpha_emission (2025/26).";
     1_052 pow_registration bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether a proof of work can pay for a registration on subnets whose registration_rule is interval.";
+        "Whether neurons can register by proof of work on subnets whose registration_rule is interval.";
     1_053 payout_rule u8 = 0, 0..=(Payout::LAST) PayoutRule Network Root, Open Free, ValueNotInBounds
         "How dividends and dissolved subnets are paid out: exact (like subtensor) or fair (with its flaws fixed).";
     1_054 exact_lock_sums bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
@@ -382,19 +386,20 @@ params! {
     1_065 max_missed_slots u32 = 0, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
         "An authority is jailed after it misses this many slots in a row; 0 turns this off.";
     1_066 jail_burn_share u16 = 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
-        "The slash for double signing in stake mode, as a fraction of the owner's own root stake.";
+        "The fraction of the owner's own root stake that is slashed if its authority double-signs. Applies \
+         only in stake mode.";
     1_070 voting_period u64 = 50_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks between opening a proposal and its first vote tally.";
     1_071 enactment_period u64 = 14_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks between the first and second vote tallies. A proposal that passes both is executed.";
     1_072 proposal_deposit u64 = 10_000_000_000, 500..=10_000_000_000_000 Rao Network Root, Open Free, ValueNotInBounds
-        "A proposal's deposit; lost if the turnout is below 10 %.";
+        "The deposit required to open a proposal. It is forfeited if turnout is below 10 %.";
     1_073 guardian_term u64 = 2_628_000, 0..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "The length of a guardian's term. The guardian can veto proposals and enter safe mode.";
     1_074 safe_mode_duration u64 = 7_200, 1..=216_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks until safe mode ends automatically.";
     1_075 guard_period u64 = 7_200, 1..=2_628_000 Blocks Network Fixed, Open Free, ValueNotInBounds
-        "The length of a day for the daily spending limits of coldkeys.";
+        "The number of blocks that count as one day for a coldkey's daily spending limit.";
 
     /// The parameters of one subnet that were added after version 0.1.0.
     #[non_exhaustive]
@@ -417,7 +422,8 @@ params! {
         "The share of alpha emission for validators and root. Miners get what remains after all other shares.";
     65 epoch_consensus u8 = 0, 0..=(EpochConsensus::LAST) EpochConsensus UserSubnet Owner(0, EpochConsensus::LAST),
         Frozen Setting, ValueNotInBounds as "SubnetEpochConsensus" if null_consensus
-        "Who decides what miners earn: yuma (all validators) or null (the one with the most stake).";
+        "Whose weights determine miner rewards: yuma (all validators) or null (only the validator with the \
+         most stake).";
     66 collateral_lock_share u16 = 0, 0..=62_258 Part16 UserSubnet Owner(0, 62_258), Frozen Setting,
         CollateralLockShareTooHigh as "CollateralLockShare" if collateral
         "The part of a registration's price that is locked as the miner's collateral.";
@@ -446,7 +452,7 @@ params! {
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "How many blocks an owner must wait between changes to the number of mechanisms or their emission split.";
     1_085 loopback_axons bool = true, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether a development network accepts an axon at 127.0.0.1 or ::1. No other network does.";
+        "Whether axons can use 127.0.0.1 or ::1. Applies only to development networks.";
     1_090 evm_key_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "How many blocks a neuron must wait before associating another Ethereum address.";
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds

@@ -130,7 +130,7 @@ fn with_line_numbers(text: &str, mut found: Vec<Remark>, others: &str) -> Vec<St
     found.sort();
     if let Some(&(at, _)) = found.get(REMARKS) {
         let more = found.split_off(REMARKS).len();
-        found.push((at, format!("from this line on, {more} more {others}")));
+        found.push((at, format!("{more} more {others}, starting at this line")));
     }
 
     found.into_iter().map(|(at, remark)| format!("line {}: {remark}", line_at(text, at))).collect()
