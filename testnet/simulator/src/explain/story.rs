@@ -53,8 +53,9 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     // Step 2: the votes.
     let votes =
         first_four(voters.iter().map(|voter| format!("{} has {}", voter.name, percent(voter.vote))), ", ");
-    let silent = (epoch.silent_stake >= VISIBLE)
-        .then(|| format!(" The other {} of the vote rated nobody.", percent(epoch.silent_stake)));
+    let silent = (epoch.silent_stake >= VISIBLE).then(|| {
+        format!(" Validators with the other {} of the vote rated nobody.", percent(epoch.silent_stake))
+    });
     let staked = vec![
         "Anybody can deposit tokens with a validator. These tokens are its stake. A validator’s share of all stake is \
          its vote, which decides how much its weights count.".to_owned(),

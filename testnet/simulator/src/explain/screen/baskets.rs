@@ -74,7 +74,7 @@ pub fn shares_with(
             step!(
                 page,
                 "",
-                "the claim forfeits {} τ in tiny holdings, which stay in the basket",
+                "claiming forfeits tiny holdings worth {} τ, which stay in the basket",
                 rounded(held.forfeited)
             );
         }

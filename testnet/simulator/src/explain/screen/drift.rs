@@ -58,6 +58,6 @@ pub fn drift(drift: &Drift) -> String {
     let injected = amount(drift.injected.unsigned_abs());
     step!(page, " liquidity", "{injected} τ was added along with new alpha, which does not move the price");
 
-    page.legend(0, &format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
+    page.legend(0, &format!("To preview a trade: taonet explain price -u {netuid} --buy 100"));
     page.finish()
 }

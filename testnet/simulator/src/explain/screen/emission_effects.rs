@@ -10,7 +10,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     let next = grouped(gate.next_bar_in_block);
     let chosen = match gate.rank {
         0 => {
-            format!("the share at which the running total, largest first, reached {}", percent(gate.quantile))
+            format!("the share at which the sum of the largest shares reached {}", percent(gate.quantile))
         }
         rank if usize::from(rank) > gate.subnets.len() => {
             format!("the smallest share, because there are fewer than {rank} subnets")

@@ -64,7 +64,8 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
         let count = mechanisms.len();
         let part = tokens(mechanisms.get(*mechanism).copied().unwrap_or_default());
         page.line(&format!(
-            "Weights and shares are shown for mechanism {mechanism} of {count} (--mechanism), which pays {part} α"
+            "Weights and shares are shown for mechanism {mechanism} of {count}, which pays {part} α \
+             (use --mechanism N for the others)"
         ));
     }
 }
@@ -272,7 +273,7 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
     let clipped = voters(epoch).filter(|voter| lost(voter) >= VISIBLE).map(|voter| {
         format!("{} lost {} → vtrust {}", voter.name, share(lost(voter)), share(voter.validator_trust))
     });
-    page.list_or(" 4 clipped", clipped, "nobody: no weight exceeds the consensus");
+    page.list_or(" 4 clipped", clipped, "no weight exceeds the consensus");
     page.formula("weights are clipped to the consensus; vtrust = sum of a validator's clipped weights");
 }
 
@@ -280,9 +281,9 @@ fn incentive(page: &mut Page, epoch: &Epoch) {
     let earning = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.incentive));
     let none = if epoch.validators_get_miners_part() {
-        "nobody earns: validators get the miners' part too"
+        "no miner earned anything, so validators get the miners' part too"
     } else {
-        "nobody earns in this mechanism"
+        "no miner earned anything in this mechanism"
     };
     page.list_or(" 5 incentive", entries, none);
     page.formula("rank = Σ stake × clipped weight; incentive = rank / sum of all ranks");
@@ -368,7 +369,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
         step!(
             page,
             "",
-            "in addition, {} α was recycled when dividends were shared",
+            "in addition, {} α was recycled when child keys shared dividends with their parents",
             tokens(sums.recycled_beside)
         );
     }
@@ -506,7 +507,8 @@ fn dividends_against_metagraph(page: &mut Page, epoch: &Epoch, neuron: &Neuron) 
     } else if epoch.earned.iter().any(|earned| earned.root_stake > 0) {
         page.step(
             "",
-            "← stake on root counts in the metagraph, but only staked alpha earned dividends in this epoch",
+            "← the metagraph's figure includes stake on root, but only staked alpha earned dividends in \
+             this epoch",
         );
     }
     for unearned in &epoch.unearned {

@@ -205,7 +205,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     step!(page, " became", "{} τ liquidity in pools", tokens(emission.tao_in));
     step!(page, "", "{} τ spent by the chain to buy alpha", tokens(emission.spent));
     if emission.refused > 0 {
-        step!(page, "", "{} τ kept on subnet accounts: a pool refused the trade", tokens(emission.refused));
+        step!(page, "", "{} τ left in subnet accounts: an alpha purchase failed", tokens(emission.refused));
     }
     if formulas || amount(emission.destroyed) != amount(0) {
         step!(page, "", "{} τ recycled: the remainder that went to no subnet", tokens(emission.destroyed));

@@ -196,7 +196,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
 /// The text about the bond of a validator with a miner.
 pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -> String {
     if epoch.is_null() {
-        return begin(epoch, formulas, "Null consensus has no bonds: dividends follow stake alone.").finish();
+        return begin(epoch, formulas, "Null consensus has no bonds: only stake earns dividends.").finish();
     }
 
     let from = &validator.name;

@@ -168,9 +168,9 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         );
         match netuid {
             ROOT => {
-                let rule = "when root is full, a newcomer replaces the member with the lowest stake. Under runtime 425 \
-                            it needs more stake than that member. Under 495 it pays a fee, and immune members \
-                            are skipped";
+                let rule = "when root is full, a newcomer replaces the member with the lowest stake. Under \
+                            runtime 425 it needs more stake than that member. Under runtime 495 it pays a \
+                            fee, and immune members are skipped";
                 order(&mut page, all, ["UID", "STAKE(τ)"], rule);
             }
             _ => order(&mut page, all, ["UID", "EMISSION(α)"], &rule),
@@ -242,7 +242,8 @@ fn removed(past: &Removed, netuid: u16) -> String {
         ),
         (Some(_), None) => {
             format!(
-                "{name} lost UID {number} when the subnet was trimmed in block {block}, based on its {own}"
+                "{name} lost UID {number} when the subnet was trimmed in block {block}: its {own} was \
+                 too low"
             )
         }
         (None, Some(by)) => format!(
@@ -302,7 +303,7 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
 pub fn halving(halving: &Halving) -> String {
     let mut page = Page::new(false);
     let Halving { issuance, threshold, blocks, now, after } = halving;
-    page.line("The next halving: a block mints half as much TAO");
+    page.line("The next halving: each block will mint half as much TAO");
 
     let issuance = amount(*issuance);
     let threshold = amount(*threshold);

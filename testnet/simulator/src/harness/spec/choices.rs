@@ -58,7 +58,7 @@ impl SubnetSpec {
         for (key, value) in &self.params {
             let Some(Choice::Uid(name)) = Choice::read(key) else { continue };
             if !names.contains(name) {
-                let sentence = format!("{name} is not registered at genesis, so it cannot choose a UID");
+                let sentence = format!("{name} is not registered at genesis, so its UID cannot be set");
                 return invalid(name, sentence);
             }
             if self.chosen_uid(name).is_none_or(|uid| uid > HIGHEST) {

@@ -29,8 +29,8 @@ pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
     for (index, size) in sizes.iter().enumerate() {
         if *size > usize::from(MAX_NEURONS_IN_SUBNET) {
             let sentence = format!(
-                "a subnet lists {size} neurons, but the limit is {MAX_NEURONS_IN_SUBNET}; at most 256 can be \
-                 registered at a time, or 2500 with Null consensus"
+                "a subnet lists {size} neurons, but the limit is {MAX_NEURONS_IN_SUBNET}; of those listed, \
+                 at most 256 can be registered at a time, or 2500 with Null consensus"
             );
             return Err((index, sentence));
         }

@@ -305,8 +305,8 @@ impl NetworkSpec {
         let others = prices.others_for(share as f64 / WHOLE as f64).ok_or_else(|| {
             subnet.refusal(
                 "market.share",
-                "the other subnets take too much of the emissions to reach market.share; lower their prices \
-                 with `tao` and `alpha`",
+                "market.share cannot be reached because the other subnets take too much of the emissions; \
+                 lower their prices with `tao` and `alpha`",
             )
         })?;
         if prices.has_gate && !self.network.params.contains_key(RANK) {
