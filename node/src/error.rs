@@ -174,8 +174,8 @@ impl Error {
             }
             Error::Halted { reason: taonet_chain::Error::NotNext, .. } => {
                 "some nodes' folders were probably deleted or restored from a backup. Both histories are kept. \
-                 Choose one, and on each node with the other history, move the `db` folder aside and start the node \
-                 again"
+                 Decide which to use. On each node that has the other one, move the `db` folder aside \
+                 and start the node again"
             }
             Error::Halted { .. } => {
                 "run the same version of taonet as the other nodes; if you already do, move the `db` folder out of \

@@ -82,7 +82,7 @@ impl Branches {
         }
 
         tracing::warn!(
-            "the peers are on another branch, so this node is now syncing the chain of branch {number}"
+            "this node's peers are on another branch, so it is switching to branch {number} and resyncing"
         );
         let genesis = Box::new(context.genesis.clone());
         let branch = Branch { number, first_height: genesis.height };

@@ -240,7 +240,7 @@ impl NeuronLink {
         let name = quoted(&self.name);
         let warn = |error: &io::Error| {
             tracing::warn!(
-                "failed to listen for {name} on port {port}: {error}; restart it to assign a new port"
+                "failed to open port {port} for {name}: {error}; restart that neuron to get a new port"
             );
         };
         listener.inspect_err(warn).ok()
@@ -364,7 +364,7 @@ impl NeuronLink {
             Some(old) => {
                 self.refuse(|hits| &mut hits.outdated);
                 let sentence =
-                    format!("it was signed for runtime version {old}, but the node is running {now}");
+                    format!("it was signed for runtime version {old}, but the current version is {now}");
                 let remedy = "Read the runtime version again before signing.";
                 Err(ApiError::named(Code::InvalidArgument, ErrorName::BadSignature, sentence, remedy))
             }

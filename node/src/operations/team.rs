@@ -166,7 +166,7 @@ impl Roster {
 
         let lines = present.chain(absent.take(ABSENT_GUESTS)).map(|address| format!("{address}\n"));
         if let Err(error) = files::replace(&file, String::from_iter(lines).as_bytes()) {
-            tracing::warn!("failed to save the addresses of the joined nodes: {error}");
+            tracing::warn!("failed to save the addresses of guest nodes: {error}");
         }
     }
 }

@@ -226,7 +226,7 @@ fn read_balance(value: &Value) -> Answer<Tao> {
     let amount = number::<u128>(value).ok().filter(|amount| whole_rao(*amount) == *amount);
     let rao = amount.and_then(|amount| u64::try_from(amount / u128::from(WEI_PER_RAO)).ok());
 
-    let text = "a balance must be a whole number of RAO (10^9 wei each) below 2^64 RAO; try 10^24 wei";
+    let text = "a balance must be a whole number of RAO (1 RAO = 10^9 wei), below 2^64; try 10^24 wei";
     rao.map(Tao::new).ok_or_else(|| RpcError::params(text))
 }
 

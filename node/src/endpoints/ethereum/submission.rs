@@ -116,7 +116,7 @@ impl Endpoint {
 
         // A used nonce or an impossible gas limit is the more useful error.
         if cost > balance && transaction.body.nonce >= next && message.gas_limit <= limits.block_gas() {
-            let text = format!("{NO_FUNDS}: address {} has {balance} wei, and needs {cost}", message.from);
+            let text = format!("{NO_FUNDS}: address {} has {balance} wei but needs {cost}", message.from);
             return Err(RpcError::new(-32000, text));
         }
         Ok(())

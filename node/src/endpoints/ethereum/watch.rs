@@ -148,7 +148,7 @@ impl Endpoint {
             Some("logs") if option.is_null() => Topic::logs(&Value::Object(Default::default()))?,
             Some("logs") => Topic::logs(option)?,
             Some("newPendingTransactions") => self.accepted(option)?,
-            _ => return Err(RpcError::params("subscribe to newHeads, logs or newPendingTransactions")),
+            _ => return Err(RpcError::params("expected newHeads, logs or newPendingTransactions")),
         };
 
         let endpoint = Arc::clone(self);

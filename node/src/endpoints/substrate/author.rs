@@ -110,7 +110,7 @@ impl Endpoint {
             }
             refused(&ApiError::invalid(
                 error,
-                "Check the calls and the signed extensions in this network's metadata.",
+                "Check the call and the signed extensions against this network's metadata.",
             ))
         };
 

@@ -222,7 +222,7 @@ fn replay(network: Network, before: &dyn StateRead, block: &Block) -> Result<Vec
     result.map_err(|cause| {
         let height = block.header.height;
         let sentence = format!("failed to replay block {height} to trace its balance changes: {cause}");
-        ApiError::invalid(sentence, &format!("`taonet query block {height}` shows its other events."))
+        ApiError::invalid(sentence, &format!("Run `taonet query block {height}` for its other events."))
     })
 }
 

@@ -130,7 +130,7 @@ impl Endpoint {
                         .filter(|all| all.len() <= MAX_HEIGHTS)
                         .map(|all| (all, true)),
                 };
-                let expected = format!("a block number, or a list of at most {MAX_HEIGHTS}");
+                let expected = format!("a block number, or a list of at most {MAX_HEIGHTS} block numbers");
                 let Some((heights, is_list)) = params.optional(0, &expected, heights)? else {
                     return self.read(head_hash).await;
                 };

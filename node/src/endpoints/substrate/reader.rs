@@ -212,7 +212,7 @@ impl<'a> Reader<'a> {
         match cause {
             Cause::Limited(_) => error(
                 ErrorName::RateLimited,
-                "keeps refusing requests from this address",
+                "keeps refusing requests from this IP address",
                 "Stop other programs that use this node and try again later, or use a node without a rate limit.",
             ),
             Cause::Discarded => error(
@@ -221,7 +221,7 @@ impl<'a> Reader<'a> {
                 "Try again, or use an archive node, which keeps every state.",
             ),
             Cause::Forbidden => with_remedy(
-                "Check the token in the address, ask the node's operator for access, or use another node.",
+                "Check the token in the URL, ask the node's operator for access, or use another node.",
             ),
             Cause::Lost if !self.block.is_null() => with_remedy("Try again later, or use another node."),
             Cause::TooLong | Cause::Lost | Cause::Other => unreachable(self.url, reason),

@@ -137,7 +137,7 @@ pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Req
             (StatusCode::UNSUPPORTED_MEDIA_TYPE, "Send `Content-Type: application/json`.\n").into_response()
         }
         _ => {
-            let text = "This port speaks JSON-RPC: post application/json, or open a WebSocket.\n";
+            let text = "This port speaks JSON-RPC: send JSON in a POST request, or open a WebSocket.\n";
             (StatusCode::METHOD_NOT_ALLOWED, text).into_response()
         }
     };

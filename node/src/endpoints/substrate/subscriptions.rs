@@ -134,7 +134,7 @@ impl Subscriptions {
     pub(super) async fn answer(&mut self, params: &Params<'_>) -> Answer {
         // The methods that end a subscription are those that take its id.
         if params.values.first().is_some_and(|(parameter, _)| parameter.name == SUBSCRIPTION.name) {
-            return Ok(self.end(params.required(0, "the id of a subscription", Some)?));
+            return Ok(self.end(params.required(0, "a subscription ID", Some)?));
         }
 
         let id = self.new_id()?;
@@ -165,7 +165,7 @@ impl Subscriptions {
         if request["method"] == "eth_unsubscribe" {
             return match request["params"].as_array().map(Vec::as_slice) {
                 Some([id]) => Ok(self.end(id)),
-                _ => Err(errors::params("the only parameter must be the id of a subscription")),
+                _ => Err(errors::params("the only parameter must be a subscription ID")),
             };
         }
 

@@ -158,7 +158,7 @@ impl HealthSnapshot {
             }
             Process::NeedsSync if is_only_node => self.only_copy_is_lost(member),
             Process::NeedsSync if self.recorded.on_other_history.contains(account) => {
-                let what = "has stopped because its history differs from its peers' (neither was deleted)";
+                let what = "has stopped because its history differs from its peers' (both are kept)";
                 problem(ErrorName::NodeDown, what, self.sync_again(account)).with_restart(true)
             }
             Process::NeedsSync if has_other_copy => problem(

@@ -201,7 +201,7 @@ impl HealthSnapshot {
             None => (
                 ErrorName::ChainIsGone,
                 format!(
-                    "the authorities have lost their databases, and no reachable node has a block: {copies}"
+                    "the authorities have lost their databases and no reachable node has any blocks: {copies}"
                 ),
                 format!("restore a database from a backup, or start a new chain: {}", self.recover(true)),
             ),

@@ -74,7 +74,7 @@ impl HealthSnapshot {
         }
         let name = self.name(&node.account);
         let mut sentence =
-            format!("the authority {name} cannot vote yet, because it has no record of what it has signed");
+            format!("authority {name} cannot vote yet because it has no record of what it has signed");
 
         // Its questions are not forwarded, so it needs a direct link to every other authority.
         let has_closed_link =
@@ -203,9 +203,12 @@ impl HealthSnapshot {
             }
             // This also lets all nodes finish a height that only some were told to start.
             Production::Manual { .. } => {
-                format!("look for warnings in {logs}; {restart}; {}", self.command("dev blocks manual"))
+                format!(
+                    "look for warnings in {logs}, then run {restart} and {}",
+                    self.command("dev blocks manual")
+                )
             }
-            _ => format!("look for warnings in {logs}; {restart}"),
+            _ => format!("look for warnings in {logs}, then run {restart}"),
         };
         Problem::passing(ErrorName::NoBlocks, sentence, remedy).with_restart(self.is_local())
     }
@@ -226,7 +229,7 @@ impl HealthSnapshot {
         let id = waiting.id;
         let time = duration(waiting.ms);
         let sentence = format!(
-            "the transaction {id} has been pending on {name} for {time} and has not reached all authorities"
+            "transaction {id} has been pending on {name} for {time} and has not reached all authorities"
         );
         let remedy = format!(
             "{} (this drops the transaction), then resend the transaction to an authority",

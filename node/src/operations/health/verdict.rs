@@ -151,8 +151,9 @@ impl HealthSnapshot {
             Some(format!("the peer {name} is at block {height} of {top}"))
         } else if let Some(last) = self.hearsay.0.set_aside.get(&guest.account) {
             Some(format!(
-                "the peer {name} had a different history up to block {last}, and now follows this network. It keeps \
-                 those blocks in its folder, as db.outdated. That happens when an older copy of a network is restored"
+                "the peer {name} had a different history up to block {last}, and now follows this network. \
+                 Its old blocks are in db.outdated in its folder. That happens when an older copy of a \
+                 network is restored"
             ))
         } else {
             self.block_ahead(guest).map(|problem| problem.sentence)
