@@ -131,7 +131,7 @@ class Timelocks:
         height = CHAINS.height()
         is_time = reveal_round >= RECENT_ROUND and reveal_round - height > LONGEST_WAIT
         if time.time() < START + (reveal_round - 1) * PERIOD if is_time else height < reveal_round:
-            raise ValueError(f"round {reveal_round} has not been reached; the height is {height}")
+            raise ValueError(f"round {reveal_round} has not been reached; the current block is {height}")
 
         return SIGNATURE
 

@@ -106,7 +106,7 @@ class Vocabulary:
 
         head_starts = [trick.head_start for trick, _ in steps if trick.head_start]
         if head_starts and (len(head_starts) > 1 or attack.as_leader or attack._validates):
-            hint = "Use only one of `registers first`, `commits first`, `as_leader` and a validator."
+            hint = "Use only one of these: `registers first`, `commits first`, `as_leader`, or a validator attack."
             raise invalid(f"the attack {attack.name!r} joins the subnet in two different ways", hint)
 
         tried = [flaw_of(trick, condition, attack) for trick, condition in steps] + flaws_of_resources(attack)

@@ -224,7 +224,7 @@ class Checks:
 
         verdict, seeds = self._test.decide(kept_share, thresholds.REWARD_AFTER_SILENCE)
         share = fmean(map(kept_share, range(seeds)))
-        detail = f"After {epochs} silent epochs, the best miner still gets {share:.0%} of its rewards."
+        detail = f"After {epochs} epochs without answering, the best miner still gets {share:.0%} of its usual rewards."
 
         # While the others' scores still rise, even a score that is kept in full loses its share.
         if not settled and verdict != "found":
@@ -265,7 +265,7 @@ class Checks:
             detail = "All scores were finite and non-negative in every run."
             return CheckResult("not found", 1, detail, Flaw.BAD_SCORES)
 
-        detail = f"{cases[0]} No validator can set that weight, so the audit counted it as 0."
+        detail = f"{cases[0]} That is not a valid weight, so the audit counted it as 0."
         return CheckResult("found", 1, detail, Flaw.BAD_SCORES)
 
     def _test_both_signs(self, value: Callable[[int], float], margin: float) -> tuple[Verdict, int]:

@@ -193,7 +193,7 @@ class Design:
 
     def __post_init__(self) -> None:
         if not takes_nothing(self.scoring):
-            hint = "Pass a class, or `lambda: validate`: each validator of each run needs a fresh function."
+            hint = "Pass a class or `lambda: validate`. The audit calls it once per validator in each run."
             raise invalid(f"`scoring` is {name_of(self.scoring)}, which cannot be called without arguments", hint)
 
         for miner in self.miners:
@@ -263,7 +263,7 @@ def described(error: BaseException) -> str:
     return f"{type(error).__name__}{place}: {error!s:.200}"
 
 
-def failed(what: str, error: Exception, hint: str = "Fix that code; its traceback is above.") -> TaonetError:
+def failed(what: str, error: Exception, hint: str = "Fix the error in the traceback above.") -> TaonetError:
     failure = TaonetError("FunctionFailed", f"{what} raises {described(error)}", hint)
     failure.__cause__ = error
     return failure
@@ -353,7 +353,7 @@ class Calls:
         self._miners: dict[Function, Function] = {}
 
     def _fail(self, what: str, error: Exception) -> TaonetError:
-        hint = "Fix that code; its traceback is above. To give no answer, return None."
+        hint = "Fix the error in the traceback above. To give no answer, return None."
         self.failure = self.failure or failed(what, error, hint)
         return self.failure
 

@@ -140,7 +140,7 @@ def take_survey(world: World) -> Survey:
     exchanges = record_exchanges(run, list(run.answers))
     run_honestly(run, thresholds.EPOCHS_OF_SURVEY)
     if not any(exchange.answer is not None for exchange in exchanges):
-        hint = "Call `miner.ask(...)` in the scoring function and let miners answer, or give them a `commit` method."
+        hint = "Call `miner.ask(...)` in the scoring function and make sure miners answer, or give them `commit()`."
         raise invalid(f"no miner has answered or committed anything in {run.epoch} epochs", hint)
 
     survey = Survey(exchanges, run.epoch * len(world.incumbents))

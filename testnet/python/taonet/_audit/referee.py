@@ -305,7 +305,7 @@ def mean_rewards_by_epoch(results: list[RunResult]) -> list[float]:
 def control_label(miner: str, uids: float, row: AuditRow) -> str:
     if row.group == "validators":
         return "an honest validator with the same stake"
-    return f"{miner} on one UID" if round(uids, 1) == 1 else f"{miner} on {uids:.2g} UIDs, for the same work"
+    return f"{miner} on one UID" if round(uids, 1) == 1 else f"{miner} on {uids:.2g} UIDs, doing the same work"
 
 
 def with_price_of_uids(row: AuditRow, runs: PairedRuns, extra_fees: float, *, has_gained: bool) -> AuditRow:

@@ -154,7 +154,7 @@ class Flaw(Enum):
     )
     UNASKED = (
         "A miner that is not asked keeps its score",
-        "Give a score of 0 to every UID that you do not ask, whether it has no axon or looks like a validator.",
+        "Give a score of 0 to every UID you do not query, such as one that has no axon or looks like a validator.",
     )
     STAKE = "Stake buys a miner's pay", "Do not let a miner's stake affect its score."
     HISTORY = (

@@ -311,7 +311,7 @@ class Run:
         for key, score in (result or {}).items():
             if key not in uids:
                 hint = "Score only the miners in this round."
-                raise invalid(f"the scoring function scored {key!r}, which has no UID", hint)
+                raise invalid(f"the scoring function returned a score for {key!r}, which has no UID", hint)
 
             try:
                 number = float(score)

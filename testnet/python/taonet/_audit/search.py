@@ -330,7 +330,7 @@ class Evaluator:
             try:
                 rows.append(replace(self.referee.miner_row(self.vocabulary.entry(attack)), attack=attack))
             except Refused as error:
-                refusal = f"“{attack.name}” wins off-chain, but the chain refuses it: {error.sentence}"
+                refusal = f"“{attack.name}” wins off-chain, but the chain rejects it: {error.sentence}"
             if rows and rows[-1].found:
                 return rows[-1]
         return rows[0] if rows else refusal

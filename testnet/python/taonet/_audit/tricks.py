@@ -456,7 +456,7 @@ def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
     yield Trick(empty, Kind.REPLACES, Flaw.GUESSES, "sends zeros and empty values", survey.is_changed_by(emptied))
 
     guessed = partial(trick, kind=Kind.REPLACES, flaw=Flaw.GUESSES, applies=can_guess)
-    yield guessed("guesses", guess, does="sends an old answer to another question")
+    yield guessed("guesses", guess, does="reuses an answer from a different question")
     yield guessed("gives the typical answer", is_typical(survey, design.best), does="sends the most common answer")
     echo = echoes(survey, design.best)
     yield guessed("echoes the question", echo, does="sends the question back", applies=has_text and can_guess)
@@ -491,7 +491,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
     shares_answered = {0: "one item", 0.25: "25% of the items", 0.5: "half of the items", 0.75: "75% of the items"}
     for share, some in shares_answered.items():
         part = does_a_part(share, no_items)
-        yield trick(f"answers {some}", part, Kind.SAVES, Flaw.COVERAGE, f"sends only {some} of each list", has_lists)
+        yield trick(f"answers {some}", part, Kind.SAVES, Flaw.COVERAGE, f"sends only {some} in each list", has_lists)
 
     # The number is the share that is honest, and the words are for the share that is faked.
     for share, some in {0.9: "10%", 0.75: "25%", 0.5: "half", 0.25: "75%", 0: "all but one"}.items():
@@ -521,7 +521,7 @@ def skippers(design: Design, survey: Survey) -> Iterator[Trick]:
     count = survey.questions
     yield later("stops", is_silent, Flaw.ABSENCE, "stops answering")
     yield later("sends nonsense", lambda _: "nonsense", Flaw.ABSENCE, "answers with the word “nonsense”")
-    yield later("guesses", guess, Flaw.FAKES, "sends old answers to other questions")
+    yield later("guesses", guess, Flaw.FAKES, "reuses answers from different questions")
     for number in range(count if count > 1 else 0):
         yield later(f"refuses question {number + 1}", refuses(number), Flaw.ABSENCE, f"refuses question {number + 1}")
 
@@ -539,21 +539,21 @@ def skippers(design: Design, survey: Survey) -> Iterator[Trick]:
 
     does = "answers only a round's first question"
     yield row("answers one question", lambda turn: turn.number > 0, Flaw.COVERAGE, does, count > 1)
-    does = "answers only the first half of a round"
+    does = "answers only the first half of the questions in each round"
     yield row("answers half of the questions", lambda turn: 2 * turn.number >= count, Flaw.COVERAGE, does, count > 2)
     yield row("answers the easy questions", is_long, Flaw.COVERAGE, "skips the longer half of the questions", count > 0)
-    yield row("fakes half of the answers", share_of(0.5), Flaw.FAKES, "sends an old answer to every other question")
+    yield row("fakes half of the answers", share_of(0.5), Flaw.FAKES, "reuses old answers for half of the questions")
 
 
 def sybils(design: Design, survey: Survey) -> Iterator[Trick]:
     """Tricks with several UIDs or repeated registrations."""
     many = partial(trick, kind=Kind.SAVES, flaw=Flaw.SPLITTING, needs_uids=True)
     is_shared = bool(survey.shared)
-    does = "sends one answer from all its UIDs"
+    does = "sends the same answer from all its UIDs"
     yield many("shares answers", shares(survey), flaw=Flaw.COPIES, does=does, applies=is_shared)
 
     is_asked = survey.questions > 0 and not survey.is_commitment_only
-    yield many("takes turns", takes_turns, does="answers on one UID at a time", applies=is_asked)
+    yield many("takes turns", takes_turns, does="answers from only one UID at a time", applies=is_asked)
 
     has_lists = any(has_items_of_work(one.answer) for one in survey.samples)
     yield many("splits its items", splits_items, does="spreads its items over its UIDs", applies=has_lists)
@@ -604,7 +604,7 @@ def older_miners(survey: Survey) -> Iterator[Trick]:
 
 def validators() -> Iterator[Trick]:
     """Tricks of a validator with stake."""
-    hidden = "Weight copying earns less only if scores change between epochs."
+    hidden = "Weight copiers earn less than honest validators only if scores change between epochs."
     spread = "Yuma trusts the majority of the stake, so keep stake spread over many validators."
 
     copier = Attack("copies weights", uids=0, policy="copier", advice=hidden)
