@@ -86,7 +86,7 @@ class NetworkWait(Wait):
         return TaonetError("Timeout", "\n".join(filter(None, lines)), remedy)
 
     def _sentence(self, seconds: float, lacking: str | None) -> str:
-        awaited = ", and lacks ".join(filter(None, [self.what, lacking])) or "its next block"
+        awaited = ", and for ".join(filter(None, [self.what, lacking])) or "its next block"
         return f"after {seconds:g} s, the network is still waiting for {awaited}"
 
     def _height(self) -> int:

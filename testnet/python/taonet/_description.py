@@ -147,9 +147,9 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
                 place.append({"name": word, **value})
             else:
                 known = ", ".join(filter(None, names)) or "none"
-                raise invalid(f"the override {path} refers to `{word}`, but the entries are: {known}")
+                raise invalid(f"the override {path} refers to an unknown entry `{word}`; the entries are: {known}")
         elif not isinstance(place, dict):
-            raise invalid(f"the override {path} treats a single value as a table", "Shorten its path.")
+            raise invalid(f"the override {path} treats a single value as a table", "End the path at that value.")
         elif not is_last:
             # A missing step is created: as a list for these four keys of a network file, and as a table otherwise.
             place = place.setdefault(key, [] if key in ("subnet", "account", "validators", "miners") else {})

@@ -108,5 +108,5 @@ class NeuronFaults(ABC):
                 return traffic_of(row)
 
         counted = " ".join(row["name"] for row in rows) or "none"
-        remedy = f"Pass a neuron that runs a program or had a fault injected. Requests are counted for: {counted}"
+        remedy = f"Pass a neuron that runs a program or has an injected fault. Requests are counted for: {counted}"
         raise TaonetError("NotFound", f"requests are not counted for {name}", remedy)

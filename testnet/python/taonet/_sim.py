@@ -381,7 +381,7 @@ class Sim(AnyNetwork):
         # A validator needs no function if its policy uses no scores.
         needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
         if function and not needs_function:
-            raise invalid(f"with the policy {policy}, {name} never calls its function", "Omit one of the two.")
+            raise invalid(f"with the policy {policy}, {name} never calls its function", "Omit one or the other.")
         if needs_function:
             function = function or self._judges[netuid]
             if not function:

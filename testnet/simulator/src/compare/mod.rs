@@ -196,8 +196,7 @@ pub fn fork(
     let mut comparison = Comparison::new(&name, variants, [&before, &after]);
 
     comparison.notes.push(
-        "Nobody trades or sets weights in a fork. A hotkey owner's gain includes its nominators' gains."
-            .into(),
+        "Nobody trades or sets weights in a fork. Nominators' gains count toward the hotkey's owner.".into(),
     );
     if loses_root {
         comparison.notes.push(

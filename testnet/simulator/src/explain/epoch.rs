@@ -278,7 +278,7 @@ pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     } else {
         let last = neuron.last_update;
         let cutoff = epoch.rules.activity_cutoff;
-        format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks")
+        format!("it is inactive: no weights since block {last}, and the activity cutoff is {cutoff} blocks")
     };
     Some(reason)
 }
@@ -383,7 +383,7 @@ pub struct Sums {
 
 // The values of `Unearned::because`.
 const NO_OWNER: &str = "the subnet has no owner, or its owner has no hotkey";
-const ABOVE_HALF: &str = "root's share was recycled, and miners get only half of the total that is left, \
+const ABOVE_HALF: &str = "root's share was recycled, and miners get only half of what remains, \
     so the recycling also reduced their rewards";
 const IDLE_MECHANISM: &str = "in one mechanism, no miner earned anything";
 pub(super) const FROZEN_BONDS: &str = "no bond can grow while bonds_moving_average is 100 %";

@@ -359,7 +359,7 @@ impl<'e> Causes<'e> {
             causes.extend(self.low_prices());
         }
         if causes.is_empty() {
-            causes.push("no alpha was allocated to it during this epoch".into());
+            causes.push("no alpha was allocated to this role during this epoch".into());
         }
         causes
     }

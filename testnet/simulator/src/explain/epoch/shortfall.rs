@@ -149,6 +149,6 @@ pub fn why_no_alpha(
         )
     } else {
         let key = owner_key().map_or_else(|| "COLDKEY".to_owned(), |key| taonet_chain::text::quoted(&key));
-        format!("it is not started: its owner can run `taonet subnets start -u {netuid} -k {key}`")
+        format!("it has not started: its owner can run `taonet subnets start -u {netuid} -k {key}`")
     })
 }

@@ -30,7 +30,7 @@ const LONGEST_WAIT: u64 = 1 << 32;
 const AWAITING_LOCKS: &str = "Governance passes to the holders once their root locks mature, which can take months. \
     Lock stake with `taonet lock add -u 0 -H HOTKEY --amount TAO`; `taonet governance list` shows how much is \
     needed. On a development network, `taonet dev set-param maturity_rate 10` shortens the wait. \
-    The scenario key-to-holders shows a vote.";
+    For an example vote, see the key-to-holders scenario.";
 
 /// Whether a call moves stake, and is protected by `min_received` instead of a limit price.
 fn moves_with_minimum(call: &Call) -> bool {
@@ -204,7 +204,8 @@ impl FailedCall<'_> {
                 "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
             }
             (CallError::SlippageTooHigh, _) if moves_with_minimum(call) => {
-                "Use a lower --limit-price or --min-received. To see the current result, use --dry-run without them."
+                "Use a lower --limit-price or --min-received. To preview the trade, use --dry-run \
+                 without them."
                     .into()
             }
             (CallError::PriceLimitExceeded | CallError::SlippageTooHigh, _)
@@ -417,7 +418,7 @@ impl FailedCall<'_> {
         if param.id == ParamId::max_allowed_uids && value > MAX_UIDS.into() && !self.is_null() {
             let allowed = format!("from {} to {MAX_UIDS}", param.min);
             return Some(format!(
-                "Use a value {allowed}. Only a subnet with Null consensus can have more slots."
+                "Use a value {allowed}. Only a subnet with Null consensus can have more UIDs."
             ));
         }
 
@@ -511,8 +512,8 @@ impl FailedCall<'_> {
                 format!("Use a value below both max_allowed_uids and the number of neurons ({count}).")
             }
             ParamId::max_allowed_validators => "Use at most max_allowed_uids.".into(),
-            ParamId::alpha_low => "Use a value up to alpha_high; liquid_alpha_enabled must be true.".into(),
-            ParamId::alpha_high => "Use alpha_low or higher; liquid_alpha_enabled must be true.".into(),
+            ParamId::alpha_low => "Use at most alpha_high, and make sure liquid_alpha_enabled is on.".into(),
+            ParamId::alpha_high => "Use at least alpha_low, and make sure liquid_alpha_enabled is on.".into(),
             ParamId::min_burn => "Use a value below max_burn.".into(),
             ParamId::max_burn => "Use a value above min_burn.".into(),
             ParamId::min_childkey_take => "Use a value from childkey_take_min to childkey_take_max.".into(),

@@ -93,7 +93,7 @@ impl Pair<'_> {
                     .into()
             }
             Kind::Sharing if shares(&earlier.epoch, old) || shares(&later.epoch, neuron) => {
-                "child keys share different amounts with their parents, or root's share has changed".into()
+                "the amounts that child keys pass to their parents, or root's share, have changed".into()
             }
             Kind::Sharing if earlier.epoch.mechanisms.len().max(later.epoch.mechanisms.len()) > 1 => {
                 "the dividends are divided differently between the mechanisms, or between the subnet and root"
@@ -153,8 +153,8 @@ impl Pair<'_> {
             [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
         });
         format!(
-            "each block set aside {} α on average, with {} α for root, compared with {} α and {} α before (see \
-             `taonet explain emission`)",
+            "each block set aside {} α on average ({} α for root), compared with {} α ({} α for root) \
+             before (see `taonet explain emission`)",
             new[0], new[1], old[0], old[1]
         )
     }

@@ -103,7 +103,7 @@ impl Context<'_> {
         if self.attempt.has_default_key {
             hotkeys.extend(self.neurons_by_stake(netuid));
         }
-        self.each_hotkey(&format!("Sign with a hotkey of subnet {netuid}"), hotkeys, Change::Key)
+        self.each_hotkey(&format!("Sign with a hotkey registered on subnet {netuid}"), hotkeys, Change::Key)
     }
 
     /// The flag that the user has omitted, as long as the signer still takes the place of the hotkey.
@@ -152,8 +152,7 @@ impl Context<'_> {
 
         let mut hotkeys = stakes::staking_hotkeys(state, origin);
         hotkeys.retain(|hotkey| !stakes::stake(state, netuid, hotkey, origin).is_zero());
-        let advice =
-            format!("Choose a hotkey that holds stake from {} on subnet {netuid}", self.name(origin));
+        let advice = format!("Choose a hotkey that {} has staked to on subnet {netuid}", self.name(origin));
         self.each_hotkey(&advice, hotkeys, Change::Hotkey)
     }
 
@@ -170,7 +169,8 @@ impl Context<'_> {
 
     pub(super) fn hotkey_of_lock(&self) -> Option<Vec<Fix>> {
         let (hotkey, _) = locks::lock(self.failed.state, self.failed.netuid?, self.failed.origin)?;
-        let reason = format!("The existing lock is for {}. Add to it, or move it first.", self.name(&hotkey));
+        let reason =
+            format!("The existing lock is for {}. Add to that lock, or move it first.", self.name(&hotkey));
         Some(Fix::any_of(&reason, [Change::Hotkey(hotkey)]))
     }
 
