@@ -86,7 +86,7 @@ pub struct NodeCommand {
     /// The node's directory
     #[arg(long, short, value_name = "DIR")]
     dir: PathBuf,
-    /// Check the invariants of the economy after every block; stop with exit code 74 if one is violated
+    /// Check the economic invariants after every block; stop with exit code 74 if one is violated
     #[arg(long)]
     check_invariants: bool,
     /// Allow unencrypted connections from other computers

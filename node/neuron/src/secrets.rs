@@ -96,8 +96,8 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
 /// Like the node's `load_key`, but also reads the sr25519 keys of the official SDK, unless they are encrypted.
 pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     if is_encrypted(file) {
-        let remedy = "to use only its address, pass the `coldkeypub.txt` next to it; to sign, use its mnemonic, or a \
-            wallet created with --no-use-password";
+        let remedy = "if you only need the address, pass the wallet's `coldkeypub.txt`; to sign, use its \
+            mnemonic, or a wallet created with --no-use-password";
         return Err(Error::config(
             file,
             "this wallet is encrypted, and taonet cannot ask for its password",

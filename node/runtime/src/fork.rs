@@ -233,7 +233,7 @@ fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> Api
     if !error.is(ErrorName::StateDiscarded) {
         return error;
     }
-    let sentence = format!("{url} has pruned the state after block {height}, or never had it");
+    let sentence = format!("{url} has pruned the state at block {height}, or never had it");
     let remedy = format!(
         "Use an archive node, which keeps every state: wss://archive.chain.opentensor.ai:443, or a network that was \
          started with `taonet up --archive`. {otherwise}"
@@ -245,7 +245,7 @@ fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> Api
 fn check_size(url: &str, source: &Source, wanted: usize) -> Result<(), ApiError> {
     let bytes: usize = source.values.values().flatten().map(Vec::len).sum();
     if source.values.len().saturating_add(wanted) > MAX_VALUES || bytes > MAX_BYTES {
-        let sentence = format!("{url} returned more data about the subnet than a Bittensor node can hold");
+        let sentence = format!("{url} returned more data about the subnet than Bittensor's limits allow");
         return Err(ApiError::invalid(sentence, "Use a different node."));
     }
     Ok(())

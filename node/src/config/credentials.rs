@@ -53,7 +53,7 @@ pub fn load_account(file: &Path) -> Result<AccountId, Error> {
 
 /// Creates the file `never-signed` in `dir`. Call this only for a key that was just generated.
 pub fn create_never_signed(dir: &Path) -> io::Result<()> {
-    let text = "The key beside this file is new. The node removes this file when it first starts.\n";
+    let text = "The key in this folder is new. The node removes this file when it first starts.\n";
     fs::write(dir.join(NEVER_SIGNED), text)
 }
 

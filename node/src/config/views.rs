@@ -231,8 +231,8 @@ fn warn_of_lost_keys(prefix: &str, whole: &Value, view: &Value) {
     for (key, value) in whole.as_object().into_iter().flatten() {
         match view.get(key) {
             None => print_note(&format!(
-                "warning: `NodeFile` has no field for `{prefix}{key}`; a node still reads it from its {FILE_NAME}, \
-                 but `to_toml` omits it"
+                "warning: `NodeFile` has no field for `{prefix}{key}`, so `to_toml` omits it; the node \
+                 still reads this setting from its {FILE_NAME}"
             )),
             Some(kept) => warn_of_lost_keys(&format!("{prefix}{key}."), value, kept),
         }

@@ -138,8 +138,8 @@ impl Driver {
 
         let sentence =
             format!("another node is running with this node's key, and has voted on block {height}");
-        let remedy = "a key that votes from two nodes gets jailed, so stop the other node first, or give this node a \
-            different key";
+        let remedy = "stop the other node first, or give this node a different key; an authority is jailed \
+            if two nodes vote with its key";
         Err(Error::config(&self.rejoin.dir, sentence, remedy))
     }
 
@@ -204,8 +204,8 @@ impl Driver {
                  peers and wait; `taonet status` shows each node's height, and `taonet net recover` resumes the chain"
             ),
             Some(Rejoining::BelowLastSigned) => tracing::error!(
-                "this key has signed at height {}, but no authority has a block after {}, so this node is \
-                 not voting; restore a database that has the missing blocks, or discard them with \
+                "this key has signed at height {}, but no authority has blocks above height {}, so this \
+                 node is not voting; restore a database that has the missing blocks, or discard them with \
                  `taonet net recover`",
                 self.replica.last_signed().map_or(0, |last| last.height),
                 self.replica.head().height
@@ -216,7 +216,7 @@ impl Driver {
             ),
             Some(_) if before.is_none() => tracing::warn!(
                 "this authority has no record of what its key has signed; it will resume voting once all other \
-                 authorities have responded or have decided two blocks without it"
+                 authorities have responded or have finalized two blocks without it"
             ),
             None if self.replica.guard().is_open() => {
                 tracing::info!("this authority resumed voting after block {}", self.replica.head().height);

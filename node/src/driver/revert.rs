@@ -131,7 +131,7 @@ impl Driver {
             transactions: self.replica.mempool().transactions().cloned().collect(),
             difference: None,
             confirm: Box::new(|| {
-                tracing::info!("reset the node's clock, because the chain's time matches the system clock");
+                tracing::info!("the node's clock was ahead of the chain; reset it to the system time");
             }),
         });
     }

@@ -303,7 +303,7 @@ async fn submit(
     head.extensions.insert(connection);
 
     let Ok(body) = to_bytes(Body::new(body), max_bytes).await else {
-        let message = format!("send at most {max_bytes} bytes");
+        let message = format!("the request is too large; send at most {max_bytes} bytes");
         return Ok(ErrorReply::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message).into_response());
     };
 

@@ -121,7 +121,7 @@ pub(super) fn fit_tao(source: &Source, copy: &mut Continued) {
     for subnet in others {
         budget.take_subnet(source, subnet);
     }
-    let tao = Tao::new(budget.take(source, ROOT, Effect::Markets, "the stake of other hotkeys", rest));
+    let tao = Tao::new(budget.take(source, ROOT, Effect::Markets, "the stake of all other hotkeys", rest));
     for subnet in larger {
         budget.take_subnet(source, subnet);
     }

@@ -37,7 +37,7 @@ pub(crate) fn check(at: &BlockState<'_>, key: &[u8]) -> Result<(), ApiError> {
 
     match ONLY_RECORDED.iter().find(|name| raw_prefix("SubtensorModule", name) == prefix) {
         Some(name) => Err(ApiError::invalid(
-            format!("this network uses the rules of an older revision, which do not record {name}"),
+            format!("this network uses older chain rules, which do not record {name}"),
             "Start a new network, which will use the latest rules.",
         )),
         None => Ok(()),

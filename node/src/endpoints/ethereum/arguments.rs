@@ -83,7 +83,7 @@ fn decoded<T: TryFrom<Vec<u8>>>(value: &Value, otherwise: &str) -> Answer<T> {
 }
 
 pub(super) fn bytes(value: &Value) -> Answer<Vec<u8>> {
-    decoded(value, "bytes must be 0x followed by an even number of hex digits")
+    decoded(value, "byte data must be 0x followed by an even number of hex digits")
 }
 
 pub(super) fn address(value: &Value) -> Answer<Address> {

@@ -82,8 +82,8 @@ impl Filters {
         let of_owner = all.values().filter(|installed| owner.is_some() && installed.owner == owner).count();
         if all.len() >= MAX_FILTERS || of_owner >= MAX_FILTERS_PER_ADDRESS {
             let text = format!(
-                "too many filters: the limit is {MAX_FILTERS} per node and {MAX_FILTERS_PER_ADDRESS} per address; \
-                 remove some with eth_uninstallFilter"
+                "too many filters: the limit is {MAX_FILTERS} per node and {MAX_FILTERS_PER_ADDRESS} per \
+                 IP address; remove some with eth_uninstallFilter"
             );
             return Err(RpcError::new(-32005, text));
         }

@@ -121,7 +121,7 @@ impl Query {
         while height <= last {
             if searched > MAX_SEARCHED || found.len() > MAX_LOGS {
                 let text =
-                    format!("the block range is too large; start with blocks {first} to {}", height - 1);
+                    format!("the block range is too large; request blocks {first} to {} first", height - 1);
                 return Err(RpcError::new(-32005, text));
             }
             found.extend(self.in_block(chain, height, &mut searched)?);

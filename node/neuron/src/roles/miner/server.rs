@@ -370,7 +370,10 @@ impl Server {
 
         let offer = |view: &ChannelView, why| Offer::response(view, locked(&self.seller).offer(view), why);
         let Some(Payment { voucher, height }) = read_header(request.headers(), PAYMENT) else {
-            return Ok(offer(&view, "pay with a voucher in PAYMENT-SIGNATURE, or sign as a validator"));
+            return Ok(offer(
+                &view,
+                "send a voucher in the PAYMENT-SIGNATURE header, or sign the request as a validator",
+            ));
         };
 
         // The customer's deposit may be in a block that this miner's node does not have yet.

@@ -98,10 +98,10 @@ impl Commitment {
 #[non_exhaustive]
 pub enum AskError {
     /// The answer did not come within this time.
-    #[error("no answer within {0:?}; `Subnet::timeout` sets that limit")]
+    #[error("no answer within {0:?}; change the limit with `Subnet::timeout`")]
     TooSlow(Duration),
     /// The question or the answer had more than this many bytes.
-    #[error("the question or its answer is longer than {0} bytes; `Subnet::max_bytes` sets that limit")]
+    #[error("the question or its answer is longer than {0} bytes; change the limit with `Subnet::max_bytes`")]
     TooLarge(usize),
     /// The miner could not be reached, has refused or failed, or has answered with another type.
     #[error("{0}")]

@@ -114,7 +114,10 @@ pub(super) fn text_of(bytes: &[u8]) -> Result<String, (Option<usize>, String)> {
 fn utf8(bytes: &[u8]) -> (String, Option<String>) {
     let Some(chunk) = bytes.utf8_chunks().next() else { return (String::new(), None) };
     let fault = chunk.invalid().first().map(|byte| {
-        format!("the byte 0x{byte:02x} is not UTF-8; the file may be in Windows-1252, Latin-1 or another old encoding")
+        format!(
+            "the byte 0x{byte:02x} is not UTF-8; the file may use a legacy encoding such as Windows-1252 or \
+             Latin-1"
+        )
     });
     (chunk.valid().to_owned(), fault)
 }

@@ -103,8 +103,8 @@ fn can_change(cause: &Note, kind: &Compared, netuid: u16, emission_differs: bool
 fn erased_weights(uids: &[u16]) -> Option<String> {
     (!uids.is_empty()).then(|| {
         format!(
-            "That block revealed weights set by or for {}, but a registration in the same block erased them, \
-             so the fork had to use the older weights. Check another epoch.",
+            "Weights set by or for {} were revealed in that block, but a registration in the same block \
+             erased them, so the fork had to use the older weights. Check another epoch.",
             listed("UID", uids)
         )
     })
@@ -150,9 +150,9 @@ fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
 fn rule_left_out(source: &Source, record: &ForkRecord) -> String {
     if source.is_taonet() {
         return format!(
-            "The source may have a rule that the fork omits. A fork uses rules revision {} and does not copy \
-             taonet-specific parameters, such as share_rule. Compare `taonet status` and `taonet hparams list` on the \
-             source.",
+            "The source may have a rule that the fork omits. A fork uses revision {} of the rules and does \
+             not copy taonet-specific parameters, such as share_rule. To look for differences, run \
+             `taonet status` and `taonet hparams list` on the source.",
             Revision::LATEST
         );
     }
