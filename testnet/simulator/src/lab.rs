@@ -265,7 +265,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
     let Question { cabals, agreements, trials, epochs, validators, seed, .. } = &answer.question;
     let paragraph = |text: &str| layout::paragraph("", 0, text);
 
-    let mut text = paragraph("How much emission an honest majority keeps when a cabal rates only itself");
+    let mut text = paragraph("How much emission an honest majority keeps when a cabal favors itself");
     text += &paragraph(&format!(
         "{trials} trials of {epochs} epochs, {validators} validators and {validators} miners (half of each in the \
          cabal), seed {seed}"
@@ -369,7 +369,7 @@ fn map_svg(question: &Question, map: &Map) -> String {
     let above = top - 8;
     let mut svg = format!(
         "<text x=\"12\" y=\"22\" font-size=\"14\">κ = {}</text>\n\
-         <text x=\"{left}\" y=\"42\">the cabal's share of the stake → (framed: the honest side earns at \
+         <text x=\"{left}\" y=\"42\">the cabal's share of the stake → (outlined: the honest side earns at \
          least its share of the stake)</text>\n\
          <text x=\"12\" y=\"{above}\">honest ↓</text>\n",
         decimal(map.kappa)

@@ -86,7 +86,7 @@ pub enum HarnessError {
     #[error("the condition did not become true within {0}; wait longer, or inspect the network's state")]
     Timeout(String),
     /// No subnet has epochs to wait for.
-    #[error("no subnet runs epochs; add a started subnet with a tempo above 0")]
+    #[error("there are no epochs to wait for; start a subnet with a tempo above 0")]
     NoEpochs,
     /// A block is no longer kept.
     #[error("block {0} is no longer kept; use one of the last {1} blocks")]

@@ -118,7 +118,7 @@ impl fmt::Display for NodeReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let NodeReport { name, finalized, round, waiting, .. } = self;
         let state = if self.up { "up" } else { "down" };
-        let honesty = if self.honest { "" } else { ", lies" };
+        let honesty = if self.honest { "" } else { ", dishonest" };
         write!(f, "{name}: {state}{honesty}, block {finalized} in round {round}, {waiting} waiting")
     }
 }

@@ -107,7 +107,7 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "validator_trust",
-        "the part of its weights that was not clipped",
+        "the share of its weights left after clipping",
         Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust)),
     ),
     fact(
@@ -117,17 +117,17 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "stake",
-        "the alpha that is staked to the neuron",
+        "the alpha staked to the neuron",
         Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units())),
     ),
-    fact("stake_share", "its share of the alpha that is staked to all neurons", Read::Neuron(stake_share)),
+    fact("stake_share", "its share of the alpha staked to all neurons", Read::Neuron(stake_share)),
     fact(
         "revenue",
         "the TAO that a miner has collected from customers",
         Read::Hotkey(|view, netuid, hotkey| channels::revenue(view.state(), hotkey, netuid).units()),
     ),
     fact("unclaimed", "the root dividends that a hotkey's owner can claim", Read::Hotkey(unclaimed)),
-    fact("conviction", "the conviction of all locks for the hotkey", Read::Hotkey(conviction)),
+    fact("conviction", "the total conviction of the locks on the hotkey", Read::Hotkey(conviction)),
     fact("collateral", "the alpha that a miner has locked as collateral", Read::Hotkey(collateral)),
     fact("commitment", "the block of the hotkey's last commitment, or 0 if none", Read::Block(commitment)),
     fact("registered", "whether the neuron has a UID", Read::NeuronIs(|_| true)),
@@ -152,12 +152,12 @@ const FACTS: &[Fact] = &[
     fact("pool_tao", "the TAO in the pool", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
     fact("pool_alpha", "the alpha in the pool", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
     fact("neurons", "the number of neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
-    fact("epochs", "the number of epochs that ran", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
+    fact("epochs", "the number of epochs so far", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
     fact("exists", "whether the subnet exists", Read::SubnetExists),
     fact("owner", "the name of the subnet's owner, or `'none'`", Read::Owner),
     fact(
         "issuance",
-        "all TAO that exists",
+        "the total supply of TAO",
         Read::Network(|current| Some(whole(issuance::issuance(current.view.state()).total.units()))),
     ),
     fact(

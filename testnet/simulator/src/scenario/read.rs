@@ -558,7 +558,7 @@ pub(crate) fn check_length(scenario: &Scenario) -> Result<(), HarnessError> {
 /// changes a tempo or dissolves that subnet.
 fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid {
     let Some(first) = scenario.subnets.first() else {
-        return invalid("time.until", "`epochs` needs a subnet; add a subnet, or use `blocks`");
+        return invalid("time.until", "cannot count `epochs` without a subnet; add one, or use `blocks`");
     };
     let changes_tempo = scenario.actions.iter().any(|scheduled| match &scheduled.action {
         Action::SetParam { name, .. } => name == "tempo",

@@ -451,7 +451,7 @@ fn describe(action: &Action) -> Option<String> {
         Action::Start(node) => format!("{node} starts"),
         Action::Link { from, to, .. } => format!("the link from {from} to {to} changes"),
         Action::JoinAuthorities(_) => "nodes become candidates".to_owned(),
-        Action::StakeMode => "sudo enables elections by stake".to_owned(),
+        Action::StakeMode => "sudo enables stake-based elections".to_owned(),
         Action::Claim(all) => format!("root dividends are claimed by {}", all.join(", ")),
         Action::LeaveRoot(who) => format!("{who} leaves root"),
         Action::SetChild { parent, child } => format!("{parent} makes {child} its child"),
@@ -548,7 +548,7 @@ fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Optio
             format!("proposal {proposal} passes the first vote count")
         }
         Event::ProposalEnded { proposal, status, .. } => format!("proposal {proposal}: {}", status.name()),
-        Event::SafeModeEntered { until, .. } => format!("safe mode until block {until}"),
+        Event::SafeModeEntered { until, .. } => format!("safe mode is on until block {until}"),
         Event::SafeModeLeft { .. } => "safe mode ends".to_owned(),
         Event::ColdkeySwapAnnounced { who, .. } => format!("{} announces a coldkey swap", name_of(who)),
         Event::ColdkeySwapped { old_coldkey, .. } => format!("coldkey {} is swapped", name_of(old_coldkey)),

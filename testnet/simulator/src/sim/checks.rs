@@ -76,12 +76,12 @@ impl fmt::Display for Violation {
                 write!(f, "node {node} decided block {second} at height {height}, but others decided {first}")
             }
             Violation::Order { node, expected, found } => {
-                write!(f, "node {node} decided height {found} instead of {expected}")
+                write!(f, "node {node} decided a block at height {found} instead of {expected}")
             }
             Violation::Certificate { node, height } => {
                 write!(f, "node {node} committed block {height} without a valid certificate")
             }
-            Violation::Block { height, wrong } => write!(f, "invalid block {height} was decided: {wrong}"),
+            Violation::Block { height, wrong } => write!(f, "finalized block {height} is invalid: {wrong}"),
             Violation::Accused { node, peer, misbehavior } => {
                 write!(f, "node {node} accuses honest node {peer}: {misbehavior}")
             }

@@ -58,7 +58,7 @@ pub(crate) struct Ask {
         help = "The input: text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]"
     )]
     input: Option<String>,
-    /// Wait until the miners have collected the payments, and show how much alpha the payments bought
+    /// Wait until the miners have collected the payments, and show how much alpha they received
     #[arg(long)]
     wait: bool,
     #[command(flatten)]
@@ -105,7 +105,7 @@ impl Buyer {
 
         // Both checks come before any payment is signed.
         names.require_trusted(&status)?;
-        signing::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;
+        signing::confirm(global.yes, &format!("payments from {payer} to miners"), &status)?;
 
         // A payment channel opens with a deposit, which needs a block. Tell the user why there may be a wait.
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
@@ -222,7 +222,7 @@ impl Ask {
                 output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
                     output.warn(
-                        "blocks are not produced at intervals: run `taonet dev blocks interval` in another terminal",
+                        "timed block production is off: run `taonet dev blocks interval` in another terminal",
                     );
                 }
             }
@@ -256,7 +256,7 @@ impl Ask {
                 Some(input) if count == 1 => (vec![Question { input, options: Vec::new() }], Vec::new()),
                 Some(_) => {
                     return Err(ApiError::invalid(
-                        "this subnet chooses its own locations and takes no input",
+                        "cannot use an input when `tour` is combined with other subnets",
                         "Omit the input.",
                     ));
                 }

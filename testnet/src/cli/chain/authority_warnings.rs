@@ -222,13 +222,14 @@ fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, name
 
     if after.is_chosen && sets_mode {
         Some(format!(
-            "the authorities will be {seats}. More than two thirds of this power must be online to produce blocks"
+            "the authorities will be {seats}. More than two thirds of their voting power must be online \
+             to produce blocks"
         ))
     } else if !after.is_chosen && (before.is_chosen || leaves_but_keeps_seat || sets_mode) {
         Some(format!(
             "too few candidates qualify for an election, so these authorities keep their seats, and their nodes must \
-             keep running: {seats}. To give the seats to the appointed authorities: taonet authorities set-mode \
-             authority"
+             keep running: {seats}. To switch to the appointed authorities, run \
+             `taonet authorities set-mode authority`"
         ))
     } else if after.mode == ConsensusMode::Stake && matches!(call, Call::SetAuthorities { .. }) {
         Some(

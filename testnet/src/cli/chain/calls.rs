@@ -37,7 +37,7 @@ pub(crate) struct Arguments {
     /// The last block to search [default: the next block]
     #[arg(long, value_name = "HEIGHT")]
     until: Option<u64>,
-    /// The number of calls, up to 1,000
+    /// The number of recent calls to show, up to 1,000
     #[arg(long, value_name = "N", default_value_t = 20)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=MAX_CALLS as i64))]
     last: u16,
@@ -164,8 +164,8 @@ pub(super) async fn first_refusal(
         calls.calls.iter().filter(|row| row.block >= first.block).filter_map(|row| row.counted_in).max();
     let since = match counted {
         _ if !first.is_about_weights() => String::new(),
-        Some(block) => format!(" Its weights last counted in block {block}."),
-        None => " None of its weights have counted since then.".into(),
+        Some(block) => format!(" Its weights last took effect in block {block}."),
+        None => " None of its weights have taken effect since then.".into(),
     };
 
     let among = if calls.is_cut { " in recent history" } else { "" };
@@ -210,7 +210,7 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
     // Say which older calls are missing from the list.
     text += &match calls.calls.first() {
         Some(first) if calls.is_cut => {
-            format!("Older calls are not shown: use --last, or --until {}.", first.block)
+            format!("Older calls are not shown: increase --last, or use --until {}.", first.block)
         }
         _ if since > 1 && calls.first_block <= since => {
             format!("Blocks before {since} are not shown: use an earlier --since.")

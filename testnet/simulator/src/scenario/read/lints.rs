@@ -197,7 +197,7 @@ fn on_subnet(subnet: &Value) -> Vec<Finding> {
     let plain = words.collect::<Vec<_>>().join("-").to_lowercase();
     if name.is_empty() || name.trim() != name || name.starts_with('-') || name.contains('+') {
         let sentence =
-            format!("commands may not find a subnet called {name:?}; use letters, digits and dashes");
+            format!("the subnet name {name:?} might not work in commands; use letters, digits and dashes");
         found.push(("name".to_owned(), sentence));
     }
 

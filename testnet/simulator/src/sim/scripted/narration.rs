@@ -249,7 +249,7 @@ impl Transition<'_> {
                 )
             }
             Message::Fetch(height) => {
-                format!("is asked for the blocks from height {height} on, because n{from} has fallen behind")
+                format!("gets a request for blocks from height {height}, because n{from} has fallen behind")
             }
             Message::Blocks(blocks) => {
                 format!("gets {} that it requested from n{from}", counted(blocks.len(), "final block"))
@@ -371,7 +371,7 @@ pub(super) fn action(action: &Action, stall: Option<Stall>) -> String {
         }
         Action::Restart(node) => {
             format!(
-                "n{node} restarts and reads its log from disk, so it remembers any vote and lock that it had."
+                "n{node} restarts and reads its log from disk, so it remembers its earlier votes and lock."
             )
         }
         Action::Rewire { left, right, is_cut: true } => {

@@ -115,7 +115,7 @@ impl Recorder {
         let nodes = in_words(script.nodes.into());
         let needed = in_words(recorder.quorum());
         let sentence =
-            format!("The {nodes} nodes must agree on a block, and any {needed} of them are a quorum.");
+            format!("The {nodes} nodes must agree on a block, and any {needed} of them form a quorum.");
         recorder.add_frame(FrameKind::Start, sentence, None);
         Ok(recorder)
     }
