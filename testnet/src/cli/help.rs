@@ -81,11 +81,8 @@ const TIPS: [(&str, &str); 14] = [
     ("mint", "`taonet dev fund ACCOUNT AMOUNT` creates TAO."),
     ("faucet", "`taonet dev fund ACCOUNT AMOUNT` creates TAO. `taonet accounts` lists the funded accounts."),
     ("explorer", "`taonet page` prints the address of the live page, which has an explorer."),
-    (
-        "dashboard",
-        "`taonet page` prints the address of the live page. `taonet top` shows it in the terminal.",
-    ),
-    ("stop", "`taonet down --keep` stops a network and keeps it. `taonet down` also deletes it."),
+    ("dashboard", "`taonet page` prints the address of the live page. `taonet top` is the terminal version."),
+    ("stop", "`taonet down --keep` stops a network. `taonet down` stops and deletes it."),
     ("ps", "`taonet status` shows the nodes and neurons of a network. `taonet ls` lists the networks."),
     ("list", "`taonet ls` lists the networks. `taonet subnets list` lists the subnets."),
     ("new", "`taonet init` creates a subnet of your own. `taonet up` starts a network."),
@@ -134,7 +131,7 @@ const EXAMPLES: [(&str, &str); 11] = [
         "scenario",
         "scenario run clipping  run a bundled scenario
         scenario run clipping --broken  run its broken variant, which must fail
-        scenario new mine  write mine.toml, to start your own",
+        scenario new mine  create mine.toml as a starting point",
     ),
     (
         "compare",
@@ -185,7 +182,7 @@ pub(super) fn add_to(line: Command, commands: &[ChainCommand], words: &[OsString
 
 /// Leaves these commands out of a group's help, and says where they are.
 fn hide(group: Command, names: &[&str]) -> Command {
-    let heading = format!("Some commands (`taonet help {}` lists all)", group.get_name());
+    let heading = format!("Commands (partial list; see `taonet help {}`)", group.get_name());
     group.subcommand_help_heading(heading).mut_subcommands(|command| {
         if names.contains(&command.get_name()) { command.hide(true) } else { command }
     })

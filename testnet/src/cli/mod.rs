@@ -114,7 +114,7 @@ enum Command {
     Conformance(conformance::Conformance),
     /// Run one node or neuron of a network that spans several computers, or join a shared network
     Start(machines::Start),
-    /// Export a network or a job to another system
+    /// Generate node folders or Kubernetes manifests for deployment
     #[command(subcommand)]
     Export(machines::Export),
     /// Replace the subtensor-localnet image: run one node in the foreground, with the same arguments and ports

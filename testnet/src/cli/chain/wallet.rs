@@ -49,7 +49,8 @@ struct NewKey {
     /// The name of the new key
     #[arg(value_name = "NAME")]
     name: String,
-    /// Store this key (a URI, seed, mnemonic or file) instead of a random one; use a file to keep it secret
+    /// Import this key (a URI, seed, mnemonic or file) instead of generating one; use a file to keep the
+    /// secret off the command line
     #[arg(long, value_name = "KEY")]
     seed: Option<String>,
 }

@@ -71,7 +71,7 @@ const EXIT_CODES: [(u8, &str); 8] = [
     (EXIT_NOT_TRIED, "drill: no check failed, but at least one could not be run"),
     (EXIT_STORAGE, "node, miner, validator: the database failed or is damaged, or the node cannot continue"),
     (EXIT_IN_USE, "node, miner, validator: a port or a folder is in use"),
-    (EXIT_CONFIG, "node, miner, validator: the settings, the genesis or the folder are wrong"),
+    (EXIT_CONFIG, "node, miner, validator: the settings, genesis or folder are invalid"),
     (EXIT_INTERRUPTED, "the command was interrupted by Ctrl-C or another signal"),
 ];
 
@@ -281,7 +281,7 @@ fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
         .to_owned();
 
     for (variable, (option, users)) in options {
-        let users = if users.len() > 3 { "all with this option".to_owned() } else { users.join(", ") };
+        let users = if users.len() > 3 { "all that accept it".to_owned() } else { users.join(", ") };
         page += &format!("| `{variable}` | `{option}` | {users} |\n");
     }
 
@@ -313,7 +313,7 @@ fn the_page_of_policies_and_facts_is_current() {
         .to_owned();
     page.extend(rows.map(|row| format!("{row}\n")));
 
-    page += "\n## Methods of miners\n\n| subnet | methods | default |\n|---|---|---|\n";
+    page += "\n## Miner methods\n\n| subnet | methods | default |\n|---|---|---|\n";
     for name in BUILT_IN.iter().map(|subnet| subnet.name).chain(["any other"]) {
         let (default, methods) = AnyTask::methods_of(name);
         page += &format!("| {name} | `{}` | `{default}` |\n", methods.join("`, `"));

@@ -340,7 +340,7 @@ impl Names {
         let place = place.ok_or_else(|| self.unknown_key(text))?;
 
         let reason = format!("`{text}` is a development key, whose secret is public");
-        self.distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
+        self.distrust(&reason, "Use an address, or one of your own keys from `taonet wallet list`.");
         Ok(place)
     }
 
@@ -411,7 +411,7 @@ impl Names {
                 let account = self.find_account(text).ok_or(error)?;
                 if ![HOLDERS, DEPOSITS].contains(&account) {
                     self.distrust(
-                        &format!("the name `{text}` comes from a network file"),
+                        &format!("a network file could map the name `{text}` to any account"),
                         "Use the address.",
                     );
                 }

@@ -67,7 +67,8 @@ pub(crate) enum Dev {
         /// The number of blocks
         #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_BLOCKS))]
         blocks: u64,
-        /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
+        /// Wait for miners and validators before each block, and for your validators' weights
+        /// before each epoch
         #[arg(long)]
         with_neurons: bool,
     },
@@ -448,7 +449,7 @@ struct Length {
     /// Mine this many blocks
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_BLOCKS))]
     blocks: Option<u64>,
-    /// Mine until the block emission halves; if that would take hours, mint the missing TAO first
+    /// Mine until the block emission halves; if that would take hours, first mint TAO to bring it closer
     #[arg(long)]
     until_halving: bool,
 }
@@ -460,10 +461,10 @@ pub(crate) struct Warp {
     /// The subnet that --epochs applies to [default: the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
-    /// Do not mint the missing TAO; mine every block until the halving, even if it takes hours
+    /// Do not mint TAO to bring the halving closer; mine every block, even if it takes hours
     #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
     no_mint: bool,
-    /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
+    /// Wait for miners and validators before each block, and for your validators' weights before each epoch
     #[arg(long, conflicts_with = "until_halving")]
     with_neurons: bool,
 }

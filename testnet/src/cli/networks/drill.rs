@@ -42,7 +42,7 @@ const MIN_VALIDATOR_STAKE: u64 = 10_000;
 
 #[derive(Debug, Args)]
 pub(crate) struct DrillCommand {
-    /// The validator [default: the only one that has a command]
+    /// The validator to test [default: the only one that runs a custom program]
     validator: Option<String>,
     /// The network file that defines the validator and miner commands
     #[arg(long, value_name = "FILE")]
@@ -62,7 +62,7 @@ pub(crate) struct DrillCommand {
     /// How many checks run at once, each with its own network [default: three per core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
-    /// Timeout for each step; three of the validator's weight-setting intervals are added to it
+    /// Timeout for each step, on top of three times the validator's weight-setting interval
     #[arg(long, value_name = "TIME", default_value = "2min", value_parser = timeout)]
     timeout: Duration,
 }
@@ -107,8 +107,7 @@ impl DrillCommand {
 
         // A drill takes minutes, so it shows its progress even with --json.
         let mut screen = Screen::new(output.quiet);
-        screen
-            .line(format!(" drilling {name}; each check gets a new network, and long sleeps are shortened"));
+        screen.line(format!(" testing {name}; each check gets a new network, and long sleeps are shortened"));
 
         let mut monitor = Monitor::new(screen, checks.len());
         block_on(self.watch(subject, checks, &mut monitor))?;

@@ -28,5 +28,5 @@ pub(super) fn lines(record: &NetworkRecord) -> String {
     let [first, second] = [0, 1].map(|index| text(&evm["accounts"][index]["key"]));
     let url = text(&evm["url"]);
     let id = &evm["chain_id"];
-    format!("\n\nEVM {url}   chain id {id}, and two funded keys:\n  {first}\n  {second}")
+    format!("\n\nEVM {url}   chain id {id}   two funded keys:\n  {first}\n  {second}")
 }
