@@ -165,7 +165,7 @@ impl ExportNodes {
         // An edited genesis would be that of another network, so the usual hint to correct the file does not apply.
         let genesis = load_genesis(file).map_err(|error| {
             let mut error = CliError { error: error.into(), exit_code: EXIT_USAGE };
-            error.error.remedy = format!("{HINT} If this file came from there, update taonet.");
+            error.error.remedy = format!("{HINT} If that is how you got this file, update taonet.");
             error
         })?;
 
@@ -229,7 +229,7 @@ impl ExportNodes {
     /// The host of each node.
     fn hosts(&self, nodes: usize) -> Result<Vec<String>, CliError> {
         if nodes > MAX_NODES {
-            let message = format!("the network has {nodes} nodes, and the limit is {MAX_NODES}");
+            let message = format!("the network has {nodes} nodes, but the limit is {MAX_NODES}");
             return Err(CliError::usage(message, "Lower --nodes, or pass fewer --hosts."));
         }
         if self.hosts.is_empty() {
@@ -256,7 +256,7 @@ fn instructions(folder: &Path, exported: &Exported) -> String {
         lines.push("Start each node in its own terminal:".to_owned());
     } else {
         lines.push(
-            "Copy genesis.toml to each host and move its node's folder beside it. Never run".to_owned(),
+            "Move each node's folder to its host, next to a copy of genesis.toml. Never run".to_owned(),
         );
         lines.push("two copies of a folder: the node would double-sign. Then start the nodes:".to_owned());
     }

@@ -58,7 +58,7 @@ pub(crate) struct Load {
 
 fn rate(text: &str) -> Result<f64, &'static str> {
     let rate = text.trim().replace('_', "").parse().ok().filter(|rate: &f64| (0.0..=1e9).contains(rate));
-    rate.ok_or("expected transactions per second, from 0 to 1000000000")
+    rate.ok_or("expected a rate from 0 to 1000000000 transactions per second")
 }
 
 fn length(text: &str) -> Result<std::time::Duration, String> {
@@ -135,7 +135,7 @@ impl Load {
             screen.done(
                 "neurons",
                 format!(
-                    "{count} accounts stay registered on subnet {netuid}, which raises its registration cost"
+                    "{count} accounts remain registered on subnet {netuid}, raising its registration cost"
                 ),
             );
         }

@@ -31,7 +31,7 @@ use taonet_simulator::layout;
 
 #[derive(Debug, Args)]
 pub(crate) struct Localnet {
-    /// True for a block every 250 ms and short waiting times, False for a block every 12 s. Other values are ignored
+    /// True for 250 ms blocks and shorter waiting periods, False for 12 s blocks. Other values are ignored
     #[arg(value_name = "FAST", default_value = "True", value_parser = ["True", "False"])]
     fast: String,
     /// Keep the chain from the previous run
@@ -46,7 +46,7 @@ pub(crate) struct Localnet {
     /// Allow any website, such as Polkadot.js Apps, to connect
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"], overrides_with = "rpc_cors")]
     rpc_cors: Option<String>,
-    /// The first of the three ports
+    /// The first port to listen on; PORT+1 is also used, and PORT+2 if it is free
     #[arg(long, default_value_t = Options::default().sdk_port)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
     port: u16,
@@ -103,7 +103,7 @@ impl Localnet {
     fn alternative(&self, word: &str) -> Option<&'static str> {
         Some(match word.split('=').next()? {
             "--host" | "--bind" | "--ip" if self.listen.is_none() => {
-                "to listen on one address, pass --listen IP --insecure; --insecure alone listens on all"
+                "pass --listen IP --insecure to listen on one address, or just --insecure for all addresses"
             }
             "--rpc-external" | "--unsafe-rpc-external" | "--ws-external" | "--unsafe-ws-external"
                 if !self.insecure =>
@@ -147,7 +147,7 @@ impl Localnet {
             let run = async {
                 let Started { network, is_new, ports } = localnet::start(&Home::find(), choices).await?;
                 let ports = Vec::from_iter(ports.iter().map(u16::to_string)).join(", ");
-                output.note(format!("Substrate and Ethereum, over WebSocket and HTTP, on ports {ports}"));
+                output.note(format!("Substrate and Ethereum APIs (WebSocket, HTTP) on ports {ports}"));
                 follow(&network.nodes[0], is_new, output).await
             };
 

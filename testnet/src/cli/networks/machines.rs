@@ -259,7 +259,7 @@ fn joined(text: &str) -> Result<Partial, CliError> {
         lines.into_iter().map(|line| (line.shard.index, line.result)).collect();
     if let Some(missing) = (0..count).find(|index| !results.contains_key(index)) {
         return Err(wrong(format!(
-            "shard {missing}/{count} is missing; shards in the input: {}",
+            "shard {missing}/{count} is missing; number of shards in the input: {}",
             results.len()
         )));
     }

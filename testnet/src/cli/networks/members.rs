@@ -67,7 +67,7 @@ pub(crate) struct Add {
     /// Run the program in this folder [default: the current folder]
     #[arg(long, value_name = "FOLDER", requires = "run")]
     workdir: Option<PathBuf>,
-    /// The program uses the official SDK, so it needs sr25519 keys [default: on if it imports bittensor]
+    /// Use sr25519 keys, which the official SDK requires [default: on if the program imports bittensor]
     #[arg(long, requires = "run")]
     sdk: bool,
     /// The policy of a built-in neuron, as in a network file, such as greedy or copier:val-a
@@ -79,7 +79,7 @@ pub(crate) struct Add {
     /// The TAO that the coldkey stakes to the hotkey [default: 100 for a new validator]
     #[arg(long, value_name = "TAO", requires = "neuron")]
     stake: Option<Tao>,
-    /// Do not wait for the neuron's first transaction, and do not wait for it when mining blocks
+    /// Do not wait for the neuron's first transaction, either now or before mining blocks
     #[arg(long, requires = "neuron")]
     no_wait: bool,
     /// Take over this neuron's UID, like a new registration on a full subnet; `taonet net heal NAME` gives it back

@@ -34,8 +34,8 @@ const EXTERNAL_IP: &str = "BT_AXON_EXTERNAL_IP";
 
 #[derive(Debug, Args)]
 pub(crate) struct Run {
-    /// Also set the SDK's variables to this neuron's wallet, subnet and axon port, and let the program find the
-    /// network's wallets by name
+    /// Run as this neuron: set the SDK's environment variables to its wallet, subnet and axon port, and let
+    /// the program find the network's wallets by name
     #[arg(long, value_name = "NAME")]
     neuron: Option<String>,
     /// The program and its arguments [default: print the variables instead]

@@ -12,7 +12,8 @@ use taonet_node::cli::Global;
 
 #[derive(Debug, Args)]
 pub(crate) struct Save {
-    /// The file to write. It contains the chain and the development keys, but not your commands or your own keys
+    /// The file to write. It contains the chain and the development keys, but not your neurons' commands
+    /// or your own keys
     file: PathBuf,
 }
 

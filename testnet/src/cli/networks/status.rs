@@ -45,7 +45,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
     let records = home.records();
 
     for (dir, error) in home.refused() {
-        let error = format!("{}: cannot use its network.json: {error}", dir.display());
+        let error = format!("cannot use network.json in {}: {error}", dir.display());
         let _ = write!(io::stderr(), "{}", CliError::new(error, "Remove the folder if it is yours."));
     }
     for id in home.leftovers() {
@@ -265,8 +265,8 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
 fn about_revision(own: Revision) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
-        "revision {newest} fixes some chain rules. To use it, start a new network; if you use a file, \
-         set `revision = {newest}` there\n"
+        "revision {newest} fixes some chain rules. To use it, start a new network; in a network file, \
+         set `revision = {newest}`\n"
     );
     (format!("   revision {own}"), if own == newest { String::new() } else { legend(advice) })
 }

@@ -239,7 +239,7 @@ impl Reader {
 
         let bytes = bytes_at(&self.file, offset, CHUNK_BYTES)?;
         if offset == 0 && self.start > 0 && !bytes.is_empty() {
-            let note = "the log was moved to log.old here; lines written at that moment may be missing";
+            let note = "the log was moved to log.old at this point, so some lines may be missing";
             notes.push(Item::Note(note.to_owned()));
         }
         Ok(bytes)

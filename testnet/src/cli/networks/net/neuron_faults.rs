@@ -77,7 +77,7 @@ pub(super) async fn change(
     {
         ports::open(record, &[neuron]).await?;
         if neuron.is_running() {
-            output.note(format!("restarting the built-in {name} to give it its own endpoint"));
+            output.note(format!("restarting the built-in neuron {name} to assign it an RPC address"));
             let (client, nonce) = neurons::restart(record, index).await?;
             readiness::serving_again(&client, &record.neurons[index], nonce, record.slot_ms).await?;
         }
@@ -88,7 +88,8 @@ pub(super) async fn change(
         neuron_links::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
     if row.connections == 0 && !row.is_partial && record.neurons[index].program.is_some() {
         output.warn(format!(
-            "{name} has not connected to its own endpoint yet; `taonet net show` shows when the fault takes effect"
+            "{name} has not connected to its assigned RPC address, so the fault has no effect yet; \
+             check with `taonet net show`"
         ));
     }
 

@@ -161,7 +161,7 @@ impl Explorer<'_> {
 
         let account = word.parse().ok().or_else(of_ethereum).or_else(|| self.names.find_account(word));
         account.or_else(of_uri).ok_or_else(|| {
-            let remedy = "Use a height, an address, or a name or hash prefix (at least 6 digits for a hash).";
+            let remedy = "Use a block height, an address, a name, or at least the first 6 digits of a hash.";
             ApiError::not_found(
                 format!("{} is neither a known name nor a valid address", quoted(word)),
                 remedy,

@@ -333,7 +333,7 @@ impl Live {
         let explained = epoch(&trace, &before, netuid, 0, &self.names());
         before.finish()?;
 
-        let remedy = "Use a block in which an epoch ran: a subnet's `last_epoch` or an epoch's `previous`.";
+        let remedy = "Use a block in which an epoch ran, such as the one in a subnet's `last_epoch` field.";
         let failed = |error| match error {
             HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, remedy),
             _ => disagreement(error).error,

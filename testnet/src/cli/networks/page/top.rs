@@ -76,7 +76,7 @@ impl Top {
         if self.netuid == Some(0) {
             return Err(CliError::new(
                 "the root subnet has no epochs to show",
-                "See its members with `taonet subnets show -u 0`.",
+                "See its validators with `taonet subnets show -u 0`.",
             ));
         }
 
