@@ -39,7 +39,7 @@ const GROUPS: [(&str, &str); 20] = [
     ("stake|st", "Stake TAO to hotkeys, unstake, and show stakes"),
     ("stake child|children", "Delegate stake weight to other hotkeys"),
     ("lock|conviction", "Lock stake to gain conviction, and show locks"),
-    ("collateral", "Add to a miner's collateral or set its minimum; see it with `taonet explain stake`"),
+    ("collateral", "Add to a miner's collateral or set its minimum (shown by `taonet explain stake`)"),
     ("root", "Register on the root network, set takes and claim dividends"),
     ("authorities|authority", "List and manage the authorities that produce blocks"),
     ("subnets|s|subnet", "Show and create subnets, and register neurons"),

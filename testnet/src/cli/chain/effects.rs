@@ -197,7 +197,8 @@ fn transfers(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &Ex
         let to = names.show(to);
         let owner = names.show(&owner);
         remarks.push(format!(
-            "{to} is a hotkey. The TAO is in its own balance: it is not staked, and did not go to its coldkey {owner}"
+            "{to} is a hotkey. The TAO went to the hotkey's own balance: it is not staked, and did not \
+             go to the coldkey {owner}"
         ));
     }
 

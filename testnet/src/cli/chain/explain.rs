@@ -73,7 +73,7 @@ enum Topic {
     },
     /// How the last epoch divided its emissions: stake, weights, consensus, bonds, dividends
     Epoch {
-        /// Only this neuron, by its name or UID
+        /// Only show this neuron (name or UID)
         #[arg(long, value_name = "NEURON")]
         uid: Option<String>,
         #[command(flatten)]
@@ -291,7 +291,7 @@ struct Node {
 
 /// The sentence that says why a subnet emits no alpha.
 fn stopped(netuid: u16, cause: &str) -> String {
-    format!("Subnet {netuid} runs epochs that pay nothing. It emits no alpha, because {cause}.")
+    format!("Epochs on subnet {netuid} pay nothing. The subnet emits no alpha, because {cause}.")
 }
 
 impl Node {
@@ -585,7 +585,7 @@ impl Node {
     /// `taonet explain scores`.
     fn scores(&self, of: &NeuronOptions) -> Result<(), CliError> {
         if self.is_past {
-            let hint = "See the weights of that block: taonet weights show --block HEIGHT";
+            let hint = "To see the weights at an earlier block, run `taonet weights show --block HEIGHT`.";
             return Err(CliError::new("validators keep only their current scores", hint));
         }
 
@@ -656,7 +656,7 @@ impl Node {
     /// `taonet explain emission`: the TAO and alpha that one block emitted.
     fn emission(&self, formulas: bool) -> Result<(), CliError> {
         if self.height == 0 {
-            let message = "block 0 is the genesis, which has no emission";
+            let message = "block 0 is the genesis block, which has no emissions";
             return Err(CliError::new(message, "Use one of the last 1,000 blocks."));
         }
 

@@ -37,7 +37,7 @@ pub(crate) struct History {
     /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
-    /// The number of epochs
+    /// The number of epochs to show
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
     epochs: u32,
     /// Print CSV
@@ -65,12 +65,12 @@ type Row = Vec<(&'static str, Cell)>;
 const NOT_IN_TABLE: [&str; 2] = ["received", "withheld"];
 
 const NEURON_LEGEND: &str = "\
-STAKE_WEIGHT  its staked alpha plus tao_weight times its TAO on root, adjusted for any child keys
+STAKE_WEIGHT  staked alpha plus tao_weight times the TAO on root, adjusted for any child keys
 CONSENSUS     the weight that the validators agree to give this neuron
 INCENTIVE     the neuron's share of the miners' emissions; MINED is that share in alpha
 VTRUST        the fraction of the neuron's weights that the other validators agree with
 DIVIDENDS     the neuron's share of the validators' emissions
-EMISSION      its recorded rewards as miner and validator; the lowest earner is deregistered first";
+EMISSION      recorded miner and validator rewards; the lowest earner is deregistered first";
 
 const SUBNET_LEGEND: &str = "\
 PRICE     the price of one alpha in the pool; POOL(τ) and POOL(α) are the pool's reserves
@@ -111,7 +111,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     }
 
     if rows.is_empty() {
-        let with = hotkey.map(|hotkey| format!(" with {}", session.names.of(&hotkey))).unwrap_or_default();
+        let with =
+            hotkey.map(|hotkey| format!(" that includes {}", session.names.of(&hotkey))).unwrap_or_default();
         let hint = next_epoch_hint(client, &now, &session.names).await;
         return Err(ApiError::not_found(format!("subnet {netuid} has not run an epoch{with} yet"), &hint));
     }

@@ -68,7 +68,7 @@ pub(super) async fn explain(
     Ok(Some(ApiError {
         sentence: format!("no hotkey was specified, and {name} is not a hotkey; nothing was sent"),
         remedy: format!(
-            "Choose the hotkey with {flag}. `{}` lists its hotkeys and stakes.",
+            "Choose the hotkey with {flag}. `{}` lists the account's hotkeys and stakes.",
             line.other(&format!("wallet balance {account}"))
         ),
         ..error.clone()
@@ -104,7 +104,7 @@ async fn missing_stake(
     let list = session.names.command_line().other(&format!("stake list {}", session.names.argument(&actor)));
     Ok(Some(ApiError {
         sentence: format!("{name} has no stake with {hotkey} on subnet {netuid}; nothing was sent"),
-        remedy: format!("Check --key and the hotkey. `{list}` shows its stakes."),
+        remedy: format!("Check --key and the hotkey. `{list}` shows the account's stakes."),
         ..error.clone()
     }))
 }

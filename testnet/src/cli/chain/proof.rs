@@ -20,7 +20,7 @@ pub(super) struct Proof {
     /// A raw state key in hexadecimal, or the word `balance`
     #[arg(value_name = "KEY|balance")]
     what: String,
-    /// The account whose balance is proved: an address, or a key's name, URI or file
+    /// The account whose balance to verify: an address, or a key's name, URI or file
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
     /// Prove the value as of this block, which must be among the last 1,000 [default: the last block]

@@ -347,7 +347,7 @@ struct Events {
     /// Only show events from this block
     #[arg(long, value_name = "HEIGHT", conflicts_with_all = ["from", "to"])]
     block: Option<u64>,
-    /// Only events with this name; can be repeated [default: all, but text output omits empty root claims]
+    /// Filter by event name; can be repeated [default: all, but text output omits empty root claims]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Only show events from this subnet
@@ -464,7 +464,7 @@ struct Hotkey {
     #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
     #[arg(conflicts_with = "positional", hide = true)]
     hotkey: Option<String>,
-    /// Only on this subnet
+    /// Only show this subnet
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
 }
@@ -587,7 +587,7 @@ struct Weights {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
     mechanism: u8,
-    /// Only the weights of this validator, by its name or UID
+    /// Only show the weights set by this validator (name or UID)
     #[arg(long, value_name = "NEURON")]
     uid: Option<String>,
 }
@@ -626,7 +626,7 @@ struct Parameters {
     /// Short for --netuid
     #[arg(value_name = "NETUID", hide = true)]
     positional: Option<u16>,
-    /// The subnet [default: the parameters of the whole network]
+    /// The subnet [default: show the network-wide parameters]
     #[arg(long = "netuid", short = 'u', value_name = "NETUID", conflicts_with = "positional")]
     named: Option<u16>,
 }

@@ -148,7 +148,7 @@ fn links_left(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
 
     Some(format!(
         "these childkey links stay with the old hotkey: {links}. The new hotkey does not lend or receive stake weight \
-         through them. To move them, swap on each of those subnets too, with --netuid"
+         through them. To move them, repeat the swap with --netuid for each of those subnets"
     ))
 }
 

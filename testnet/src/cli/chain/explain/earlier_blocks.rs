@@ -77,8 +77,8 @@ impl Node {
         let old = self.name(&earlier);
         let block = grouped(block);
         let sentence = format!(
-            "{new} took over the UID of {old} in a swap in block {block}. The last epoch came before that and still \
-             lists {old}."
+            "{new} took over the UID of {old} in a swap in block {block}. The last epoch ran before \
+             the swap, so it still lists {old}."
         );
         Ok(Some((uid, Some(sentence))))
     }
@@ -172,7 +172,7 @@ impl Node {
 
         // The text begins with the swap. The JSON document has no field for it, so it becomes a note.
         let swapped =
-            swapped.map(|(swap, command)| format!("{swap}. The new key took over the UID: {command}"));
+            swapped.map(|(swap, command)| format!("{swap}. The new key took over the UID. See: {command}"));
         if self.output.json
             && let Some(swapped) = &swapped
         {

@@ -25,7 +25,7 @@ pub(super) struct TradeOptions {
     /// Explain a sale of this amount of alpha
     #[arg(long, value_name = "ALPHA", group = "order")]
     sell: Option<Tao>,
-    /// Trade only up to this price, in TAO per alpha
+    /// The price limit for the trade, in TAO per alpha
     #[arg(long, value_name = "PRICE", requires = "order")]
     limit: Option<Tao>,
 }

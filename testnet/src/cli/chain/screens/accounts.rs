@@ -216,7 +216,7 @@ fn commitment_text(json: &str) -> String {
             "raw" | "big_raw" => bytes(data),
             "timelocked" => format!("data time-locked until round {}", data["round"]),
             "not_revealed" => {
-                format!("data time-locked until round {} that could not be decrypted", data["round"])
+                format!("data time-locked until round {} (could not be decrypted)", data["round"])
             }
             _ => format!("{kind} {}", data.as_str().unwrap_or_default()),
         },

@@ -27,7 +27,7 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
     if let Some(block) = answer.next_count {
         lines = lines.add(
             "offered to",
-            format!("the holders; their voting power will be counted in {}", later(block, answer.height)),
+            format!("token holders; their voting power is counted in {}", later(block, answer.height)),
         );
     } else if let Some(successor) = &answer.successor {
         lines = lines.add("offered to", successor);
@@ -35,7 +35,7 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
 
     let mut voice = format!("{} τ", rounded(answer.voice));
     if !answer.holders_govern {
-        voice += &format!("; the holders need {} τ to take over", rounded(answer.needed_voice));
+        voice += &format!("; holders need {} τ of voting power to govern", rounded(answer.needed_voice));
     }
     let lines =
         lines.add("voice", voice).add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));

@@ -191,7 +191,10 @@ fn root_members(members: &[proto::Neuron], names: &Names) -> String {
         .address("HOTKEY", names, |member| &member.hotkey)
         .address("COLDKEY", names, |member| &member.coldkey)
         .number("STAKE(τ)", |member| rounded(member.tao_stake));
-    format!("{table}{}", legend("\nRoot has no epochs: its members earn on the other subnets.\n"))
+    format!(
+        "{table}{}",
+        legend("\nRoot has no epochs: its validators earn dividends from the other subnets.\n")
+    )
 }
 
 /// Formats the neurons of a subnet as a table, with a legend.
