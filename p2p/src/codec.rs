@@ -201,7 +201,7 @@ impl Frames {
         io.read_exact(&mut length).await?;
         let length = u32::from_le_bytes(length);
         if length as usize > self.limit {
-            return Err(invalid("the frame exceeds the limit"));
+            return Err(invalid("the frame exceeds the size limit"));
         }
 
         let mut frame = Vec::new();

@@ -117,8 +117,8 @@ impl Cause {
             Cause::SlowLookup | Cause::UnknownHost => "check the host name and this computer's DNS settings",
             Cause::System(_) => "check this computer's network, firewall and open file limit",
             Cause::NoRoute => "check the address, and this computer's network",
-            Cause::NoAnswer => "check the address, that the host is up, and that no firewall blocks the port",
-            Cause::PortClosed => "start that node, or compare the address with p2p.listen in its node.toml",
+            Cause::NoAnswer => "check that the address is correct, the host is up and the port is open",
+            Cause::PortClosed => "start that node, or check the address against p2p.listen in its node.toml",
             Cause::Silent => {
                 "check that the port is correct, that the node is not paused or overloaded, and that no \
                  other node is using your key"
@@ -127,7 +127,7 @@ impl Cause {
                 "use the p2p.listen port from that node's node.toml, not its API port"
             }
             Cause::OtherCopy => "check the address and which network that node belongs to",
-            Cause::LinkClosed => "restore the link with taonet net heal",
+            Cause::LinkClosed => "restore the link with `taonet net heal`",
             Cause::OtherKey(_) => "check the address, and if that is the right node, fix the id after /p2p/",
             Cause::OwnKey => "to join a network, a node needs its own key and the address of another node",
             Cause::Banned | Cause::OtherVersion(_) => {
@@ -137,7 +137,7 @@ impl Cause {
                 "check that node's log: it may have too many peers, or may have banned this node or cut the link"
             }
             Cause::OtherGenesis { .. } => {
-                "to join its network, use its genesis file, which taonet query genesis prints on that node"
+                "to join its network, use its genesis file; run `taonet query genesis` on that node to get it"
             }
         }
     }

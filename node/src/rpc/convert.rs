@@ -71,7 +71,7 @@ pub(super) fn transaction(bytes: &[u8]) -> Result<Transaction, ApiError> {
         return Err(InvalidTransaction::TooLarge.into());
     }
     borsh::from_slice(bytes).map_err(|error| {
-        let remedy = "Send a borsh-encoded signed transaction, in the format of this node's version.";
+        let remedy = "Send a borsh-encoded signed transaction that is compatible with this node's version.";
         ApiError::named(
             Code::InvalidArgument,
             ErrorName::Undecodable,

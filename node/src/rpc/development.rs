@@ -162,7 +162,7 @@ impl Service {
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
         let missing = || {
             ApiError::invalid(
-                "the request does not specify how much to mine",
+                "the request does not specify when to stop mining",
                 "Set `blocks`, `epochs` or `halving`.",
             )
         };
@@ -172,7 +172,7 @@ impl Service {
             let netuid = convert::netuid(epochs.netuid)?;
             if !self.reader.read(move |view| Ok(has_epochs(view, netuid))).await? {
                 let sentence = format!("subnet {netuid} runs no epochs");
-                let remedy = "See `taonet subnets list` and `taonet subnets show`.";
+                let remedy = "Choose a non-root subnet with a tempo above 0; see `taonet subnets list`.";
                 return Err(ApiError::not_found(sentence, remedy));
             }
         }
@@ -304,7 +304,7 @@ grpc_service! {
         }
 
         let links = &service.context.links;
-        let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
+        let invalid = |error| ApiError::invalid(error, "See links.proto for the allowed values.");
         links.set(faults).map_err(invalid)?;
         tracing::info!("a client updated the link faults; {} links are now affected", request.links.len());
         Ok(to_proto(&links.get()))

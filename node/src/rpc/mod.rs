@@ -180,7 +180,7 @@ async fn with_detail(response: Response) -> Response {
         _ if !status.details().is_empty() => return response,
         Code::Internal => {
             let sentence = format!("failed to decode the request: {}", status.message());
-            ApiError::invalid(sentence, "Send a message from the taonet.v1 package.")
+            ApiError::invalid(sentence, "Send a valid taonet.v1 protobuf message.")
         }
         Code::OutOfRange => {
             let sentence = format!("a request must be at most {MAX_REQUEST_BYTES} bytes");
@@ -193,8 +193,9 @@ async fn with_detail(response: Response) -> Response {
 
 /// The answer to clients that expect a Substrate node at this address.
 fn not_substrate() -> impl IntoResponse {
-    let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and serves /health \
-        and /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect to that address. \
-        To view the network in a browser, run `taonet page`. Ethereum tools can POST application/json here.\n";
+    let text = "This is a taonet node. It speaks gRPC (package taonet.v1, with server reflection) and \
+        serves /health and /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and \
+        connect to that address. To view the network in a browser, run `taonet page`. Ethereum tools can \
+        POST application/json here.\n";
     (StatusCode::NOT_FOUND, text)
 }

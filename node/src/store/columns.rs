@@ -294,8 +294,7 @@ pub(super) fn require_space(dir: &Path, needed_mib: u64) -> Result<(), Error> {
 pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
     let detail = error.to_string();
     if detail.contains("unsupported format_version") {
-        let sentence =
-            format!("the database was written by a newer RocksDB than this program uses ({detail})");
+        let sentence = format!("the database requires a newer version of RocksDB ({detail})");
         let remedy = "keep the database, and run taonet with RocksDB 11.8 or newer; see docs/old-releases.md";
         return Error::config(dir, sentence, remedy);
     }

@@ -168,8 +168,8 @@ impl OldDatabase {
 
             let has_my_head = old.database.get::<u64>(Column::Heights, &self.head.id.0)?.is_some();
             if found == other && Lock::is_taken(&other) {
-                let sentence = "this node belongs to the same network and is still running an earlier version of \
-                    taonet";
+                let sentence = "this directory is in use by another node of the network, which still runs an \
+                    earlier version of taonet";
                 let remedy = "stop all nodes (taonet down --keep), then start them (taonet restart all)";
                 return Err(Error::config(&other, sentence, remedy));
             }

@@ -578,7 +578,8 @@ impl Store for RocksStore {
         if !accepts {
             WARNING.call_once(|| {
                 tracing::warn!(
-                    "an archive node cannot sync from a snapshot; if it lags, connect it to another archive node"
+                    "an archive node cannot sync from a snapshot; to catch up, it needs an archive node \
+                     as a peer"
                 );
             });
         }

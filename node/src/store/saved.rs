@@ -291,7 +291,7 @@ fn open_source(dir: &Path) -> Result<Database, Error> {
     let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
     let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
     if !matches!(database.get(Column::Meta, meta::FORMAT)?, Some(FORMAT | FORMAT_4)) {
-        let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
+        let remedy = "Run `taonet up --name NAME` once to migrate the database.";
         return Err(Error::config(dir, "the database was written by another version of taonet", remedy));
     }
     Ok(database)

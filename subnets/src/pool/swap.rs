@@ -93,7 +93,7 @@ impl fmt::Display for PoolError {
                 "the amount exceeds 1000 times the pool's reserve; trade a smaller amount"
             }
             Self::ReservesTooLow => {
-                "the pool is too small for this trade; add liquidity or trade a larger amount"
+                "the pool's reserve is too low, or the amount is too small to receive anything in return"
             }
             Self::PriceLimitExceeded => "the price is already beyond the limit; change the limit or wait",
             Self::InsufficientLiquidity => {

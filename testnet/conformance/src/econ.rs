@@ -121,12 +121,12 @@ fn check_file(cases: &mut Cases<'_>, root: &Value) -> Fallible {
         match content {
             Value::Array(list) => check_list(cases, name, list)?,
             Value::String(_) => continue,
-            _ => return Err(format!("{name:?} is neither a list of cases nor a comment").into()),
+            _ => return Err(format!("{name:?}, which is neither a list of cases nor a comment").into()),
         }
         has_cases = true;
     }
 
-    if has_cases { Ok(()) } else { Err("no test cases found".into()) }
+    if has_cases { Ok(()) } else { Err("no test cases".into()) }
 }
 
 /// Checks all cases of the list with this name.
@@ -569,7 +569,7 @@ fn distribution(item: &Fields<'_>) -> Fallible<Results> {
         "recycle" => withheld,
         // Burning is the default.
         "burn" | "unset" => 0,
-        other => return Err(format!("{other:?} must be recycle, burn or unset").into()),
+        other => return Err(format!("{other:?} instead of recycle, burn or unset").into()),
     };
 
     let Tables { pools, shares, rates } = tables;

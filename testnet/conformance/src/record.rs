@@ -212,7 +212,7 @@ macro_rules! recorded_tuple {
                 let columns = [$($position),*].len();
                 match value.as_array() {
                     Some(row) if row.len() == columns => Ok(($($type::read(&row[$position])?,)*)),
-                    _ => Err(format!("{value} does not have {columns} columns").into()),
+                    _ => Err(format!("{value}, which does not have {columns} columns").into()),
                 }
             }
 

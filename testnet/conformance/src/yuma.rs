@@ -173,8 +173,7 @@ fn inherited(item: &Fields<'_>) -> Fallible<Results> {
 
             let mut parents = Vec::new();
             for link in links.iter().filter(|link| link.child == key) {
-                let stake =
-                    own_stakes.get(link.parent).ok_or("a link refers to a key that does not exist")?;
+                let stake = own_stakes.get(link.parent).ok_or("a link to a key that does not exist")?;
                 parents.push((*stake, link.proportion));
             }
 
@@ -275,7 +274,7 @@ fn schedule(item: &Fields<'_>) -> Fallible<Results> {
 fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Fallible {
     let named: u16 = action.get("netuid")?;
     let subnet = subnets.iter_mut().find(|(netuid, _)| *netuid == named);
-    let (_, counters) = subnet.ok_or("an action refers to a subnet that does not exist")?;
+    let (_, counters) = subnet.ok_or("an action for a subnet that does not exist")?;
 
     match action.get::<String>("action")?.as_str() {
         "trigger" => counters.pending_epoch_at = action.get("value")?,
@@ -287,12 +286,11 @@ fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Fa
 
 /// Runs the epochs of a file, each as one case. Bonds, permits and `last_step_block` carry over to the next epoch.
 fn check_epochs(version: &Version, cases: &mut Cases<'_>, root: &Value) -> Fallible {
-    let object =
-        |name: &str| root[name].as_object().cloned().ok_or_else(|| format!("{name} is not an object"));
+    let object = |name: &str| root[name].as_object().cloned().ok_or_else(|| format!("a non-object `{name}`"));
     let mut network = Network { params: object("params")?, state: object("state")?, is_stale: false };
 
     let steps = root["epochs"].as_array().filter(|steps| !steps.is_empty());
-    for (position, step) in steps.ok_or("missing list of epochs")?.iter().enumerate() {
+    for (position, step) in steps.ok_or("no epochs")?.iter().enumerate() {
         cases.case(&format!("epoch {position}"), |case| network.step(version, case, step));
     }
     Ok(())
@@ -337,7 +335,7 @@ impl Network {
         self.state.insert("validator_permit".into(), bits(&output.validator_permit).write());
         self.state.insert("last_step_block".into(), json!(block));
 
-        let expect = step["expect"].as_object().ok_or("a step has no expected result")?;
+        let expect = step["expect"].as_object().ok_or("a step without an expected result")?;
         if !expect.contains_key("bonds_digest") {
             return Err("a step is missing `bonds_digest`".into());
         }
@@ -349,9 +347,7 @@ impl Network {
         }
 
         match expect.get("trace") {
-            Some(trace) => {
-                recorder.compare(version, case, trace.as_object().ok_or("a trace is not an object")?)
-            }
+            Some(trace) => recorder.compare(version, case, trace.as_object().ok_or("a non-object `trace`")?),
             None => Ok(()),
         }
     }
@@ -359,23 +355,21 @@ impl Network {
     /// Applies the changes that a file lists before an epoch. Each change overwrites a parameter, a whole state field,
     /// or one UID's entry in a state field.
     fn set(&mut self, changes: &Value) -> Fallible {
-        for (field, change) in changes.as_object().ok_or("a step's changes must be an object")? {
+        for (field, change) in changes.as_object().ok_or("a `set` field that is not an object")? {
             if field == "params" {
-                for (name, value) in change.as_object().ok_or("parameter changes must be an object")? {
-                    *self.params.get_mut(name).ok_or("a step changes an unknown parameter")? = value.clone();
+                for (name, value) in change.as_object().ok_or("a non-object `params`")? {
+                    *self.params.get_mut(name).ok_or("a change to an unknown parameter")? = value.clone();
                 }
                 continue;
             }
 
-            let current = self
-                .state
-                .get_mut(field)
-                .ok_or_else(|| format!("a step changes an unknown field: {field}"))?;
+            let current =
+                self.state.get_mut(field).ok_or_else(|| format!("a change to an unknown field: {field}"))?;
             match (current, change) {
                 (Value::Array(elements), Value::Object(by_uid)) => {
                     for (uid, value) in by_uid {
                         let element = elements.get_mut(uid.parse::<usize>()?);
-                        *element.ok_or("a change refers to a uid that does not exist")? = value.clone();
+                        *element.ok_or("a change to a uid that does not exist")? = value.clone();
                     }
                 }
                 (current, value) => *current = value.clone(),
@@ -446,14 +440,14 @@ fn ballots(mechanism: &Fields<'_>) -> Fallible<Vec<Ballot>> {
 
 fn same_length(n: usize, lengths: &[usize]) -> Fallible {
     let same = lengths.iter().all(|&length| length == n);
-    if same { Ok(()) } else { Err("the per-UID arrays differ in length".into()) }
+    if same { Ok(()) } else { Err("per-UID arrays that differ in length".into()) }
 }
 
 /// Reads a row in the flat format of the vector files: uid, value, uid, value, …
 fn row(flat: &[u16]) -> Fallible<Row> {
     let (pairs, rest) = flat.as_chunks::<2>();
     if !rest.is_empty() {
-        return Err("a row must consist of (uid, value) pairs, but its length is odd".into());
+        return Err("a row of odd length, which cannot be split into (uid, value) pairs".into());
     }
     Ok(pairs.iter().map(|&[uid, value]| (uid, value)).collect())
 }
@@ -569,7 +563,7 @@ fn pick(expected: &Value, got: &Value) -> Fallible<Value> {
         let mut row = Vec::new();
         for &uid in sparse_row.iter().step_by(2) {
             let value = usize::try_from(uid).ok().and_then(|uid| dense_row.get(uid));
-            row.extend([uid, *value.ok_or("a uid is out of bounds for its matrix row")?]);
+            row.extend([uid, *value.ok_or("a uid that is out of bounds for its matrix row")?]);
         }
         picked.push(row);
     }
@@ -603,7 +597,7 @@ fn mechanisms(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     results.extend([("parts", combined.parts.write()), ("per_mechanism", stored.collect())]);
 
     // A file may record only some of the results.
-    let expect = item.value("expect").as_object().ok_or("it has no expected result")?;
+    let expect = item.value("expect").as_object().ok_or("a case without an expected result")?;
     for field in expect.keys() {
         find(&results, field)?;
     }

@@ -30,7 +30,7 @@ fn steps(
     sequence: &Fields<'_>,
     mut step: impl FnMut(&Fields<'_>) -> Fallible<Results>,
 ) -> Fallible {
-    let steps = sequence.value("steps").as_array().ok_or("a sequence has no steps")?;
+    let steps = sequence.value("steps").as_array().ok_or("a sequence without steps")?;
     for (position, item) in steps.iter().enumerate() {
         cases.item(&format!("{name}.steps[{position}]"), item, &[], &mut step);
     }
@@ -45,7 +45,7 @@ pub(super) fn pool(item: &Fields<'_>) -> Fallible<Pool> {
 /// Gives `pool` the recorded weight, and marks it as initialized.
 fn weighted(item: &Fields<'_>, pool: Pool) -> Fallible<Pool> {
     let weight = QuoteWeight::new(item.get("quote_weight")?);
-    let quote_weight = weight.ok_or("the weight is not between 0.01 and 0.99")?;
+    let quote_weight = weight.ok_or("a weight that is not between 0.01 and 0.99")?;
     Ok(Pool { quote_weight, initialised: true, ..pool })
 }
 
@@ -53,7 +53,7 @@ fn side(name: &str) -> Fallible<Side> {
     match name {
         "buy" => Ok(Side::Buy),
         "sell" => Ok(Side::Sell),
-        _ => Err(format!("{name:?} is neither buy nor sell").into()),
+        _ => Err(format!("{name:?} instead of buy or sell").into()),
     }
 }
 
@@ -231,7 +231,7 @@ pub(super) fn share_pool_sequence(cases: &mut Cases<'_>, name: &str, sequence: &
             ("distribute", _) => pool.distribute(amount),
             ("slash", _) => pool.slash(amount),
             (operation, _) => {
-                return Err(format!("the operation {operation:?} is unknown or needs a key").into());
+                return Err(format!("operation {operation:?}, which is unknown or needs a key").into());
             }
         }
         if let Some(key) = key {

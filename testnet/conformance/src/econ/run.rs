@@ -75,9 +75,9 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible 
 
     let steps = Vec::<Step>::deserialize(&root["steps"])?;
     if !steps.is_sorted_by(|a, b| a.block < b.block) {
-        return Err("its blocks are not in ascending order".into());
+        return Err("blocks that are not in ascending order".into());
     }
-    let last = steps.last().ok_or("it has no steps")?.block;
+    let last = steps.last().ok_or("no steps")?.block;
 
     // A network with only the root subnet.
     let genesis = Genesis::mainnet(MainnetOptions {
@@ -168,7 +168,7 @@ impl RunState {
             "create_root" => return Ok(()),
             // The results of epochs come from the record, so weights have no effect and the call is skipped.
             "set_weights" if op["result"] == "Ok" => return Ok(()),
-            "set_weights" => return Err("failing set_weights calls are not supported".into()),
+            "set_weights" => return Err("a failing set_weights call, which is not supported".into()),
             "observe_state" => return compare_state(case, state, &op["state"], place),
             "observe_new_subnet" => {
                 let netuid: u16 = fields.get("netuid")?;
@@ -309,7 +309,7 @@ const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 /// Compares a recorded state with the state of the chain. A recorded table lists all of its rows, and the first columns
 /// of a row are its key. Each missing, additional or different row is reported with its key.
 fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Fallible {
-    for (name, expected) in expected.as_object().ok_or("the state must be a JSON object")? {
+    for (name, expected) in expected.as_object().ok_or("a state that is not a JSON object")? {
         let place = format!("{place}.{name}");
         match name.as_str() {
             "global" => compare_fields(case, &place, expected, &global(state))?,
@@ -335,7 +335,7 @@ fn compare_fields(case: &mut Case, place: &str, expected: &Value, got: &Results)
 }
 
 fn compare_subnets(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Fallible {
-    let recorded = expected.as_array().ok_or("not a list of subnets")?;
+    let recorded = expected.as_array().ok_or("a `subnets` field that is not a list")?;
     let netuids = recorded.iter().map(|subnet| subnet["netuid"].clone()).collect();
     case.equal(&format!("{place}: netuids"), &netuids, &subnets::netuids(state).write());
 
@@ -361,7 +361,7 @@ fn compare_rows(
         rows.iter().map(|row| Ok((key_of(row, key)?, row.clone()))).collect()
     };
 
-    let expected = by_key(expected.as_array().ok_or("not a list of rows")?)?;
+    let expected = by_key(expected.as_array().ok_or("a table that is not a list of rows")?)?;
     let got = by_key(got)?;
 
     // A row that only one side has is a difference, unless its value is 0 and that counts as no row.
@@ -384,7 +384,7 @@ fn compare_rows(
 
 fn key_of(row: &Value, columns: usize) -> Fallible<Vec<u64>> {
     let key = row.as_array().and_then(|row| row.get(..columns)?.iter().map(Value::as_u64).collect());
-    key.ok_or_else(|| format!("{row} does not start with {columns} numbers").into())
+    key.ok_or_else(|| format!("{row}, which does not start with {columns} numbers").into())
 }
 
 fn rows<T: Recorded>(rows: impl IntoIterator<Item = T>) -> Vec<Value> {
