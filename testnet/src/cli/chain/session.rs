@@ -132,7 +132,8 @@ impl Session {
 
         let needs_peers = status.authorities.iter().any(|authority| authority.account != status.node_id);
         if status.height == 0 && status.peers == 0 && needs_peers {
-            self.output.warn("warning: this node has no peers and is at block 0; `taonet status` shows why");
+            self.output
+                .warn("warning: this node has no peers and is at block 0; run `taonet status` for details");
         }
     }
 

@@ -52,8 +52,8 @@ const NOTABLE_LOSS: f64 = 0.03;
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Signing")]
 pub(crate) struct Signing {
-    /// The key that signs: a name, //URI, seed or file [default: the key of the neuron that runs this program; on
-    /// development networks //Alice]
+    /// The signing key: a name, //URI, seed or file [default: the neuron's key if run by a neuron, otherwise
+    /// //Alice on development networks]
     #[arg(
         long,
         short,
@@ -66,7 +66,7 @@ pub(crate) struct Signing {
     /// Make the call on behalf of this account; the signer must be its proxy
     #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
     proxy_for: Option<String>,
-    /// Pay this amount in addition to the fee, so that the transaction goes ahead of other pending transactions
+    /// Pay this tip in addition to the fee, to give the transaction a higher priority
     #[arg(long, value_name = "TAO")]
     tip: Option<Tao>,
     /// Show what would happen on the current state, without sending the transaction
@@ -239,7 +239,7 @@ impl Session {
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
             let list =
                 self.names.command_line().other(&format!("stake list {}", self.names.argument(&actor)));
-            let hint = &format!("Run `{list}` to see which hotkeys it has staked to.");
+            let hint = &format!("Run `{list}` to see which hotkeys the signer has staked to.");
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
 
@@ -314,7 +314,7 @@ impl Session {
                 }
             };
         if let Some(file) = &stored {
-            self.output.note(format!("saved the weights for the reveal in {}", file.display()));
+            self.output.note(format!("saved the weights to {} for the reveal", file.display()));
         }
 
         if signing.no_wait {
@@ -494,8 +494,9 @@ impl Session {
         if (dissolves(call) || proposes) && self.payout().await?.is_some_and(Payout::counts_worthless_shares)
         {
             self.output.note(
-                "warning: when a subnet is dissolved, last-minute buyers and owners of worthless stake can take TAO \
-                 from the other alpha holders. To prevent that, first set `payout_rule` to `fair`",
+                "warning: when a subnet is dissolved, last-minute buyers and holders of zero-value stake \
+                 shares can take TAO from the other alpha holders. To prevent that, first set `payout_rule` \
+                 to `fair`",
             );
         }
         Ok(())

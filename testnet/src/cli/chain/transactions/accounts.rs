@@ -80,13 +80,13 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 struct Endpoint {
     #[command(flatten)]
     subnet: Subnet,
-    /// The public address; 127.0.0.1 works on development networks with loopback_axons
+    /// The public IP address; 127.0.0.1 is allowed on development networks if loopback_axons is enabled
     #[arg(long, visible_alias = "external-ip")]
     ip: IpAddr,
     /// The port
     #[arg(long, visible_alias = "external-port")]
     port: u16,
-    /// The version of the software
+    /// The neuron's software version, published with its address
     #[arg(long, default_value_t = 0)]
     version: u32,
 }
@@ -120,7 +120,7 @@ struct Commitment {
     /// Text to publish; can be repeated
     #[arg(long, value_name = "TEXT")]
     data: Vec<String>,
-    /// Bytes, as hex digits; can be repeated
+    /// Hex-encoded bytes to publish; can be repeated
     #[arg(long, value_name = "HEX", value_parser = bytes)]
     hex: Vec<Bytes>,
     /// The hash of data that is published elsewhere; can be repeated

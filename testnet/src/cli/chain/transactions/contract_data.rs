@@ -33,10 +33,10 @@ struct Associate {
     /// The Ethereum address
     #[arg(long, alias = "evm-key", value_name = "HEX", value_parser = parse_address)]
     address: Address,
-    /// The block number in the signed message; any number will do
+    /// The block number in the signed message; any value is accepted
     #[arg(long, value_name = "N", default_value_t = 0)]
     block_number: u64,
-    /// The address's EIP-191 signature of the hotkey and the Keccak-256 hash of the block number
+    /// The Ethereum key's EIP-191 signature over the hotkey followed by the block number's Keccak-256 hash
     #[arg(long, value_name = "HEX")]
     signature: String,
 }

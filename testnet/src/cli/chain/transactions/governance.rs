@@ -45,7 +45,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("leave-authorities", |hotkey: Hotkey, signer, names| {
             Ok(Call::LeaveAuthorities { hotkey: hotkey.or(signer, names)? })
         })
-        .about("Withdraw a hotkey's candidacy (signed by the hotkey or its coldkey)")
+        .about("Withdraw a hotkey as an authority candidate (signed by the hotkey or its coldkey)")
         .also("authorities leave"),
         tx("unjail-authority", |hotkey: Hotkey, signer, names| {
             Ok(Call::UnjailAuthority { authority: hotkey.or(signer, names)? })
@@ -140,7 +140,7 @@ struct SetAuthorities {
 fn authority(text: &str, names: &Names) -> Result<Authority, ApiError> {
     let (name, power) = text.split_once('=').unwrap_or((text, "1"));
     let invalid =
-        |_| ApiError::invalid(format!("invalid power `{power}`"), "Use ACCOUNT=NUMBER, or ACCOUNT alone.");
+        |_| ApiError::invalid(format!("invalid voting power `{power}`"), "Use ACCOUNT=NUMBER or ACCOUNT.");
     Ok(Authority { power: values::count(power).map_err(invalid)?, id: names.account(name)? })
 }
 
@@ -215,7 +215,7 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Pla
     let plan = inner_plan(session, &other.words, account).await?;
 
     let call = Inner::new(plan.call).ok_or_else(|| {
-        let sentence = "a development call or a proposal cannot be made as another account";
+        let sentence = "`dev` commands and proposals cannot be sent as another account";
         ApiError::invalid(sentence, "Send it directly and sign it with --key.")
     })?;
     Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
@@ -266,7 +266,7 @@ const AND: &str = "and";
 pub(super) fn proposal_commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("propose", propose)
-            .about("Propose transactions for the holders to vote on; --dry-run shows their effect")
+            .about("Propose transactions for token holders to vote on; --dry-run shows their effect")
             .also("governance propose"),
         tx("vote|vote-as-hotkey", |Vote { proposal, side, hotkey }, _, names| {
             let aye = side == Choice::Aye;
@@ -286,7 +286,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
         tx("hand-over", |HandOver { to }, _, names| {
             Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { names.account(&to)? } })
         })
-        .about("Offer governance to another key or to the holders (signed by governance)")
+        .about("Offer to transfer governance to another key or to token holders (signed by governance)")
         .also("governance hand-over"),
         tx("accept-governance", |(), _, _| Ok(Call::AcceptGovernance))
             .about("Accept an offer to take over governance")
@@ -341,7 +341,7 @@ async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Plan {
     calls.extend(proposal.note.map(|note| Call::Remark { bytes: note.into() }));
 
     let calls = calls.into_iter().map(Inner::new).collect::<Option<_>>().ok_or_else(|| {
-        let sentence = "a proposal cannot contain a development call or another proposal";
+        let sentence = "a proposal cannot contain a `dev` command or another proposal";
         ApiError::invalid(sentence, "Propose a governance call, such as `set-param`.")
     })?;
 
@@ -350,9 +350,9 @@ async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Plan {
 
 #[derive(Args)]
 struct Vote {
-    /// The number of the proposal
+    /// The proposal number
     proposal: u32,
-    /// A vote for or against the proposal
+    /// Whether to vote for or against the proposal
     #[arg(value_name = "VOTE")]
     side: Choice,
     /// Vote with the stake that is locked to this hotkey, instead of the signer's own locked stake
@@ -370,13 +370,13 @@ enum Choice {
 
 #[derive(Args)]
 struct Number {
-    /// The number of the proposal
+    /// The proposal number
     proposal: u32,
 }
 
 #[derive(Args)]
 struct HandOver {
-    /// An account, or `holders`; pass the signer's own account to withdraw an offer
+    /// The account to hand over to, or `holders`; pass the signer's own account to withdraw an offer
     to: String,
 }
 

@@ -28,7 +28,7 @@ use taonet_subnets::{
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         state_tx("add-collateral", add_collateral)
-            .about("Lock more of a hotkey's alpha as collateral; uses free stake, then buys the rest")
+            .about("Add to a hotkey's collateral from available stake, buying more alpha if needed")
             .also("collateral add"),
         tx("set-min-collateral", |Floor { on, amount }, signer, names| {
             Ok(Call::SetMinCollateral {
@@ -55,7 +55,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 struct Add {
     #[command(flatten)]
     on: HotkeyOnSubnet,
-    /// The alpha to lock
+    /// The amount of alpha to lock
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
     /// The highest price to pay, in TAO per alpha [default: 5 % above the current price]
@@ -145,7 +145,7 @@ fn difficulty(
         let enable =
             names.signed_command(&format!("hparams set pow_registration_allowed true -u {netuid}"), &signer);
         let remedy = format!(
-            "The subnet does not accept proofs of work. {}",
+            "The subnet does not accept proof-of-work registration. {}",
             names.command_line().retry_after(&[enable])
         );
         return Err(ApiError { remedy, ..CallError::SubNetRegistrationDisabled.into() });

@@ -184,7 +184,7 @@ pub(super) async fn solve(
 
     let block = solution.block_number;
     let seconds = started.elapsed().as_secs_f64();
-    screen.line(format!("solved on block {block} after {} hashes in {seconds:.1} s", solver.tried()));
+    screen.line(format!("solved for block {block} after {} hashes in {seconds:.1} s", solver.tried()));
     Ok(solution)
 }
 

@@ -43,7 +43,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("add-proxy", |Add { delegate, proxy_type, delay }, _, names| {
             Ok(Call::AddProxy { delegate: names.account(&delegate)?, proxy_type, delay })
         })
-        .about("Let another key make calls of one type for the signer; reserves a deposit")
+        .about("Add a proxy that can make certain calls for the signer; reserves a deposit")
         .also("proxy add"),
         stream("proxies", list)
             .about("List an account's proxies, the accounts that it acts for, and announced calls")
@@ -68,12 +68,12 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("remove-announcement", |Announced { other, call_hash }, _, names| {
             Ok(Call::RemoveAnnouncement { real: names.account(&other)?, call_hash })
         })
-        .about("Withdraw an announcement; the proxy signs and specifies the real account")
+        .about("Withdraw an announcement (signed by the proxy)")
         .also("proxy withdraw"),
         tx("reject-announcement", |Announced { other, call_hash }, _, names| {
             Ok(Call::RejectAnnouncement { delegate: names.account(&other)?, call_hash })
         })
-        .about("Reject an announcement; the real account signs and specifies the proxy")
+        .about("Reject a proxy's announcement (signed by the real account)")
         .also("proxy reject"),
         tx("create-pure", |Create { proxy_type, delay, index }, _, _| {
             Ok(Call::CreatePure { proxy_type, delay, index })
@@ -84,7 +84,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Remove the pure account given by --proxy-for, and free its deposit")
             .also("proxy kill-pure"),
         tx("poke-deposit", |(), _, _| Ok(Call::PokeDeposit))
-            .about("Recalculate the signer's deposits; deposit rates never change on taonet"),
+            .about("Recalculate the signer's deposits (for compatibility; rates are fixed on taonet)"),
     ]
 }
 
@@ -111,7 +111,7 @@ struct Add {
     /// The type of calls that the proxy may make, such as staking; see `taonet proxy types`
     #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type)]
     proxy_type: ProxyType,
-    /// How long in advance the proxy must announce each call
+    /// How many blocks in advance the proxy must announce each call
     #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
     delay: u32,
 }
@@ -205,10 +205,10 @@ async fn execute(session: &Session, arguments: Execute, signer: AccountId) -> Pl
 
 #[derive(Args)]
 struct Create {
-    /// What the signer may do for the new account; only the type `any` can remove that account later
+    /// The signer's proxy type for the new account; only an `any` proxy can remove the account later
     #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type, default_value = "any")]
     proxy_type: ProxyType,
-    /// How long in advance the signer must announce each call
+    /// How many blocks in advance the signer must announce each call
     #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
     delay: u32,
     /// The index used to derive the new address

@@ -25,10 +25,10 @@ use taonet_subnets::emission::split::{Split, WHOLE};
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         query("emission-split", text, show)
-            .about("Show how a subnet's alpha is divided")
+            .about("Show how a subnet's alpha emissions are split")
             .also("subnets split"),
         state_tx("set-subnet-emission-weights|set-subnet-emission-weights-v2", plan)
-            .about("Set how a subnet's alpha is divided; miners get any remainder (signed by its owner)")
+            .about("Set a subnet's emission split; miners get any remainder (signed by its owner)")
             .also("subnets set-split"),
     ]
 }

@@ -205,7 +205,7 @@ struct RemoveStakeFull {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The lowest price, in TAO per alpha; the call fails if the whole stake cannot be sold within this limit
+    /// The minimum price, in TAO per alpha; the call fails unless the whole stake can be sold within it
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -229,7 +229,7 @@ struct AddStakeBurn {
     /// The amount, in TAO
     #[arg(long, value_name = "TAO")]
     amount: Tao,
-    /// The highest price, in TAO per alpha; the call fails if the whole amount cannot be spent within this limit
+    /// The maximum price, in TAO per alpha; the call fails unless the whole amount can be spent within it
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -343,7 +343,7 @@ struct MoveStakeLimit {
     /// The amount, in the origin subnet's alpha
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
-    /// The lowest ratio of the origin's price to the destination's price
+    /// The lowest acceptable ratio of the origin subnet's alpha price to the destination's
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO")]
     limit: Tao,
     /// Instead of failing, move the part that fits the limit

@@ -57,7 +57,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Start a subnet, enabling emissions and alpha trading")
             .also("subnets start"),
         plan_tx("burned-register|register-limit", register)
-            .about("Register a hotkey on a subnet at the current price")
+            .about("Register a hotkey on a subnet at the current registration cost")
             .also("subnets register"),
         tx("root-register", |hotkey: Hotkey, signer, names| {
             Ok(Call::RootRegister { hotkey: hotkey.or(signer, names)? })
@@ -101,7 +101,7 @@ pub(super) fn administration() -> Vec<ChainCommand> {
             let param = ParamId::mechanism_count;
             Ok(Call::SetParam { netuid: Some(subnet.netuid()), param, value: count.into() })
         })
-        .about("Set the number of a subnet's mechanisms (signed by its owner)")
+        .about("Set the number of mechanisms on a subnet (signed by its owner)")
         .also("subnets mechanisms set"),
         tx(
             "set-mechanism-split|set-mechanism-emission-split",
@@ -199,7 +199,7 @@ struct Symbol {
 struct Trim {
     #[command(flatten)]
     subnet: Subnet,
-    /// The new number of UIDs
+    /// The new maximum number of UIDs
     #[arg(long, visible_alias = "max", value_name = "COUNT")]
     max_n: u16,
 }

@@ -117,7 +117,7 @@ impl Weights {
     /// Resolves names to UIDs, and warns if all weights are 0, or if a score is rounded to 0.
     async fn prepare(&mut self, session: &Session) -> Result<(), ApiError> {
         if self.weights.iter().all(|weight| *weight == 0.0) {
-            session.output.warn("warning: all weights are 0, so this validator's stake backs no miners");
+            session.output.warn("warning: all weights are 0, so this validator does not reward any miner");
         }
 
         // The warning below names the neurons as the user typed them.
@@ -457,8 +457,8 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             ApiError::named(Code::TooEarly, ErrorName::Call(CallError::RevealTooEarly), sentence, hint)
         }
         None if !commits.timelocked.is_empty() => {
-            let sentence = "the hotkey's open commits are time-locked";
-            let hint = "Nothing to do: the chain reveals them.";
+            let sentence = "the hotkey's pending commits are time-locked";
+            let hint = "No action is needed: the chain reveals them automatically.";
             ApiError::named(Code::NotFound, ErrorName::Call(CallError::NoWeightsCommitFound), sentence, hint)
         }
         None if !commits.by_hash.is_empty() => {
@@ -466,7 +466,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             let now = commits.epoch;
             let sentence =
                 format!("the last commit expired at the end of epoch {last}; the current epoch is {now}");
-            let remedy = "Commit again, or use `taonet weights set`, which needs no reveal.".into();
+            let remedy = "Commit again, or use `taonet weights set`, which needs no manual reveal.".into();
             ApiError { sentence, remedy, ..CallError::ExpiredWeightCommit.into() }
         }
         None => {
@@ -474,7 +474,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             ApiError::named(
                 Code::NotFound,
                 ErrorName::Call(CallError::NoWeightsCommitFound),
-                "the hotkey has no open commit",
+                "the hotkey has no pending commit",
                 hint,
             )
         }
@@ -485,7 +485,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
 pub(super) struct Timelocked {
     #[command(flatten)]
     weights: Weights,
-    /// The height from which the weights can be decrypted [default: the height at which they take effect]
+    /// The first block at which the weights can be decrypted [default: the block at which they take effect]
     #[arg(long, value_name = "HEIGHT")]
     round: Option<u64>,
 }
