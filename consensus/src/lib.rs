@@ -96,7 +96,7 @@ pub enum Error {
     #[error("a list in the message exceeds its limit")]
     TooMany,
     /// The root of the stored state differs from the root in the head of the chain.
-    #[error("the store is damaged: its state has root {found} instead of {expected}")]
+    #[error("the database is damaged: its state root is {found} instead of {expected}")]
     StateRoot { expected: Hash, found: Hash },
     /// The log entry with the index `record` belongs to another height or has an invalid signature. With a damaged log,
     /// the node cannot know what it signed before.
@@ -152,8 +152,8 @@ impl Error {
             Error::Invalid(reason) => (reason.name(), reason.code(), reason.remedy()),
             Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
-                let remedy = "Wait for earlier transactions to be included, or replace one by resending \
-                              its nonce with a 10 % higher tip.";
+                let remedy = "Wait for earlier transactions to be included, or replace one by sending a \
+                              transaction with the same nonce and a 10 % higher tip.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
             Error::Conflict => (
@@ -166,10 +166,10 @@ impl Error {
                 "Start a development network with `taonet up`. To give it mainnet's limits, set `network.preset = \
                  \"mainnet\"` in a file and pass it to `taonet up --setup`.",
             ),
-            Error::InProgress => cannot_mine("Pause all nodes first, as `taonet dev` does."),
+            Error::InProgress => cannot_mine("Pause all nodes first, or mine with `taonet dev`."),
             Error::NoQuorum => cannot_mine(
                 "Give the authorities with development keys more than two thirds of the power (`taonet authorities \
-                 set`), or let all authorities vote: `taonet dev blocks interval`.",
+                 set`), or run `taonet dev blocks interval` so that all authorities vote.",
             ),
         }
     }

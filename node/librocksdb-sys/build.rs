@@ -16,7 +16,7 @@ use std::{
 
 const VARIABLES: [&str; 3] = ["ROCKSDB_LIB_DIR", "ROCKSDB_STATIC", "ROCKSDB_FROM_SOURCE"];
 
-const REMEDY: &str = "Install it, and run this again:
+const REMEDY: &str = "Install it, then build again:
   Debian 12, Ubuntu 24.04, or newer:  sudo apt-get install librocksdb-dev
   Fedora:                             sudo dnf install rocksdb-devel
   Arch:                               sudo pacman -S rocksdb
@@ -123,7 +123,7 @@ impl Library {
             } else if says(&["rocksdb_options_set_prepopulate_blob_cache"]) {
                 "it is older than 7.8".to_owned()
             } else {
-                format!("it does not link:\n{}", text.trim_end())
+                format!("it failed to link:\n{}", text.trim_end())
             },
         ))
     }

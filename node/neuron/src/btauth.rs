@@ -240,8 +240,8 @@ impl Verifier {
             }
             None if self.accepts_unbound => Ok(()),
             None => {
-                let message = "the request is not bound to a receiver; sign it for this server's \
-                    hotkey in X-Bittensor-Receiver";
+                let message = "the request is not bound to a receiver; set X-Bittensor-Receiver to this \
+                    server's hotkey and sign the request again";
                 Err(unauthorized("unbound_request", message))
             }
         }
@@ -328,7 +328,7 @@ fn account(name: &'static str, text: &str) -> Result<AccountId, ErrorReply> {
 
 /// Parses a nonce, which must have the form that is signed: digits without leading zeros.
 fn nonce(text: &str) -> Result<u64, ErrorReply> {
-    let form = || malformed(header::NONCE, "nanoseconds since the Unix epoch in decimal digits");
+    let form = || malformed(header::NONCE, "a Unix timestamp in nanoseconds, as a decimal integer");
     text.parse().ok().filter(|nonce: &u64| nonce.to_string() == text).ok_or_else(form)
 }
 

@@ -574,12 +574,12 @@ impl Access {
     fn tls(&self) -> Result<ClientTlsConfig, ApiError> {
         let Some(file) = &self.ca else {
             let remedy = "Pass the node's certificate or its issuer's certificate with --ca or in TAONET_CA.";
-            return Err(ApiError::invalid("https:// needs a trusted certificate", remedy));
+            return Err(ApiError::invalid("an https:// address requires a trusted certificate", remedy));
         };
 
         let unreadable = |reason: &dyn Display| {
             let sentence = format!("failed to read certificates from {}: {reason}", file.display());
-            let remedy = "Pass a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
+            let remedy = "Set --ca or TAONET_CA to a PEM file containing `-----BEGIN CERTIFICATE-----`.";
             ApiError::invalid(sentence, remedy)
         };
 

@@ -46,7 +46,7 @@ fn reverted(branch: u32) -> ApiError {
         "the network was reverted to a checkpoint, so signatures from before the revert are invalid; it is \
          now on branch {branch}"
     );
-    let remedy = "Trust a block produced after the revert: --trust HEIGHT:HASH.";
+    let remedy = "Use --trust HEIGHT:HASH to trust a block produced after the revert.";
     ApiError::named(Code::PolicyViolation, ErrorName::TakenBack, sentence, remedy)
 }
 
@@ -94,7 +94,7 @@ impl LightClient {
     pub async fn balance(&mut self, account: &AccountId) -> Result<(Header, Tao), ApiError> {
         let VerifiedValue { header, value } = self.value(&accounts::balance_key(account), None).await?;
         let balance = accounts::balance_of_value(value.as_deref());
-        Ok((header, balance.ok_or_else(|| other_version("the value is not a balance"))?))
+        Ok((header, balance.ok_or_else(|| other_version("failed to decode the balance"))?))
     }
 
     /// Verifies an answer about a key. Fetches changes of authorities from the node if necessary.

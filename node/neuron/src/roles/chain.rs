@@ -486,7 +486,7 @@ pub fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Er
                 SigningKey::Ed25519(key) => *key,
                 SigningKey::Sr25519(_) => {
                     return Err(invalid(
-                        "this is an sr25519 key from the official SDK, which can only sign transactions",
+                        "sr25519 keys from the official SDK can only sign transactions, not run a neuron",
                         remedy,
                     ));
                 }

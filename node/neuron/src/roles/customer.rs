@@ -173,7 +173,8 @@ impl<'c, C: Chain> Customer<'c, C> {
             return Err(ApiError::named(Code::NotFound, ErrorName::NoAnswer, sentence, remedy));
         };
 
-        let sentence = format!("no miner on `{}` sold an answer ({paid} τ paid); {reason}", quoted(&name));
+        let sentence =
+            format!("no miner on `{}` returned an answer ({paid} τ paid); {reason}", quoted(&name));
         let remedy = format!(
             "Check that the miners are running, then check the payer's balance, --max-price, and \
              `taonet subnets show {netuid}`."
@@ -255,8 +256,10 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
 
     subnets.iter().find(fits).cloned().ok_or_else(|| {
         let names: Vec<String> = subnets.iter().take(16).map(|(_, name)| quoted(name)).collect();
-        let remedy =
-            format!("Use one of: {}. `taonet up --subnets` starts other built-in subnets.", names.join(", "));
+        let remedy = format!(
+            "Use one of: {}. For other built-in subnets, use `taonet up --subnets`.",
+            names.join(", ")
+        );
         ApiError::not_found(format!("the network has no subnet `{}`", quoted(wanted)), &remedy)
     })
 }
@@ -364,7 +367,7 @@ impl Market {
                 None => Ok(()),
             };
             parts.iter().try_for_each(check).map_err(|error| {
-                let remedy = format!("`taonet ask {name} --json` shows a valid input.");
+                let remedy = format!("Run `taonet ask {name} --json` to see an example of valid input.");
                 ApiError::invalid(format!("invalid input for `{name}`: {error}"), &remedy)
             })?;
             orders.push(Order::new::<Beliefs>(&netuid.to_string(), &parts));

@@ -134,7 +134,7 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
     let (beliefs, purchases) = market.beliefs(&market.subnets(model).await?, &[question]).await?;
     // The error must be a 4xx: clients repeat a request after a status of 500 or more, and would pay again.
     let best = beliefs[0].best().ok_or_else(|| {
-        let remedy = format!("`taonet ask {model} --json` shows a valid input.");
+        let remedy = format!("Run `taonet ask {model} --json` to see an example of valid input.");
         ApiError::named(
             Code::InvalidArgument,
             ErrorName::NoGuess,

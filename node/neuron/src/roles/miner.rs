@@ -50,23 +50,23 @@ pub struct MinerArgs {
     /// The arguments of every role.
     #[command(flatten)]
     pub role: RoleArgs,
-    /// How to solve the subnet's task, such as `sides` (subnet `text`), `nearest` (`see`) or `two-opt` (`tour`).
+    /// The mining method, such as `sides` for subnet `text`, `nearest` for `see`, or `two-opt` for `tour`.
     #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
     pub method: Option<String>,
-    /// Mine with your own model instead: the URL of a chat-completions server, such as
+    /// Mine with your own model, served by the chat-completions server at this URL, such as
     /// http://127.0.0.1:11434/v1. If OPENAI_API_KEY is set, it is sent to that server.
     #[arg(long, value_name = "URL", value_parser = base_url)]
     pub endpoint: Option<String>,
-    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL. To override request
-    /// fields, set TAONET_MODEL_FIELDS to a JSON object; a null value removes the field.
+    /// The model to request from the server at --endpoint, or at OPENAI_BASE_URL if --endpoint is omitted. To
+    /// override request fields, set TAONET_MODEL_FIELDS to a JSON object; a null value removes the field.
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,
-    /// Behavior policy, such as price:0.002, slow:900, skips:4, offline:100..200 or drift:100=sweep, joined with +. A
-    /// method in the policy overrides --method.
+    /// Behavior policy, such as price:0.002, slow:900, skips:4, offline:100..200 or drift:100=sweep. Combine
+    /// several with +. A method in the policy overrides --method.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", default_value = "honest")]
     pub policy: MinerPolicy,
-    /// The address to listen on; port 0 picks a free port. If the node is remote, defaults to the local address
-    /// used to connect to it.
+    /// The address to listen on; port 0 picks a free port. If the node is on another computer, the default is
+    /// the IP address from which this computer connects to it.
     #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
     pub listen: SocketAddr,
     /// The address to publish, if validators cannot reach this miner at its --listen address.
@@ -100,7 +100,7 @@ impl MinerArgs {
                     base_url(&text).map_err(|remedy| invalid("OPENAI_BASE_URL is not a valid URL", remedy))?
                 }
                 (None, _) => {
-                    return Err(invalid("the model has no server URL", "Pass the URL with --endpoint."));
+                    return Err(invalid("no model server was given", "Pass the URL with --endpoint."));
                 }
             };
 
@@ -303,7 +303,7 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
     match subnet.neuron(&server.key.account()) {
         Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
             tracing::info!(
-                "block {height}: {name} is new; its first epoch runs in block {}",
+                "block {height}: {name} registered recently; its first epoch runs at block {}",
                 subnet.next_epoch
             );
         }
