@@ -473,7 +473,7 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     }
 
     let what = format!("failed to create the network's folder in {}", home.path().display());
-    let remedy = "set TAONET_HOME to another folder, or check permissions and free some space there".into();
+    let remedy = "set TAONET_HOME to another folder, or check this one's permissions and free space".into();
     ApiError { remedy, ..system_failure(&what, error) }
 }
 

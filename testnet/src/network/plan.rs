@@ -64,7 +64,7 @@ use taonet_subnets::amount::Tao;
 pub enum Preset {
     /// A block every 250 ms and active subnets; weights and parameters can be set at any time
     Dev,
-    /// Like the image subtensor-localnet: its ports, accounts, chain id and parameters; two nodes, no neurons
+    /// The ports, accounts, chain id and parameters of the subtensor-localnet image; two nodes, no neurons
     Localnet,
     /// Blocks every 12 s and mainnet's defaults; no subnet yet
     Mainnet,

@@ -38,7 +38,7 @@ def options(description: str) -> ArgumentParser:
     option(parser, "--network -n --subtensor.network", "BT_NETWORK", help="local, test, finney, or a ws:// address")
     option(parser, "--netuid", "BT_NETUID", type=int, help="the subnet")
     option(parser, "--wallet -w --wallet.name", "BT_WALLET", "default", help="the name of the wallet")
-    option(parser, "--wallet-hotkey -H --wallet.hotkey", "BT_WALLET_HOTKEY", "default", help="the name of its hotkey")
+    option(parser, "--wallet-hotkey -H --wallet.hotkey", "BT_WALLET_HOTKEY", "default", help="the name of the hotkey")
     option(parser, "--wallet-path --wallet.path", "BT_WALLET_PATH", "~/.bittensor/wallets", help="the wallets' folder")
     return parser
 

@@ -105,8 +105,9 @@ impl RoundCheck {
 
         let mechanism = self.unscored.first()?;
         Some(format!(
-            "no validator has set weights for mechanism {mechanism}, so no miner gets its share of the emission. A \
-             `Validator` scores only mechanism 0; submit `Call::SetMechanismWeights`, or lower `mechanism_count`"
+            "no validator has set weights for mechanism {mechanism}, so no miner gets that mechanism's \
+             share of the emission. A `Validator` scores only mechanism 0; submit \
+             `Call::SetMechanismWeights`, or lower `mechanism_count`"
         ))
     }
 

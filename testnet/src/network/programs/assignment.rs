@@ -91,7 +91,7 @@ impl Programs {
         }
 
         let names = self.missing.join(" ");
-        Some(format!(" in the file, but not in the network: {names}; register them with `taonet net add`"))
+        Some(format!(" neurons in the file but not in the network: {names}; add them with `taonet net add`"))
     }
 }
 

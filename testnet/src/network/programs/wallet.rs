@@ -211,7 +211,8 @@ impl Watch {
 
         let events = opens(dir).inspect_err(|error| {
             eprintln!(
-                "failed to watch the wallet ({error}); if the program uses the SDK, it needs `sdk = true`"
+                "cannot detect whether the program uses the SDK ({error}); if it does, set `sdk = true` for \
+                 this neuron"
             );
         });
         Some(Watch { dir: dir.into(), events: events.ok()? })
@@ -227,7 +228,7 @@ impl Watch {
     /// Leaves the marker if the wallet was opened.
     pub(crate) fn end(mut self) {
         if self.events.read(&mut [0; 1_024]).is_ok_and(|bytes| bytes > 0) {
-            eprintln!("note for this program: {DECLARE}");
+            eprintln!("note about this program: {DECLARE}");
             if let Err(error) = NeuronDir::at(&self.dir).opened_wallet().set() {
                 eprintln!("failed to write to {}: {error}", self.dir.display());
             }

@@ -90,7 +90,8 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
 fn cannot_run(folder: &Path, command: &str, error: &io::Error) -> ExitCode {
     let folder = folder.display();
     eprintln!(
-        "error: failed to run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
+        "error: failed to run `{command}` in {folder}: {error}\n\
+         try:   check that the folder exists and that `sh` is installed"
     );
     ExitCode::FAILURE
 }

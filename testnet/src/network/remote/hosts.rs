@@ -125,7 +125,7 @@ pub(crate) async fn command_with(
 
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
         let known = record.member_names().collect::<Vec<_>>().join(" ");
-        return Err(invalid(format!("the network has no node or neuron {name}; it has only {known}")));
+        return Err(invalid(format!("the network has no node or neuron {name}; specify one of: {known}")));
     };
 
     let dir = record.dir.join(name);

@@ -426,7 +426,7 @@ impl Running {
         if !idle.is_empty() && !options.bare {
             let names = idle.join(" ");
             notes.push(format!(
-                " registered, but without a program: {names}; specify their programs with --setup or --run"
+                " these neurons have no program: {names}; specify their programs with --setup or --run"
             ));
         }
 
@@ -438,7 +438,7 @@ impl Running {
         {
             let sentence =
                 format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
-            return Err(ApiError::invalid(sentence, "Start only the nodes, with --bare."));
+            return Err(ApiError::invalid(sentence, "Pass --bare to start only the nodes."));
         }
 
         // The horizon is the height up to which a manual network may go on. Start with none.

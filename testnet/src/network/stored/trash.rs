@@ -160,10 +160,7 @@ pub(crate) fn discard(network: &NetworkDir) -> io::Result<Trashed> {
     let surplus = [for_work, others].into_iter().flat_map(|entries| beyond_limits(entries, size_on_disk));
     for Entry { path, .. } in surplus {
         // This comes first, because the removal says where that network's saved files go.
-        print_even_if_quiet(&format!(
-            "to make room in the trash, {} is being permanently deleted",
-            path.display()
-        ));
+        print_even_if_quiet(&format!("permanently deleting {} to make room in the trash", path.display()));
         if let Err(error) = ownership::remove_network(&path) {
             print_even_if_quiet(&format!(
                 "warning: failed to delete {} from the trash: {error}",

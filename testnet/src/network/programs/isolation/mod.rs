@@ -78,8 +78,8 @@ pub(crate) fn check_unchanged(record: &NetworkRecord, setup: Option<&NetworkSpec
 
     let sentence =
         format!("{} was created with `isolate = {was_isolated}`, which cannot be changed", record.id);
-    let remedy = "Change the file back, or start a new network. To carry the chain over, use `taonet save` and `taonet \
-        up --state`.";
+    let remedy = "Restore the previous setting, or start a new network. To carry the chain over, use \
+                  `taonet save` and `taonet up --state`.";
     Err(ApiError::invalid(sentence, remedy))
 }
 
@@ -171,7 +171,7 @@ pub(crate) fn link_warning(record: &NetworkRecord) -> Result<Option<String>, Api
         RECOMMENDATION
     };
     Ok(Some(format!(
-        "the programs can change these files of yours, which are linked because they are too large to copy: \
+        "these files are too large to copy, so they are linked, and the programs can change the originals: \
          {}. {remedy}",
         listed(&large)
     )))

@@ -231,7 +231,7 @@ fn remove(place: &Path, stamp: &Stamp) -> io::Result<()> {
 }
 
 fn failed(path: &Path) -> impl Fn(io::Error) -> ApiError {
-    move |error| system_failure(&format!("failed to copy the programs' files: {}", path.display()), &error)
+    move |error| system_failure(&format!("failed to copy the programs' files ({})", path.display()), &error)
 }
 
 /// The words of a program's command, each of which may be a path.
