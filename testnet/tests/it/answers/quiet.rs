@@ -15,7 +15,7 @@ const CASES: [[&str; 3]; 16] = [
     ["stake list val-a", "owns no stake", "explain stakers"],
     ["explain epoch", "8 paid", "--formulas"],
     ["explain neuron m1", "4 paid", "AGE is"],
-    ["explain price", "liquidity", "What a trade"],
+    ["explain price", "liquidity", "To preview a trade"],
     ["explain halving", "GROWTH(α)", "At that rate"],
     ["explain stake //Alice", "if sold now", "takes all new TAO"],
     ["top", "MINED(α)", "takes all new TAO"],

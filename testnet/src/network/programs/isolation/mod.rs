@@ -170,8 +170,10 @@ pub(crate) fn link_warning(record: &NetworkRecord) -> Result<Option<String>, Api
     } else {
         RECOMMENDATION
     };
+
+    // Python passes this on as a warning, and users' warning filters match its start.
     Ok(Some(format!(
-        "these files are too large to copy, so they are linked, and the programs can change the originals: \
+        "the programs can change these files of yours, which are linked because they are too large to copy: \
          {}. {remedy}",
         listed(&large)
     )))
