@@ -86,7 +86,7 @@ impl Name {
         let name = Name::without_crate(text)?;
         if RESERVED.split_whitespace().any(|word| word == text) || text.starts_with("taonet-") {
             let sentence = format!(
-                "the name `{text}` is reserved: it is a Rust keyword, or a crate that every subnet uses"
+                "the name `{text}` is reserved: it clashes with a Rust keyword or a crate that subnets use"
             );
             return Err(ApiError::invalid(sentence, "choose another name, such as my-subnet"));
         }
@@ -175,7 +175,7 @@ impl Dependency {
                  Then run `cargo test`, and commit the new `Cargo.lock`.",
                 folder.display()
             ),
-            Dependency::Git { url, .. } => format!("From <{url}>, as `Cargo.toml` says."),
+            Dependency::Git { url, .. } => format!("From <{url}>, as specified in `Cargo.toml`."),
         }
     }
 }

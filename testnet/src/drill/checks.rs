@@ -192,7 +192,8 @@ impl Check {
             }
             Check::ReusedUid => {
                 "Identify miners by hotkey, and look up their UIDs in a fresh metagraph before you set weights. If \
-                 you keep scores by UID, add one for each new UID, and reset it when the UID's hotkey changes."
+                 you keep scores by UID, add a score for each new UID, and reset it when the UID's \
+                 hotkey changes."
             }
             Check::SilentMiner => {
                 "Give each request to a miner a timeout, and score a missing answer as 0. Handle rounds in \

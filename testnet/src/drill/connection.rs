@@ -90,7 +90,7 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
             sleeps",
             sleeps::VARIABLE
         );
-        return Err(ApiError::invalid(why, "Unset it, and set `max_sleep` in the network file.").into());
+        return Err(ApiError::invalid(why, "Unset it, and use `max_sleep` in the network file.").into());
     }
 
     sleeps::set(&trial.record().dir, trial.validator().netuid, None).map_err(unwritable)?;
@@ -159,7 +159,7 @@ async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> 
     let mut requests = 0;
     let began = Instant::now();
     while began.elapsed() < WINDOW && requests <= most {
-        trial.let_pass("the request count to finish", Duration::from_millis(1)).await?;
+        trial.let_pass("the end of the measurement", Duration::from_millis(1)).await?;
         requests = trial.traffic().await?.requests.saturating_sub(before);
     }
 

@@ -329,8 +329,9 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
     }
 
     Err(Stop::Flawed(format!(
-        "a restart resets its scores, even with {seconds} s to save them. After {} stops answering, it leads \
-         a miner that never answered by {} of the weight, but by {} if the validator restarts",
+        "a restart resets its scores, even with {seconds} s to save them. After {} stops answering, \
+         its lead over a miner that never answered is {} of the weight without a validator restart, \
+         but {} with one",
         miner.name,
         percent(without),
         percent(with_restart.max(0.0))

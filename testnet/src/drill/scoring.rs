@@ -258,7 +258,7 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
 
     match found {
         Ok(false) => Ok(()),
-        Ok(true) => Err(Stop::Failed(format!("{lack}; once restarted, it queries miners regularly"))),
+        Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart, it queries miners regularly"))),
         Err(Stop::Failed(why)) => {
             let why = format!(
                 "{lack}. The check cannot tell whether the fault is the cause: after a restart, {why}"

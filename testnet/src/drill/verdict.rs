@@ -95,7 +95,7 @@ impl Finding {
             Ok(second) if second.result == Verdict::Failed => {
                 return Finding { sentence: format!("{}, in both runs", second.sentence), ..second };
             }
-            Ok(second) if second.result == Verdict::Passed => "only in one of two runs",
+            Ok(second) if second.result == Verdict::Passed => "in only one of two runs",
             _ => "a second run was inconclusive",
         };
 
@@ -143,7 +143,7 @@ async fn unexplained(trial: &Trial<'_>, sentence: String, hint: &str) -> ApiErro
 /// something else explains it.
 async fn failure_of(check: Check, trial: &Trial<'_>, sentence: String) -> Result<Finding, ApiError> {
     if trial.fault_began.is_none() {
-        let hint = "The validator must keep setting weights. Check that with `taonet up --setup \
+        let hint = "The validator must keep setting weights. Check that it does with `taonet up --setup \
             FILE`, or raise --timeout.";
         return Err(unexplained(trial, format!("even before the fault, {sentence}"), hint).await);
     }

@@ -265,8 +265,10 @@ impl Health {
     /// The error for a network that waits for the operator to resume its chain.
     pub(crate) fn lost_quorum(&self) -> Option<ApiError> {
         let sentence = "too many authorities have lost their databases, so no blocks can be produced";
-        let remedy =
-            format!("{} shows each node's block height, and what to do.", self.snapshot.command("status"));
+        let remedy = format!(
+            "{} shows each node's block height and explains what to do.",
+            self.snapshot.command("status")
+        );
 
         if !self.snapshot.has_lost_quorum() {
             return None;
@@ -333,8 +335,10 @@ impl Health {
         let now = own_nodes.map(Facts::mode).find(|mode| *mode != wanted)?;
 
         let sentence = format!("a command was killed, leaving block production set to {now}, not {wanted}");
-        let remedy =
-            format!("Run that command again, or {}.", self.snapshot.command(&format!("dev blocks {wanted}")));
+        let remedy = format!(
+            "Rerun the killed command, or run {}.",
+            self.snapshot.command(&format!("dev blocks {wanted}"))
+        );
         Some(Problem::lasting(ErrorName::StillHeld, sentence, remedy))
     }
 

@@ -81,7 +81,7 @@ impl Members<'_> {
         }
 
         if self.record.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
-            let remedy = "Add another first with `taonet net add --authority`, or delete the network \
+            let remedy = "Add another node first with `taonet net add --authority`, or delete the network \
                 with `taonet down`.";
             return Err(ApiError::invalid("a network needs at least one node", remedy));
         }
@@ -121,7 +121,7 @@ impl Members<'_> {
 
         // The folders of macOS ignore case.
         if let Some(name) = self.record.member_names().find(|known| known.eq_ignore_ascii_case(name)) {
-            let remedy = format!("Choose another name, or remove it first: taonet net remove {name}");
+            let remedy = format!("Choose another name, or remove the old one: taonet net remove {name}");
             return Err(ApiError::invalid(format!("{} already has {name}", self.record.id), &remedy));
         }
         Ok(())

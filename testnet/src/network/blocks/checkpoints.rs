@@ -118,7 +118,7 @@ impl TimeControl {
             let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch, target.height)).await;
             let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
             if control.hash != target.hash {
-                return Err(disagreement(format!("{name} reverted to the wrong block {}", control.hash)));
+                return Err(disagreement(format!("{name} reverted to the wrong block: {}", control.hash)));
             }
         }
         Ok(target)

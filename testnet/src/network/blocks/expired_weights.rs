@@ -34,8 +34,9 @@ pub(crate) async fn warnings(
 
         if !names.is_empty() {
             warnings.push(format!(
-                "on subnet {netuid}, the weights of {} have expired, and no longer count. A warp renews only the \
-                 weights of running validators. Set them again, and warp in shorter steps",
+                "on subnet {netuid}, the weights of {} have expired and no longer count. A warp renews \
+                 only the weights of running validators. Set the expired weights again, and warp in \
+                 shorter steps",
                 names.join(", ")
             ));
         }

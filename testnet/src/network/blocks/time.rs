@@ -289,7 +289,7 @@ impl TimeControl {
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
         all.common().ok_or_else(|| {
             let sentence = format!("the nodes have different block production modes: {}", all.each());
-            let remedy = "Set one mode for all nodes: `taonet dev blocks interval`, or `manual`.";
+            let remedy = "Set one mode for all nodes with `taonet dev blocks interval` (or `manual`).";
             ApiError::named(Code::PolicyViolation, ErrorName::NodesDiffer, sentence, remedy)
         })
     }

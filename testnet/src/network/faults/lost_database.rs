@@ -89,7 +89,7 @@ async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut 
             && let Some((_, height)) = now
         {
             screen.end_status();
-            screen.line(format!("{name} had no database, and synced the chain up to block {height}"));
+            screen.line(format!("{name} had no database and synced the chain up to block {height}"));
             return;
         }
 
@@ -97,7 +97,7 @@ async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut 
             before = now;
             last_progress = Instant::now();
         }
-        screen.long_progress(&format!(" {name} has no database, and is syncing the chain"));
+        screen.long_progress(&format!(" {name} has no database and is syncing the chain"));
         sleep(POLL_INTERVAL).await;
     }
 

@@ -227,8 +227,8 @@ async fn check_reach(
     let may_bypass = traffic.connections == 0 && neuron.program.is_some() && neuron.is_running();
     if may_bypass && neuron.next_nonce(client).await.map_err(request_failure)? > 0 {
         let why = "it has sent transactions, but has never connected to its assigned RPC address";
-        let remedy = "Have the program read its address from BT_CHAIN_ENDPOINT or TAONET_RPC. Or pass it as an \
-                      argument: --subtensor.network $BT_CHAIN_ENDPOINT";
+        let remedy = "Have the program read that address from BT_CHAIN_ENDPOINT or TAONET_RPC, or pass it \
+                      as an argument: --subtensor.network $BT_CHAIN_ENDPOINT";
         return Err(cannot_apply(neuron, why, remedy));
     }
     Ok(())

@@ -279,8 +279,8 @@ impl Survey {
             self.snapshot.describe_copies()
         );
         let remedy = format!(
-            "Recover the other authorities first. If there are too few, stop {name}, move its db folder aside, and \
-             start it again; this discards any block after {}.",
+            "Recover the other authorities first. If they cannot form a quorum, stop {name}, move its db \
+             folder aside, and start it again; this discards any block after {}.",
             first.height
         );
         ApiError::named(Code::PolicyViolation, ErrorName::OtherBlock, sentence, &remedy)

@@ -310,7 +310,7 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
     let expected = if record.preset == plan::FILE { 1 } else { 2 };
     if found < expected {
         problems.push(format!(
-            "the miners have {found} distinct non-zero incentives; expected at least {expected}"
+            "the miners have {found} distinct non-zero incentive values; expected at least {expected}"
         ));
     }
 

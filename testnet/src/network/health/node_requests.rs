@@ -34,7 +34,7 @@ pub(crate) fn announce_waits(is_on: bool) {
 
 fn silent(name: &str, why: &str) -> ApiError {
     let remedy =
-        "If the node does not come back, restart it. For a local node, run `taonet status` to see a fix.";
+        "If the node does not come back, restart it. For a local node, `taonet status` suggests a fix.";
     ApiError::named(Code::Unknown, ErrorName::NodeSilent, format!("{name}: {why}"), remedy)
 }
 

@@ -44,7 +44,7 @@ impl Replaced {
         };
 
         if !chain.is_dev {
-            let sentence = "a new neuron can choose its UID only on a development network";
+            let sentence = "a specific neuron can be replaced only on a development network";
             return Err(ApiError::invalid(sentence, "Omit --replace."));
         }
         if uid_of(&new.hotkey).is_some() {

@@ -131,7 +131,7 @@ fn election_block(now: &Authorities, candidate_since: Option<u64>) -> u64 {
 }
 
 fn seat_unchanged(node: &NodeRecord, why: &str) -> ApiError {
-    let remedy = "`taonet authorities list` shows the candidates, and who is jailed.".into();
+    let remedy = "`taonet authorities list` shows the candidates and any jailed accounts.".into();
     ApiError { remedy, ..failure(&node.name, why) }
 }
 

@@ -160,7 +160,7 @@ impl Members<'_> {
                 format!("at most {MAX_NEURON_PROCESSES} miners and validators can run as processes");
             return Err(ApiError::invalid(
                 sentence,
-                "Remove one, or add this one without a program: --run \"\"",
+                "Remove a neuron, or add the new one without a program: --run \"\"",
             ));
         }
 

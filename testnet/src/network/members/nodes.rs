@@ -109,7 +109,7 @@ impl Members<'_> {
         let next = (0..KEYS).rev().find(has_node).map_or(0, |last| last + 1);
         let mut numbers = named.into_iter().chain(next..KEYS).chain(0..next);
         numbers.find(is_free).ok_or_else(|| {
-            failure("the network", "all development keys for nodes, or their ports, are in use")
+            failure("the network", "no development key with free ports is left for another node")
         })
     }
 

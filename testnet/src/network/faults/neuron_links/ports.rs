@@ -258,7 +258,7 @@ pub(super) async fn send(
         let answer = timeout(TIMEOUT, async { node.connect().await?.set_neuron_links(list).await }).await;
         let answer = answer.map_err(|_| node.failure(format!("no response within {TIMEOUT:?}")))?;
         let answer = answer.map_err(|error| {
-            node.failure(format!("failed to update the faults on its neuron connections: {error}"))
+            node.failure(format!("failed to update the faults on its links to neurons: {error}"))
         })?;
         answers.extend(answer.links.into_iter().map(|link| (node.name.as_str(), link)));
     }

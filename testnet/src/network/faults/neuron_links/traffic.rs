@@ -199,9 +199,13 @@ impl Traffic {
     /// How often each fault has hit the neuron: `cut 3, limited 1`.
     pub(crate) fn hits_in_words(&self) -> String {
         let FaultHits { cut, muted, delayed, limited, discarded, failed, outdated, announced } = self.hits;
-        let names = "cut muted delayed limited discarded failed outdated announced".split(' ');
+        let names = "connections closed or refused|messages held back|messages delayed|\
+                     requests refused by the rate limit|reads of pruned state refused|\
+                     transactions refused by --fail-next|transactions refused for an old runtime version|\
+                     notices of the new runtime version"
+            .split('|');
         let all = names.zip([cut, muted, delayed, limited, discarded, failed, outdated, announced]);
-        Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(name, count)| format!("{name} {count}")))
+        Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(name, count)| format!("{name} ({count})")))
             .join(", ")
     }
 }
