@@ -139,7 +139,7 @@ pub(super) fn run(names: &Names) -> CommandResult {
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
             let remedy =
-                "Check the types of the arguments, and that the package and the program have the same version.";
+                "Check the argument types, and that the Python package and taonet binary versions match.";
             ApiError::invalid(format!("invalid request: {error}"), remedy)
         });
 

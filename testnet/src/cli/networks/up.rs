@@ -56,7 +56,8 @@ use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
 #[derive(Debug, Args)]
 pub(crate) struct Up {
-    /// Create the network with this name, or resume it if it exists. It is kept after Ctrl-C [default: a random name]
+    /// Create a network with this name, or resume it if it exists. Ctrl-C does not delete a named network
+    /// [default: a random name]
     #[arg(long)]
     name: Option<String>,
     /// Start from a file written by `taonet save`. Add your own programs with --setup or --run
@@ -66,12 +67,12 @@ pub(crate) struct Up {
     /// The genesis to start from
     #[arg(long, value_parser = preset::parser(), default_value = PresetName::Dev.name())]
     preset: PresetName,
-    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: set by --preset
-    /// demo, the file or the fork, otherwise 425]
+    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: 425,
+    /// unless --preset demo, the file or the fork sets a different one]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// The built-in subnets to start [default: text,hear,see]. With --bare, or --run for a `tour` neuron such as m1,
-    /// the default is `tour`, unless you also pass --dtao or --preset demo
+    /// The built-in subnets to start [default: text,hear,see]. With --bare, or if --run names only `tour`
+    /// neurons such as m1, the default is `tour`, unless you also pass --dtao or --preset demo
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
@@ -101,8 +102,8 @@ pub(crate) struct Up {
     /// Start nodes only, without miners and validators
     #[arg(long, conflicts_with = "until_epoch")]
     bare: bool,
-    /// Keep all history [default: keep recent blocks, and a day or more of calls and epochs; a localnet
-    /// keeps all]
+    /// Keep all history [default: keep recent blocks, and at least a day of calls and epochs;
+    /// --preset localnet keeps everything]
     #[arg(long)]
     archive: bool,
     /// Skip disk syncs, for a throwaway network. Its data survives kill -9, but not a power cut
@@ -128,8 +129,8 @@ pub(crate) struct Up {
     #[arg(long, value_name = "FOLDER", requires = "setup")]
     workdir: Option<PathBuf>,
     /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
-    /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names
-    /// neurons by UID: 12=COMMAND. With --setup, the file's neurons replace neurons in the fork
+    /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork,
+    /// --run takes a UID, as in --run 12=COMMAND. With --setup, the file's neurons replace the fork's
     #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "until_epoch", "consensus"])]
     fork: Option<String>,
     /// The subnet to fork [default: the subnet in the file]

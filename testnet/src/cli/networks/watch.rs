@@ -116,7 +116,7 @@ impl Watch<'_> {
             self.ended.clear();
             let nodes = self.record.nodes.len();
             let neurons = self.record.neurons.len();
-            self.screen.line(format!(" ✔ the network has changed; nodes: {nodes}, neurons: {neurons}"));
+            self.screen.line(format!(" ✔ the network changed (nodes: {nodes}, neurons: {neurons})"));
         }
 
         self.record.find_restarted();

@@ -36,8 +36,8 @@ const EPOCHS: u64 = 5;
 pub(crate) struct Compare {
     /// A scenario (its file, or the name of a bundled one), a file from `taonet fork`, or a node's URL with --netuid
     what: String,
-    /// Two runtimes to compare, such as 425,495. A single runtime is compared with the scenario's or fork's own; with
-    /// --set, both runs use it [default without --set: the newest runtime and the one before]
+    /// Two runtimes to compare, such as 425,495. If you pass only one, it is compared with the runtime of the
+    /// scenario or fork; with --set, both runs use it [default without --set: the two newest runtimes]
     #[arg(long, value_name = "N[,N]", value_delimiter = ',', value_parser = Runtime::parse)]
     runtime: Vec<&'static Runtime>,
     /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
@@ -221,7 +221,7 @@ fn text(comparison: &Comparison) -> String {
         text += &wrap("", 2, &format!("An assertion {verdict}: {expr}"));
     }
 
-    text += "\nWhat each coldkey gained during a run, in τ (alpha at its final price)\n";
+    text += "\nWhat each coldkey gained per run, in τ (alpha valued at its final price)\n";
     text += &largest_changes("COLDKEY", coldkeys);
     for subnet in subnets {
         let _ = write!(text, "\n{}\n{}", printable(&subnet.title()), table("TOTAL", &subnet.totals()));

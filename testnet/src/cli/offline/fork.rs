@@ -147,7 +147,7 @@ fn with_proxy_hint(mut error: ApiError) -> ApiError {
     {
         error.remedy += &format!(
             " taonet connects directly, and does not use the proxy in {variable}. If this computer needs the proxy, \
-             run `taonet fork` on another one and copy the file."
+             run `taonet fork` on another computer and copy the file here."
         );
     }
     error
@@ -212,7 +212,7 @@ pub(crate) async fn open(
     warn(&genesis, output);
     Fork::new(genesis, netuid).ok_or_else(|| {
         CliError::new(
-            format!("{source} has no subnet with neurons, or lacks the requested subnet"),
+            format!("{source} does not contain the requested subnet, or has no neurons"),
             "Choose an existing subnet with --netuid.",
         )
     })
@@ -227,7 +227,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
 
     let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
     check_holdings(&text).map_err(|error| {
-        CliError::new(format!("{file}, {error}"), "Put the amount in quotes, in one of the two forms above.")
+        CliError::new(format!("{file}, {error}"), "Put the amount in quotes, using either suggested value.")
     })?;
     spellings::remark_on_file(file, &text, true);
 
@@ -305,7 +305,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         } else {
             String::new()
         };
-        sentences.push(format!("These source storage items are not modelled: {named}{more}."));
+        sentences.push(format!("These storage items of the source are not modelled: {named}{more}."));
     }
 
     sentences.extend(record.notes);

@@ -17,7 +17,7 @@ use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lab {
-    /// Run Monte Carlo trials to estimate the emissions that an honest majority keeps against a cabal
+    /// Run Monte Carlo trials to estimate the emissions that an honest majority retains when a cabal attacks
     ConsensusMap(ConsensusMap),
 }
 

@@ -112,8 +112,8 @@ pub(crate) struct Replay {
     /// Show everything that happened, not only what preceded a failure
     #[arg(long)]
     trace: bool,
-    /// Replay a run of `taonet playground blocks` instead of random faults: `none`, or its actions with their times in
-    /// milliseconds, such as 0-crash-n1_900-restart-n1
+    /// Replay the actions from `taonet playground blocks` instead of random faults. Pass `none`, or a list
+    /// of actions with their times in milliseconds, such as 0-crash-n1_900-restart-n1
     #[arg(long, conflicts_with_all = ["hours", "short", "consensus"])]
     actions: Option<String>,
 }
@@ -309,7 +309,7 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
             ("disks lost", report.wiped.to_string()),
             ("partitions", format!("{partitions} two-way, {one_way} one-way")),
             ("Byzantine nodes", format!("{twins} with a duplicate key, {byzantine} others")),
-            ("punished", format!("{punished} times, never an honest node")),
+            ("punished", format!("{punished} times (no honest nodes)")),
             ("set changes", format!("{set_changes} requested, {eras} eras")),
             ("recovery", format!("at most {recovery:.1} s and {rounds} rounds")),
         ];

@@ -46,8 +46,7 @@ pub(super) enum Ask {
 impl Ask {
     /// Answers for the network in `dir`.
     pub(super) fn answer(self, dir: &Path, follower: &mut Follower) -> Answer {
-        let gone =
-            || ApiError::not_found("failed to read the network's network.json", "Start a new network.");
+        let gone = || ApiError::not_found("failed to read network.json", "Start a new network.");
         let mut record = NetworkRecord::with_processes(dir).ok_or_else(gone)?;
 
         let answer = block_on(async {

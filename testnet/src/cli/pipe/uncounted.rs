@@ -239,8 +239,8 @@ impl Check {
         if last_update > registered_at && !has_lost_first_permit {
             let has_expired = self.occasion == Occasion::Warp && has_permit && !*vectors.active.get(uid)?;
             let sentence = format!(
-                "the weights of {name} have expired, and no longer count. Weights can expire while a warp skips \
-                 blocks. Omit wait=False, so that the validator can set new weights."
+                "the weights of {name} have expired, and no longer count. Weights can expire when blocks are \
+                 skipped. Omit wait=False, so that the validator can set new weights."
             );
             return has_expired.then(|| voter.warning("expired", &sentence));
         }
@@ -300,8 +300,8 @@ fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Warnin
 
 fn unscored(netuid: u16, mechanism: u8) -> Warning {
     let text = format!(
-        "on subnet {netuid}, no validator scores mechanism {mechanism}, so no miner gets its share of the emission. \
-         Call set_weights with mechanism={mechanism}, or lower mechanism_count."
+        "on subnet {netuid}, no validator scores mechanism {mechanism}, so no miner gets that mechanism's \
+         share of the emission. Call set_weights with mechanism={mechanism}, or lower mechanism_count."
     );
     Warning { key: text.clone(), text, excused_at: None }
 }

@@ -103,7 +103,7 @@ impl Processor {
         match self {
             Processor::Enough => String::new(),
             Processor::Limit { busy, nodes } => format!(
-                "the CPU is the bottleneck: blocks are late, and {busy} of {nodes} nodes are busy or waiting for it\n\
+                "the CPU is the bottleneck: blocks are late, and {busy} of {nodes} nodes are CPU-bound\n\
                  (close other programs, or start with fewer --nodes or slower --blocks)\n"
             ),
             Processor::Unknown => {

@@ -91,7 +91,7 @@ fn clock_note(snapshot: &HealthSnapshot) -> Option<String> {
     let lead = clock.checked_sub(UNIX_EPOCH.elapsed().ok()?).filter(|lead| *lead >= NOTED_LEAD)?;
 
     Some(format!(
-        "the chain's clock is {} s ahead of this computer's; mined and instant blocks move it forward",
+        "the chain's clock is {} s ahead of this computer's; mining or instant mode advances it",
         grouped(lead.as_secs())
     ))
 }

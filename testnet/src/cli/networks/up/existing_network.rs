@@ -116,7 +116,7 @@ impl Up {
             screen.line(" --workdir has no effect: no programs from the --setup file are being started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
-            screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");
+            screen.line(" the file's `link` only applies to scenarios; use `taonet net link`");
         }
     }
 
@@ -348,7 +348,7 @@ impl Up {
         if self.setup.is_some() && !is_from_file {
             screen.line(" the chain already exists, so --setup only sets which programs run");
         }
-        screen.done("resumed", if was_running { "it was already running" } else { "from its stored blocks" });
+        screen.done("resumed", if was_running { "it was already running" } else { "from where it stopped" });
         self.remark(&network.record, &options, screen);
         self.present_again(network, true, screen, output).await
     }

@@ -55,7 +55,7 @@ impl Up {
         {
             commands.push((format!("ask {name}"), "buy an answer from the miners"));
         }
-        commands.push(("accounts".to_owned(), "funded accounts, and keys for contracts"));
+        commands.push(("accounts".to_owned(), "funded accounts and Ethereum keys"));
         commands.push(("status".to_owned(), "all nodes and neurons"));
 
         let margin = " ".repeat(10);
@@ -69,7 +69,7 @@ impl Up {
 
         let has_name = self.name.is_some();
         let stop = if detach && has_name {
-            format!("{program} down --keep {}\n          Without --keep, it is removed.", record.id)
+            format!("{program} down --keep {}\n          Omit --keep to remove the network.", record.id)
         } else if detach {
             format!("{program} down, which also removes the network")
         } else if has_name {
@@ -100,6 +100,6 @@ pub(super) fn other_networks(started: &NetworkRecord, screen: &mut Screen) -> Re
 
     let note = format!(" Also running: {}. {choice}", others.join(", "));
     screen.line(wrapped(&note, progress_width() + 1, 1).join("\n"));
-    screen.line(format!(" To remove one: {} down {first}\n", program()));
+    screen.line(format!(" To remove an older one: {} down {first}\n", program()));
     Ok(())
 }

@@ -91,7 +91,7 @@ fn check_free(first: SocketAddrV4, numbers: Vec<u16>, sdk_port: u16) -> Result<(
     // Each node takes two ports, so half of the offset from the first port is a node's number.
     if sdk_port.checked_sub(first.port()).is_some_and(|offset| numbers.contains(&(offset / 2))) {
         let message = format!("the node ports set by --listen include {sdk_port}, which is the SDK's port");
-        let remedy = format!("Omit the port: --listen {}. The SDK's port is still shared.", first.ip());
+        let remedy = format!("Omit the port: --listen {}. This also shares the SDK's port.", first.ip());
         return Err(CliError::usage(message, &remedy));
     }
     Ok(sharing::check_free(first, numbers)?)

@@ -20,8 +20,8 @@ pub(super) fn parser() -> impl TypedValueParser<Value = PresetName> {
 fn help(preset: PresetName) -> &'static str {
     match preset {
         PresetName::Demo => {
-            "For learning: like dev, with runtime 495, and prices that steer emissions within seconds. With --setup, \
-             runs the file's network on runtime 495"
+            "For learning: like dev, but on runtime 495, and prices affect emissions within seconds. With \
+             --setup, runs the file's network on runtime 495"
         }
         PresetName::Dev => {
             "A block every 250 ms and active subnets; weights and parameters can be set at any time"

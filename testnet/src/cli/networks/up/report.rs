@@ -40,7 +40,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
     let mut stderr = io::stderr();
     for problem in &report.problems {
         let hint = format!(
-            "to see every step, start with -d instead of --until-epoch, and run: {} explain epoch",
+            "to inspect an epoch, start with -d instead of --until-epoch, then run: {} explain epoch",
             program()
         );
         let _ = write!(stderr, "{}", CliError::new(problem, &hint));

@@ -75,7 +75,7 @@ fn value(netuid: u16, check: &Check, verdict: Verdict) -> Value {
 fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
     let Check { block, hash, source_runtime, runtime, compared, not_compared, causes, .. } = check;
     let mut text = format!(
-        "The epoch of subnet {netuid} in block {}\n  hash     {hash}\n  runtime  {source_runtime} in the source, \
+        "Subnet {netuid}, epoch at block {}\n  hash     {hash}\n  runtime  {source_runtime} in the source, \
          {runtime} in the fork\n\n",
         grouped(*block)
     );
