@@ -196,17 +196,22 @@ fn counted(count: u64, thing: &str) -> String {
 }
 
 impl Traffic {
-    /// How often each fault has hit the neuron: `cut 3, limited 1`.
+    /// How often each fault has hit the neuron: `messages held back (3), messages delayed (1)`.
     pub(crate) fn hits_in_words(&self) -> String {
         let FaultHits { cut, muted, delayed, limited, discarded, failed, outdated, announced } = self.hits;
-        let names = "connections closed or refused|messages held back|messages delayed|\
-                     requests refused by the rate limit|reads of pruned state refused|\
-                     transactions refused by --fail-next|transactions refused for an old runtime version|\
-                     notices of the new runtime version"
-            .split('|');
-        let all = names.zip([cut, muted, delayed, limited, discarded, failed, outdated, announced]);
-        Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(name, count)| format!("{name} ({count})")))
-            .join(", ")
+        let counts = [
+            ("connections closed or refused", cut),
+            ("messages held back", muted),
+            ("messages delayed", delayed),
+            ("requests refused by the rate limit", limited),
+            ("reads of pruned state refused", discarded),
+            ("transactions refused by --fail-next", failed),
+            ("transactions refused for an old runtime version", outdated),
+            ("notices of the new runtime version", announced),
+        ];
+
+        let happened = counts.into_iter().filter(|(_, count)| *count > 0);
+        Vec::from_iter(happened.map(|(what, count)| format!("{what} ({count})"))).join(", ")
     }
 }
 
