@@ -76,7 +76,7 @@ impl Members<'_> {
         if let Some(name) = names.iter().find(|name| self.record.member_names().all(|known| known != **name))
         {
             let known: Vec<&str> = self.record.member_names().collect();
-            let sentence = format!("{} has no node or neuron {name}", self.record.id);
+            let sentence = format!("the network {} has no node or neuron {name}", self.record.id);
             return Err(ApiError::not_found(sentence, &format!("Specify one of: {}", known.join(" "))));
         }
 

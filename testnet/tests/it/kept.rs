@@ -68,7 +68,7 @@ fn a_name_creates_a_network_or_resumes_it_and_no_option_is_ignored() {
     let (before, running) = (head(&home), run(&home, up));
     assert_eq!((&running["resumed"], &running["network"]["id"]), (&json!(true), &json!("x")));
     for (option, says) in [
-        ("--nodes 8", "with 1 nodes"),
+        ("--nodes 8", "with --nodes 1;"),
         ("--consensus stake", "with --consensus authority"),
         ("--runtime latest", "with --runtime 425"),
         ("--preset localnet", "with --preset dev"),

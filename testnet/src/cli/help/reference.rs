@@ -287,7 +287,8 @@ fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
 
     page += &format!("\n## Other variables\n\n| variable | meaning |\n|---|---|\n{VARIABLES}");
     page += "\n## Exit codes\n\n`taonet run` exits with the code of its program. With `--json`, an error is a JSON \
-             document on stdout.\n\n| code | meaning |\n|---|---|\n";
+             document on stdout, except that a command line that cannot be parsed is reported on stderr.\n\n\
+             | code | meaning |\n|---|---|\n";
     page.extend(EXIT_CODES.map(|(code, meaning)| format!("| {code} | {meaning} |\n")));
 
     // Every variable that the sources mention must be on the page, or be listed as internal.

@@ -134,8 +134,11 @@ impl Search<'_> {
         }
 
         let known = if fixes.is_empty() { "Fund the signer.".to_owned() } else { reasons(fixes) };
-        let text =
-            format!("{known} The call would still fail: {} {}", last.error.sentence(), last.describe());
+        let text = format!(
+            "{known} After that, another error remains: {} {}",
+            last.error.sentence(),
+            last.describe()
+        );
         Hint { text, ..Hint::default() }
     }
 

@@ -89,7 +89,7 @@ pub(super) fn select(
             selected.insert(*member);
         } else {
             let hint = format!("Use `all`, or one of: {}", named(record, known));
-            return Err(CliError::new(format!("{} has no {kind} {name}", record.id), &hint));
+            return Err(CliError::new(format!("the network {} has no {kind} {name}", record.id), &hint));
         }
     }
     Ok(selected.into_iter().collect())

@@ -36,7 +36,7 @@ fn groups_are_read_however_they_are_spaced() {
     for (text, why) in [
         ("all", "a partition needs at least two groups"),
         ("n0 / n0,n1", "a node is in two groups"),
-        ("n0 / n9", "quiet-falcon has no node n9"),
+        ("n0 / n9", "the network quiet-falcon has no node n9"),
     ] {
         assert_eq!(read(text), Err(why.to_owned()), "{text}");
     }

@@ -219,7 +219,7 @@ impl Up {
 
             return refuse(match present.or(old) {
                 Some(count) if option == "nodes" => {
-                    format!("with {count} nodes; add more with `taonet net add`")
+                    format!("with --nodes {count}; add more with `taonet net add`")
                 }
                 None if stored.is_empty() => {
                     format!("and has no record of its original --{option} value")
