@@ -66,7 +66,7 @@ fn a_help_that_lists_only_some_commands_says_where_the_others_are() {
     }
     for (group, is_partial) in [("query", true), ("tx", true), ("net", true), ("stake", true), ("dev", false)]
     {
-        let note = format!("`taonet help {group}` lists all");
+        let note = format!("partial list; see `taonet help {group}`");
         assert_eq!(said(&typed(&home, &format!("{group} -h"))).contains(&note), is_partial, "{group}");
         assert!(!said(&typed(&home, &format!("help {group}"))).contains(&note), "{group}");
     }
@@ -213,7 +213,7 @@ fn the_screen_of_up_fits_80_columns() {
     let path = format!("{}:{}", folder.display(), std::env::var("PATH").unwrap_or_default());
     // Each network but the first also tells of those before it.
     for (options, last) in [
-        ("-d --preset localnet --nodes 1 --blocks manual --name lab", "Without --keep"),
+        ("-d --preset localnet --nodes 1 --blocks manual --name lab", "Omit --keep"),
         ("--subnets health,tour --nodes 1", " m1 "),
     ] {
         let mut up = Command::new(TAONET);

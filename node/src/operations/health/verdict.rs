@@ -239,7 +239,7 @@ impl HealthSnapshot {
 
             // With a `last-signed` from the later branch, every start would count as the loss of a database.
             let remedy = format!(
-                "stop {names}, move each node's db folder and last-signed file aside, and start it again"
+                "stop {names}, move the db folder and the last-signed file aside, and start each node again"
             );
             return Some(Problem::passing(ErrorName::Disagreement, sentence, remedy));
         }

@@ -382,7 +382,7 @@ pub struct Sums {
 }
 
 // The values of `Unearned::because`.
-const NO_OWNER: &str = "the subnet has no owner, or its owner has no hotkey";
+const NO_OWNER: &str = "the subnet has no owner with a hotkey";
 const ABOVE_HALF: &str = "root's share was recycled, and miners get only half of what remains, \
     so the recycling also reduced their rewards";
 const IDLE_MECHANISM: &str = "in one mechanism, no miner earned anything";

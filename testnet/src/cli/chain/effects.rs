@@ -235,7 +235,7 @@ fn delegations(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &
             let count = counted(netuids.len() as u64, "subnet");
             let revoke = format!("stake child revoke -u {first} -H {}", names.argument(hotkey));
             vec![format!(
-                "{} lends all its stake weight to the subnet's owner on {count}, and could lose its \
+                "{} lends all its stake weight to the subnet owner on {count}, and could lose its \
                  permit there. To revoke this on subnet {first}: {}",
                 names.show(hotkey),
                 names.signed_command(&revoke, actor)

@@ -159,7 +159,10 @@ fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<S
             let mut with_wallet = network.neurons.iter().filter(|neuron| neuron.program.is_some());
             let neuron = with_wallet.find(|neuron| neuron.name == name).ok_or_else(|| {
                 let message = format!("{} has no neuron `{name}` with a wallet", network.id);
-                CliError::usage(message, "Set `command = false` for that neuron in the network file.")
+                CliError::usage(
+                    message,
+                    "To give a neuron a wallet, set `command = false` for it in the network file.",
+                )
             })?;
             sdk::environment(network, neuron)
         }

@@ -134,11 +134,8 @@ impl Search<'_> {
         }
 
         let known = if fixes.is_empty() { "Fund the signer.".to_owned() } else { reasons(fixes) };
-        let text = format!(
-            "{known} After that, another error remains: {} {}",
-            last.error.sentence(),
-            last.describe()
-        );
+        let text =
+            format!("{known} Even then, the call would fail: {} {}", last.error.sentence(), last.describe());
         Hint { text, ..Hint::default() }
     }
 
