@@ -223,7 +223,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     net.says("explain neuron own", &["the subnet's owner cannot mine"]);
     net.says(
         "explain neuron m3",
-        &["m3 mined 4.1000 α", "mechanism 0 nothing mined", "in mechanism 0 (others"],
+        &["m3 mined 4.1000 α", "mechanism 0 nothing mined", "in mechanism 0 (use --mechanism N"],
     );
     net.says("subnets show", &["0.5000 0.0000 2.05", "EMISSION is less than the actual rewards"]);
     let epoch = net.json("explain epoch");

@@ -484,7 +484,7 @@ fn computers_that_share_only_the_file_make_one_network() {
     let [first, second] = [2, 3].map(|host| format!("127.{high}.{low}.{host}"));
     let line = |name: &str| format!("start {name} --setup {file} --hosts {first},{second}");
     fails(&homes[0], &line("n0"), &["--insecure"]);
-    fails(&homes[0], &(line("n2") + " --insecure"), &["only n0 n1 m"]);
+    fails(&homes[0], &(line("n2") + " --insecure"), &["one of: n0 n1 m"]);
     let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"));
     let mut members = vec![start(("n0", &homes[0]))];
     members[0].says("waiting for the other nodes");

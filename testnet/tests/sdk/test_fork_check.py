@@ -371,7 +371,7 @@ def test_a_pruned_state_is_named_with_its_remedy(source, how, flags, remedy):
     with gateway(source, answer) as url:
         done = fork(source, flags, "--json", url=url)
     error = json.loads(done.stdout)["error"]
-    assert (done.returncode, error["name"]) == (1, "StateDiscarded") and "after block 19" in error["sentence"]
+    assert (done.returncode, error["name"]) == (1, "StateDiscarded") and "at block 19" in error["sentence"]
     assert "archive node" in error["remedy"] and remedy in error["remedy"]
 
 
