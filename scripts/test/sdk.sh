@@ -6,6 +6,7 @@
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
 # With `unpinned`, some tests run with the newest SDK on PyPI. That fails if pip cannot install it.
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
+# With `compile-subxt`, it only compiles the dependencies of subxt's test.
 set -eu
 cd "$(dirname "$0")/../.."
 . scripts/common.sh
@@ -13,6 +14,13 @@ cd "$(dirname "$0")/../.."
 cache="$caches/sdk"
 only="${1:-}"
 release=$(release_folder)
+export SUBXT_TARGET_DIR="$cache/subxt-target"
+
+if [ "$only" = compile-subxt ]; then
+    say "compiling subxt (some minutes the first time)"
+    exec cargo build --quiet --locked --lib --manifest-path testnet/tests/sdk/subxt/Cargo.toml \
+        --target-dir "$SUBXT_TARGET_DIR"
+fi
 
 # Installs the packages $2… as environment $1, unless it has them.
 install() {
@@ -119,10 +127,6 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install subxt agcli-bittensor==0.1.0 pytest==8.3.5
         # The tests have an empty home, in which cargo would find no toolchain.
         export CARGO_HOME="${CARGO_HOME:-$HOME/.cargo}" RUSTUP_HOME="${RUSTUP_HOME:-$HOME/.rustup}"
-        export SUBXT_TARGET_DIR="$cache/subxt-target"
-        # The dependencies compile here, outside the test's time limit, and yield to the tests that run beside them.
-        nice cargo build --quiet --locked --lib --manifest-path testnet/tests/sdk/subxt/Cargo.toml \
-            --target-dir "$SUBXT_TARGET_DIR"
         run subxt test_subxt.py ;;
     javascript)
         install pytest pytest==8.3.5

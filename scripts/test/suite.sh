@@ -42,7 +42,11 @@ widths)
 page)
     sh scripts/test/page.sh install
     within 10 sh scripts/test/page.sh "$@" ;;
-python | launch | sdk | contracts) within 15 sh "scripts/test/$suite.sh" "$@" ;;
+python | launch | contracts) within 15 sh "scripts/test/$suite.sh" "$@" ;;
+sdk)
+    # On a new computer, compiling subxt can take longer than the time limit of a test.
+    [ "${1:-subxt}" != subxt ] || sh scripts/test/sdk.sh compile-subxt
+    within 15 sh scripts/test/sdk.sh "$@" ;;
 lessons) within 15 sh scripts/test/python.sh lessons ;;
 hosts)
     within 20 sh scripts/test/hosts.sh "$@"
