@@ -67,8 +67,8 @@ pub(crate) struct Up {
     /// The genesis to start from
     #[arg(long, value_parser = preset::parser(), default_value = PresetName::Dev.name())]
     preset: PresetName,
-    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: 425,
-    /// unless --preset demo, the file or the fork sets a different one]
+    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: set by --preset
+    /// demo, the file or the fork, otherwise 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
     /// The built-in subnets to start [default: text,hear,see]. With --bare, or if --run names only `tour`
