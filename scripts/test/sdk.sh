@@ -18,8 +18,11 @@ export SUBXT_TARGET_DIR="$cache/subxt-target"
 
 if [ "$only" = compile-subxt ]; then
     say "compiling subxt (some minutes the first time)"
-    exec cargo build --quiet --locked --lib --manifest-path testnet/tests/sdk/subxt/Cargo.toml \
-        --target-dir "$SUBXT_TARGET_DIR"
+    manifest=$PWD/testnet/tests/sdk/subxt/Cargo.toml
+    # The test builds outside the repository, where the flags in .cargo/config.toml do not apply. It can reuse only
+    # what was compiled with the same flags.
+    cd /
+    exec cargo build --quiet --locked --lib --manifest-path "$manifest" --target-dir "$SUBXT_TARGET_DIR"
 fi
 
 # Installs the packages $2… as environment $1, unless it has them.
