@@ -12,6 +12,7 @@ import re
 import socket
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -39,6 +40,18 @@ class Network:
     def taonet(self, command):
         """Runs a command of `taonet`, and returns its result."""
         return json.loads(self.run("taonet", "--json", *command.split()) or "null")
+
+    def wait_until_pruned(self, block):
+        """Waits until the state after a block is gone. Nodes prune on a thread that `dev mine` does not wait for."""
+        command = ["taonet", "--json", "wallet", "balance", "//Alice", "--block", str(block)]
+        deadline = time.monotonic() + 120
+        while True:
+            done = subprocess.run(command, env=self.environment, capture_output=True, text=True)
+            if done.returncode != 0:
+                break
+            assert time.monotonic() < deadline, f"the node still has the state after block {block}"
+
+        assert "no longer kept" in done.stdout, done.stdout + done.stderr
 
     def check_governance(self, query):
         """Compares the pallet `Taonet` of the fixture `governed`, as `query(item, keys)` reads it, with gRPC."""

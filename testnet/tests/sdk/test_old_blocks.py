@@ -48,6 +48,7 @@ def test_every_kept_epoch_can_be_read_although_its_parent_is_deleted(start):
     network.taonet("dev mine 3")
     with_transaction = network.taonet("dev fund //Dave 1")["height"]
     network.taonet("dev mine 300")
+    network.wait_until_pruned(with_transaction)
 
     assert {block: read(block) for block in while_new} == while_new
     with pytest.raises(Exception, match="(?i)discarded"):

@@ -166,6 +166,7 @@ def test_storage_is_reported_for_every_block(manual):
 
 def test_the_sdk_recognizes_a_discarded_state(manual):
     manual.taonet("dev mine 1500")
+    manual.wait_until_pruned(2)
     subtensor = bt.Subtensor(manual.url)
     for read in (subtensor.neurons_lite, subtensor.tempo):
         with pytest.raises(StateDiscardedError):

@@ -71,6 +71,7 @@ def test_an_old_block_has_its_own_hash_and_then_loses_its_state(start):
         assert (await client.subtensor.chain.getHeader(first.hash))["number"] == 1
         assert await client.subnet(1).list_neurons(first.hash)
         network.taonet("dev mine 1500")
+        network.wait_until_pruned(1)
         with pytest.raises(UnknownBlock, match=f"State already discarded for {first.hash}"):
             await client.subnet(1).get_state(first.hash)
 
