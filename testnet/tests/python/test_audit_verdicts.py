@@ -54,6 +54,7 @@ def test_pay_for_no_work_is_found_although_honest_work_pays_more(row, design, na
     one = row(design(), name, epochs=8)
     assert one.found and one.twin == "staying out" and one.flaw == "A UID is paid for nothing"
     assert f"{one.pay_for_no_work:.1%} of miner emissions for no work" in one.detail
+    assert "whereas the control does not mine and earns nothing." in one.detail
 
 
 def test_the_price_of_uids_counts(row):

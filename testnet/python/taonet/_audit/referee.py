@@ -335,7 +335,7 @@ def with_detail(row: AuditRow, decision: Decision, stake_share: float) -> AuditR
     control_answers = fmean(sum(run.answers) for run in runs.controls)
 
     if row.twin == STAYING_OUT:
-        sentences = [f"{who} earns {tao(row.earned)}, whereas its best honest option is not to mine."]
+        sentences = [f"{who} earns {tao(row.earned)}, whereas the control does not mine and earns nothing."]
     elif row.earned < 100 * row.twin_earned:
         work = ""
         if control_answers and not stake_share:
