@@ -117,6 +117,12 @@ def test_a_weakness_fails_its_row(name, drills):
     assert row.remedy and Path(row.logs, "judge.log").exists()
 
 
+def test_lost_scores_are_reported_as_a_lead_that_shrinks(drills):
+    sentence = drills["restart"].result()["restart"].sentence
+    leads = re.search(r"its lead over .* is ([\d.]+) ?% of the weight without .*, but ([\d.]+) ?%", sentence)
+    assert leads and float(leads[1]) > float(leads[2]), sentence
+
+
 @pytest.mark.parametrize("name", SOUND)
 def test_a_row_does_not_fail_without_evidence(name, drills):
     (row, result, words), drill = SOUND[name], drills[name].result()
