@@ -30,7 +30,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 9, "{names:?}");
+    assert!(names.len() >= 10, "{names:?}");
     names
 }
 
@@ -45,7 +45,7 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
-        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" => 4,
+        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -255,7 +255,9 @@ kept_networks! {
     the_kept_network_of_0_6_0_has_its_values_and_goes_on "0.6.0";
     #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
     exhaustive_the_kept_network_of_0_7_0_has_its_values_and_goes_on "0.7.0";
-    the_kept_network_of_0_8_0_has_its_values_and_goes_on "0.8.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_8_0_has_its_values_and_goes_on "0.8.0";
+    the_kept_network_of_0_9_0_has_its_values_and_goes_on "0.9.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -409,7 +411,7 @@ fn resumes_with_its_guest_node(release: &str) {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_exported_network_has_its_values_and_goes_on() {
-    for release in ["0.7.0", "0.8.0"] {
+    for release in ["0.7.0", "0.8.0", "0.9.0"] {
         export_has_its_values_and_goes_on(release);
     }
 }

@@ -591,3 +591,18 @@ fn revision_4_has_the_results_of_0_8_0() {
     let parts = [corrections_of_revision_3, restricted_development];
     assert_eq!(under_both_runtimes("4", 112, &parts), [of_425, of_495]);
 }
+
+/// Version 0.9.0 added only a parameter, which the genesis sets.
+#[test]
+fn revision_4_has_the_results_of_0_9_0() {
+    let runtime = Runtime::by_number(495).expect("a runtime");
+    let revision: Revision = "4".parse().expect("a revision");
+    let mut genesis = released_genesis().with_runtime(runtime).with_revision(revision);
+    genesis.params.insert("sdk_reveal_timing".to_owned(), ParamText("true".to_owned()));
+
+    let roots = [
+        "ee8590767583fbd0a6f137365df4a870899c8827843e586754b66765deeddcc8",
+        "4ee2518ba6addd1f86016b5ebe0485d4d01047b4ee9529011cfcd39e2039c635",
+    ];
+    assert_eq!(Run::through(&genesis, 12, &[timelocks]).roots(), roots);
+}
