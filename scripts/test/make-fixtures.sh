@@ -1,5 +1,5 @@
 #!/bin/sh
-# Records what a released program stores, for the tests in testnet/tests/it/releases.rs.
+# Records what a released program stores, for the tests in testnet/tests/it/releases/stored_data.rs.
 #
 #   sh scripts/test/make-fixtures.sh target/release/taonet 0.5.0
 set -eu
@@ -18,4 +18,4 @@ once "$cache" "$packages" pip_install "$cache" $packages
 mkdir -p "$releases/$2"
 [ -f "$releases/$2/network.toml" ] || cp "$releases/0.4.0/network.toml" "$releases/$2"
 "$cache/bin/python" "$releases/make.py" "$program" "$2"
-echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --release --workspace --test it layout" >&2
+echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --release --workspace --test it encodings" >&2

@@ -1,6 +1,6 @@
 """The names of the errors that this package raises or handles.
 
-`testnet/tests/it/tidy/error_names.rs` checks them against the program's names.
+`testnet/tests/tidy/error_names.rs` checks them against the program's names.
 """
 
 

@@ -1,7 +1,7 @@
 //! The names of errors and health problems, and what callers need to know about them.
 //!
 //! A name travels as text, in `ApiError::name` and in JSON, and users' programs match on it. So a variant is never
-//! renamed. taonet's own code uses only this enum, and `testnet/tests/it/tidy/error_names.rs` enforces that.
+//! renamed. taonet's own code uses only this enum, and `testnet/tests/tidy/error_names.rs` enforces that.
 
 use serde::{Serialize, Serializer};
 use taonet_chain::CallError;

@@ -1,4 +1,4 @@
-//! Forks chains in memory. The tests with real nodes are in `testnet/tests/it/forks.rs` and
+//! Forks chains in memory. The tests with real nodes are in `testnet/tests/it/network/forks.rs` and
 //! `testnet/tests/sdk/test_fork.py`.
 
 use super::{convert, source::Source};

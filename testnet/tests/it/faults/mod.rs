@@ -1,0 +1,7 @@
+//! Networks with faults: how they are injected, diagnosed and healed.
+
+pub(crate) mod accidents;
+mod diagnosis;
+mod healing;
+mod injection;
+mod operators;

@@ -1,0 +1,6 @@
+//! What users wrote for a release, or stored with it, still works.
+
+mod encodings;
+mod old_forms;
+mod settings;
+mod stored_data;

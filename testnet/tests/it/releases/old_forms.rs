@@ -1,0 +1,241 @@
+//! Tests that what users wrote for earlier releases still works: scripts, files and crates.
+
+use crate::support::home::{Home, TAONET, nodes, require_python, text};
+use serde_json::Value;
+use std::{
+    fs,
+    path::Path,
+    process::{Command, Output},
+};
+use taonet_chain::{DevOptions, Genesis};
+use taonet_node::config::load_genesis;
+
+const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+/// A network file of the first release.
+const SETUP: &str = r#"preset = "realistic"
+authorities = 1
+slot_ms = 250
+
+[[subnets]]
+name = "coins"
+tempo = 17
+patience_ms = 900
+"#;
+
+/// Asserts that a command has succeeded, and returns its stdout and the notes on its stderr.
+fn succeeded(output: &Output) -> (String, Vec<String>) {
+    let (result, talk) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success(), "{result}\n{talk}");
+    (result.into_owned(), talk.lines().filter(|line| line.starts_with("note: ")).map(String::from).collect())
+}
+
+fn cargo(folder: &Path, words: &[&str]) -> String {
+    // The test of `taonet init` uses this folder too, so taonet's crates compile once for both.
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/target");
+    let mut command = Command::new("cargo");
+    command.args(words).current_dir(folder).env("CARGO_TARGET_DIR", target).env_remove("RUSTFLAGS");
+    succeeded(&command.output().expect("cargo runs")).0
+}
+
+/// `.ci/run` checks the remaining part, the Rust API.
+fn interfaces_hold(parts: &[&str]) {
+    require_python();
+    let mut check = Command::new("python3");
+    check.args([
+        "-B",
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/interfaces/check.py"),
+        "--program",
+        TAONET,
+    ]);
+    succeeded(&check.args(parts).output().expect("Python runs"));
+}
+
+#[test]
+fn the_recorded_interfaces_of_all_releases_hold() {
+    interfaces_hold(&["protobuf", "python", "routes"]);
+}
+
+/// This starts the program thousands of times.
+#[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
+fn alone_the_recorded_commands_of_all_releases_hold() {
+    interfaces_hold(&["commands"]);
+}
+
+#[test]
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_the_recorded_outputs_of_all_releases_hold() {
+    interfaces_hold(&["outputs"]);
+}
+
+#[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
+fn alone_the_subnet_that_the_first_release_wrote_passes_its_tests() {
+    let written = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/first-subnet");
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/first-subnet");
+    for part in ["src", "tests", "scenarios"] {
+        fs::create_dir_all(folder.join(part)).expect("a folder");
+        for file in fs::read_dir(written.join(part)).expect("a folder").flatten() {
+            fs::copy(file.path(), folder.join(part).join(file.file_name())).expect("a copy");
+        }
+    }
+    // The name differs from that of today's template, whose builds are in the same folder.
+    let manifest = fs::read_to_string(written.join("Cargo.txt")).expect("the manifest");
+    let manifest = manifest.replace("{{checkout}}", CHECKOUT).replace("my-subnet", "first-subnet");
+    fs::write(folder.join("Cargo.toml"), manifest + "[lib]\nname = \"my_subnet\"\n").expect("a file");
+    fs::copy(Path::new(CHECKOUT).join("Cargo.lock"), folder.join("Cargo.lock")).expect("a copy");
+
+    let tree = cargo(&folder, &["tree", "--offline", "--prefix", "none"]);
+    assert!(tree.contains("taonet-testnet"), "{tree}");
+    assert!(!["rocksdb", "libp2p", "tokio", "clap"].iter().any(|heavy| tree.contains(heavy)), "{tree}");
+    let printed = cargo(&folder, &["test", "--offline", "--test", "subnet"]);
+    assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
+}
+
+#[test]
+#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
+fn alone_init_offline_writes_a_crate_that_needs_no_checkout() {
+    let home = Home::new();
+    // A fixed path, so that each run replaces the builds of the last one.
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).canonicalize().expect("a folder").join("init/coins");
+    let _ = fs::remove_dir_all(&folder);
+    let (result, notes) =
+        succeeded(&home.taonet(&["--json", "init", &folder.to_string_lossy(), "--offline"]));
+    assert!(matches!(&notes[..], [note] if note.contains("--path")), "{notes:?}");
+    assert_eq!(serde_json::from_str::<Value>(&result).expect("JSON")["taonet"]["vendored"], true);
+    for (part, needed) in [("", "taonet-simulator"), ("neuron", "taonet-neuron")] {
+        let tree = cargo(&folder.join(part), &["tree", "--offline", "--prefix", "none"]);
+        let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("taonet-")).collect();
+        assert!(ours.iter().any(|line| line.starts_with(needed)), "{tree}");
+        assert!(ours.iter().all(|line| line.contains(&*folder.to_string_lossy())), "{tree}");
+    }
+    let printed = cargo(&folder, &["test", "--offline", "--test", "subnet"]);
+    assert_eq!(printed.matches("... ok").count(), 3, "{printed}");
+}
+
+#[test]
+fn an_old_network_file_starts_a_network_and_serves_a_scenario() {
+    let home = Home::new();
+    let (setup, scenario) = (home.0.path().join("old.toml"), home.0.path().join("story.toml"));
+    fs::write(&setup, SETUP).expect("a file");
+    let (_, notes) = succeeded(&home.taonet(&["up", "-d", "--json", "--setup", &setup.to_string_lossy()]));
+    let new = ["`subnet`", "`network.preset`", "`mainnet`", "`timeout_ms`"];
+    assert!(matches!(&notes[..], [note] if new.iter().all(|name| note.contains(name))), "{notes:?}");
+    let value = |name| home.json(&["--json", "hparams", "get", name, "-u", "coins"])["parameters"][0].clone();
+    assert_eq!(text(&value("tempo"), "value"), "17");
+    assert_eq!(text(&value("commit_reveal_enabled"), "value"), "true", "as on the public network");
+
+    let story = "schema = 1\nname = \"story\"\nabout = \"\"\nsetup = \"old.toml\"\n[time]\nuntil = { blocks = 2 }\n\
+        [[assert]]\nexpr = \"price('coins') > 0\"\n";
+    fs::write(&scenario, story).expect("a file");
+    succeeded(&home.taonet(&["scenario", "check", &scenario.to_string_lossy()]));
+}
+
+#[test]
+fn old_flags_name_their_successors_and_the_help_hides_them() {
+    let home = Home::new();
+    for preset in [&["--preset", "realistic"][..], &["--preset=realistic"]] {
+        let output = home.taonet(&[&["up", "--blocks", "manual"], preset].concat());
+        let talk = String::from_utf8_lossy(&output.stderr);
+        // Of all presets, only `mainnet` refuses --blocks.
+        assert!(talk.starts_with("note: the preset `realistic` is now `mainnet`\nerror: "), "{talk}");
+    }
+    let help = ["up", "init"].map(|command| succeeded(&home.taonet(&[command, "--help"])).0).concat();
+    assert!(!["realistic", "--quic", "--offline"].iter().any(|old| help.contains(old)), "{help}");
+}
+
+#[test]
+fn nodes_with_quic_addresses_and_an_old_links_file_reach_each_other() {
+    let home = Home::new();
+    let (result, notes) =
+        succeeded(&home.taonet(&["up", "-d", "--json", "--bare", "--nodes", "2", "--quic"]));
+    assert!(matches!(&notes[..], [note] if note.contains("TCP")), "{notes:?}");
+    let nodes = nodes(&serde_json::from_str::<Value>(&result).expect("JSON")["network"]);
+    for (node, other) in nodes.iter().zip(nodes.iter().rev()) {
+        let dir = Path::new(text(node, "dir"));
+        let mut file: toml::Table =
+            fs::read_to_string(dir.join("node.toml")).expect("a file").parse().expect("TOML");
+        let quic = |address: &toml::Value| {
+            let mut parts: Vec<&str> = address.as_str().expect("an address").split('/').collect();
+            parts[3] = "udp";
+            parts.insert(5, "quic-v1");
+            toml::Value::from(parts.join("/"))
+        };
+        let (listen, peer) = (file["p2p"]["listen"][0].clone(), quic(&file["p2p"]["peers"][0]));
+        file["p2p"]["listen"] = vec![quic(&listen), listen].into();
+        file["p2p"]["peers"] = vec![peer].into();
+        fs::write(dir.join("node.toml"), file.to_string()).expect("a file");
+        let link = format!(
+            "[[link]]\npeer = \"{}\"\npassage = \"open\"\nlatency_ms = 3\n",
+            text(other, "authority")
+        );
+        fs::write(dir.join("links.toml"), link).expect("a file");
+    }
+    succeeded(&home.taonet(&["net", "restart", "n0", "n1"]));
+    let height = home.json(&["--json", "query", "status"])["height"].as_u64().expect("a height");
+    succeeded(&home.taonet(&["wait", "block", &(height + 2).to_string()]));
+    let log = fs::read_to_string(text(&nodes[0], "log")).expect("a log");
+    assert!(log.contains("is now `/tcp/PORT`") && log.contains("`passage` is now `status`"), "{log}");
+}
+
+/// Runs a command that must succeed, and returns its stderr on one line.
+fn talk_of(home: &Home, words: &[&str]) -> String {
+    let output = home.taonet(words);
+    succeeded(&output);
+    String::from_utf8_lossy(&output.stderr).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn up_notes_names_with_another_meaning_and_options_without_effect() {
+    let home = Home::new();
+    let [setup, state] =
+        ["names.toml", "names.taonet"].map(|file| home.0.path().join(file).display().to_string());
+    let miners =
+        "[{ name = 'all' }, { name = '0' }, { name = '-v' }, { name = 'default', command = 'false' }]";
+    fs::write(&setup, format!("network.authorities = 1\n[[subnet]]\nname = '64'\nminers = {miners}"))
+        .expect("a file");
+    let serves = "default=taonet axon set 1 --ip 127.0.0.1 --port 9 && exec tail -f /dev/null";
+    let options = ["--run", "default=false", "--run", serves, "--rpc", "http://127.0.0.1:1", "--insecure"];
+    let talk = talk_of(&home, &[&["up", "-d", "--setup", &setup], &options[..]].concat());
+    for name in ["all", "0", "-v", "default", "64"] {
+        assert!(talk.contains(&format!("`{name}` means")), "{talk}");
+    }
+    for note in ["--rpc has no effect", "--insecure has no effect", "--run specifies default twice"] {
+        assert!(talk.contains(note), "{talk}");
+    }
+    let metagraph = home.json(&["--json", "query", "metagraph", "1"]);
+    assert_eq!(metagraph.to_string().matches("127.0.0.1").count(), 4, "all miners serve: {metagraph}");
+    for words in [&["save", &state][..], &["down"], &["up", "-d", "--state", &state]] {
+        talk_of(&home, words);
+    }
+}
+
+#[test]
+fn a_localnet_funds_four() {
+    let home = Home::new();
+    talk_of(&home, &["up", "-d", "--preset", "localnet", "--nodes", "1", "--sdk-port", "0"]);
+    talk_of(&home, &["tx", "transfer", "-k", "sdk://Four", "--amount", "1200", "--to", "//Zed"]);
+    assert_eq!(home.json(&["--json", "wallet", "balance", "//Zed"])["balance"], 1_200_000_000_000_u64);
+}
+
+#[test]
+fn a_file_may_list_more_neurons_than_a_count_may_give() {
+    let home = Home::new();
+    let subnet = |netuid| {
+        let miners = String::from_iter((0..171).map(|at| format!("{{ name = 'm{netuid}-{at}' }},")));
+        format!("[[subnet]]\nname = 's{netuid}'\nminers = [{miners}]\n")
+    };
+    let (file, subnets) = (home.0.path().join("s.toml"), [1, 2, 3].map(subnet).concat());
+    fs::write(&file, format!("schema = 1\nname = 's'\ntime.until.blocks = 1\n{subnets}")).expect("a file");
+    let talk = talk_of(&home, &["scenario", "check", &file.to_string_lossy(), "--on", "processes"]);
+    assert!(talk.contains("note: 513 miners and validators"), "{talk}");
+}
+
+#[test]
+fn a_node_opens_a_genesis_of_more_than_32_mib() {
+    let (home, genesis) = (Home::new(), Genesis::dev(DevOptions::default()));
+    let file = home.0.path().join("genesis.toml");
+    fs::write(&file, format!("{}# {}", genesis.to_toml(), "-".repeat(32 << 20))).expect("a file");
+    assert_eq!(load_genesis(&file).expect("it opens").hash(), genesis.hash());
+}

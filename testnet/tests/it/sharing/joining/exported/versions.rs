@@ -1,0 +1,77 @@
+//! A network whose nodes run different releases.
+
+use super::{Export, own_hosts, status};
+use crate::support::home::{said, until};
+use std::fs;
+use taonet_chain::{Keypair, Network};
+use taonet_p2p::{Config, Extras, Limits, NodeFaults, Version, spawn_with};
+use tokio::runtime::Runtime;
+
+const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Connects a peer to n0 that names another version, and never votes. It ends with the returned runtime.
+fn mock_peer(export: &Export, key: &Keypair, version: &str) -> Runtime {
+    let config = Config {
+        key: key.clone(),
+        network: Network { genesis: export.config(0).genesis.hash(), branch: 0 },
+        listen: Vec::new(),
+        peers: vec![export.node(0, "p2p").parse().expect("an address")],
+        limits: Limits::default(),
+        link_faults: NodeFaults::default(),
+    };
+    let extras = Extras { version: Version::parse(version), ..Extras::default() };
+
+    let runtime = Runtime::new().expect("a runtime");
+    let mut network =
+        runtime.block_on(spawn_with(config, extras, &mut Default::default())).expect("it starts");
+    runtime.spawn(async move {
+        while network.events.recv().await.is_some() {}
+        network.stop().await;
+    });
+
+    until("status names its version", || {
+        export.health().contains(&format!("{version} on {}", key.account()))
+    });
+    runtime
+}
+
+#[test]
+fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
+    let file = "network = { slot_ms = 100, params = { restrict_dev = false } }";
+    let export = Export::new(Some(file), &own_hosts(179, 2));
+    let mut genesis = export.config(0).genesis;
+    genesis.authorities[0].power = 100;
+    fs::write(export.dir.join("genesis.toml"), genesis.to_toml()).expect("written");
+
+    let _node = export.start(0);
+    let rpc = export.node(0, "rpc");
+    let authority = export.config(1).key;
+    let close = "dev set-param restrict_dev true -k keys/sudo";
+    let assert_refused = |line: &str| {
+        let output = export.output(rpc, line);
+        let reason = format!("too old to read the transaction: {} (0.7.3)", authority.account());
+        assert!(!output.status.success() && said(&output).contains(&reason), "{line}: {}", said(&output));
+    };
+
+    let old = mock_peer(&export, &authority, "0.7.3");
+    assert!(export.health().contains(&format!("{OWN_VERSION} on n0")));
+    assert_refused(close);
+    assert_refused("hparams set restrict_dev false -k keys/sudo --dry-run");
+    export.run(0, "dev set-param era_length 30 -k keys/sudo");
+
+    // Stopping a node does not upgrade it.
+    drop(old);
+    until("it is gone", || status(rpc)["peers"] == 0);
+    assert_refused(close);
+
+    // As text, this version would sort before the old one.
+    let newer = mock_peer(&export, &authority, "0.100.0");
+    let follower = mock_peer(&export, &Keypair::from_seed([7; 32]), "0.6.0");
+    let output = export.output(rpc, close);
+    assert!(output.status.success() && said(&output).contains("will stop following"), "{}", said(&output));
+
+    drop([newer, follower]);
+    until("they are gone", || status(rpc)["peers"] == 0);
+    let _upgraded = export.start(1);
+    until("all versions are the same", || !export.health().contains("different versions"));
+}

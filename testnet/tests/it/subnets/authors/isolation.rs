@@ -1,0 +1,196 @@
+//! `isolate = true` under `taonet up`. The suite `python` tests it in pytest.
+
+mod saved_work;
+
+use crate::support::home::{Home, TAONET, said};
+use std::{
+    fs,
+    os::unix::fs::symlink,
+    path::PathBuf,
+    process::{Command, Output},
+};
+use taonet_simulator::scenario::read::{network_tables, read_setup, with_network};
+
+const NETWORK: &str = "
+[network]
+authorities = 1
+[[subnet]]
+name = 's'
+params = { serving_rate_limit = 0 }
+miners = [{ name = 'm', sdk = true, command = 'sh miner.sh' }]
+";
+
+const MINER: &str = "
+cat version >> scores
+cat version >> ~/scores
+taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait && exec tail -f /dev/null
+";
+
+const UP: &str = "up -d --no-sync --blocks instant --setup subnet.toml --name";
+
+/// A user whose home has the folder `subnet`.
+struct User {
+    networks: Home,
+    home: tempfile::TempDir,
+}
+
+impl User {
+    fn new() -> User {
+        let user = User { networks: Home::new(), home: tempfile::tempdir().expect("a folder") };
+        fs::create_dir_all(user.original("data")).expect("a folder");
+        user.write("subnet.toml", &format!("isolate = true{NETWORK}"));
+        user.write("miner.sh", MINER);
+        user.write("version", "1");
+        user.write("data/old", "");
+        user
+    }
+
+    /// Starts the isolated network `lab`.
+    fn with_network() -> User {
+        let user = User::new();
+        user.run(&format!("{UP} lab"));
+        user
+    }
+
+    fn original(&self, file: &str) -> PathBuf {
+        self.home.path().join("subnet").join(file)
+    }
+
+    fn write(&self, file: &str, text: &str) {
+        fs::write(self.original(file), text).expect("written");
+    }
+
+    fn stored(&self, file: &str) -> PathBuf {
+        self.networks.0.path().join(file)
+    }
+
+    fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.stored(file)).expect(file)
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = Command::new(TAONET);
+        command.args(line.split(' ')).current_dir(self.original(""));
+        command.env("HOME", self.home.path()).env("TAONET_HOME", self.networks.0.path());
+        command
+    }
+
+    fn try_run(&self, line: &str) -> Output {
+        self.command(line).output().expect("taonet runs")
+    }
+
+    fn run(&self, line: &str) -> String {
+        let output = self.try_run(line);
+        assert!(output.status.success(), "{line}: {}", said(&output));
+        said(&output)
+    }
+}
+
+#[test]
+fn a_restart_applies_the_users_edits_and_keeps_what_the_program_has_saved() {
+    let user = User::with_network();
+    user.write("version", "2");
+    fs::remove_dir_all(user.original("data")).expect("removed");
+    user.run("restart m");
+    assert_eq!(user.read("lab/m/workdir/scores"), "12");
+    assert!(!user.stored("lab/m/workdir/data").exists() && !user.original("scores").exists());
+
+    user.run("down --keep lab");
+    user.write("scores", "mine");
+    assert!(user.run("up -d --no-sync --name lab").contains("not overwritten with your version"));
+    assert_eq!(user.read("lab/m/workdir/scores"), "122");
+    assert_eq!(user.read("lab/m/home/scores"), "122");
+
+    // The user's own command is no program of the network.
+    assert_eq!(user.run("run -- printenv HOME"), user.home.path().to_string_lossy());
+    user.run("down lab");
+    assert_eq!(fs::read_dir(user.home.path()).expect("a folder").count(), 1);
+}
+
+#[test]
+fn an_update_does_not_follow_a_link_that_a_program_has_made() {
+    let user = User::with_network();
+    let elsewhere = user.home.path().join("elsewhere");
+    fs::rename(user.stored("lab/m/workdir/data"), &elsewhere).expect("moved");
+    symlink(&elsewhere, user.stored("lab/m/workdir/data")).expect("a link");
+
+    fs::rename(user.original("data/old"), user.original("data/new")).expect("renamed");
+    user.run("restart m");
+    assert!(elsewhere.join("old").exists() && !elsewhere.join("new").exists());
+}
+
+#[test]
+fn a_kept_network_stays_isolated_and_its_copy_starts_with_the_users_files() {
+    let user = User::with_network();
+    user.run("down --keep lab");
+    fs::write(user.stored("lab/m/workdir/version"), "foreign").expect("written");
+    let copied = Command::new("cp").arg("-RP").args([user.stored("lab"), user.stored("copy")]).status();
+    assert!(copied.expect("cp runs").success());
+
+    user.run(&format!("{UP} copy"));
+    assert_eq!(user.read("copy/m/workdir/scores"), "1");
+
+    user.write("subnet.toml", NETWORK);
+    let refused = said(&user.try_run(&format!("{UP} lab")));
+    assert!(refused.contains("lab was created with `isolate = true`"), "{refused}");
+}
+
+#[test]
+fn the_key_reaches_a_scenario_and_leaves_the_genesis_alone() {
+    let file = format!("isolate = true # a comment{NETWORK}");
+    let head = "schema = 1\nname = 's'\ntime.until.epochs = 1\n";
+    let tables = network_tables(&file).expect("valid");
+    let scenario = with_network(&format!("{head}setup = 'file'\n"), &tables).expect("valid");
+
+    let plain = read_setup(&format!("isolate = false{NETWORK}")).expect("valid");
+    assert!(!plain.network.is_isolated());
+    for text in [format!("{head}{file}"), scenario, file] {
+        let setup = read_setup(&text).expect(&text);
+        assert!(setup.network.is_isolated(), "{text}");
+        assert_eq!(setup.genesis().expect("valid").hash(), plain.genesis().expect("valid").hash());
+    }
+}
+
+#[test]
+fn a_wrong_key_gets_a_hint() {
+    for (text, hint) in [
+        (format!("isolate = 'maybe'{NETWORK}"), "true or false"),
+        (format!("isolated = true{NETWORK}"), "did you mean `isolate`?"),
+        (format!("{NETWORK}isolate = true"), "move it above the first table"),
+    ] {
+        let error = read_setup(&text).expect_err(&text).to_string();
+        assert!(error.contains(hint), "{error}");
+    }
+}
+
+#[test]
+#[ignore = "exhaustive, because it needs Git: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_drill_names_its_links_before_the_programs_start_and_keeps_nothing() {
+    let user = User::new();
+    let judge = "validators = [{ name = 'v', stake = 10000, sdk = false, command = 'true' }]";
+    user.write("subnet.toml", &format!("isolate = true{NETWORK}{judge}"));
+    user.write(".gitignore", "*.pt");
+    fs::File::create(user.original("old.pt")).and_then(|file| file.set_len(2 << 30)).expect("a file");
+
+    // The miner records what the user had been told when it started.
+    let told = user.home.path().join("told");
+    user.write("miner.sh", &format!("touch new.pt; cp {0} {0}.early; exit 1", told.display()));
+    let stderr = fs::File::create(&told).expect("a file");
+    user.command("drill --only slow-rpc --setup subnet.toml").stderr(stderr).output().expect("taonet runs");
+
+    assert!(fs::read_to_string(told.with_extension("early")).expect("the miner has run").contains("old.pt"));
+    assert!(!user.stored("networks.trash").exists());
+}
+
+#[test]
+fn a_program_that_fails_is_told_that_it_ran_in_a_copy() {
+    let user = User::new();
+    user.write("miner.sh", "exit 3");
+
+    for isolate in [true, false] {
+        user.write("subnet.toml", &format!("isolate = {isolate}{NETWORK}"));
+        let error = said(&user.try_run(&format!("{UP} lab")));
+        assert!(error.contains("exit status: 3"), "{error}");
+        assert_eq!(error.contains("it ran in a copy"), isolate, "{error}");
+    }
+}

@@ -1,0 +1,147 @@
+//! However an isolated network ends, what its programs have saved survives, and the command says where.
+
+use super::{MINER, NETWORK, UP, User};
+use crate::support::home::until;
+use rustix::process::{Pid, Signal, kill_process};
+use std::{
+    fs,
+    path::Path,
+    process::{Output, Stdio},
+};
+
+const UP_UNNAMED: &str = "up --no-sync --sdk-port 0 --setup subnet.toml";
+
+/// Reads a file in each folder that a command has printed.
+fn saved(output: &Output, file: &str) -> Vec<String> {
+    let printed = String::from_utf8_lossy(&output.stderr);
+    println!("{printed}");
+    printed.lines().flat_map(|line| fs::read_to_string(Path::new(line.trim()).join(file))).collect()
+}
+
+#[test]
+fn down_keeps_the_files_in_the_project_and_in_both_kinds_of_home() {
+    for network in [NETWORK.to_owned(), NETWORK.replace("sdk = true", "sdk = false")] {
+        let user = User::new();
+        user.write("subnet.toml", &format!("isolate = true{network}"));
+        user.write("scores", "0");
+        user.run(&format!("{UP_UNNAMED} -d"));
+        assert_eq!(saved(&user.try_run("down"), "scores"), ["01", "1"]);
+    }
+}
+
+#[test]
+fn ctrl_c_keeps_a_model_that_is_saved_at_the_last_moment() {
+    let user = User::new();
+    let ready = user.home.path().join("ready");
+    let miner =
+        format!("trap 'printf last > model.pt' TERM; touch {}; tail -f /dev/null & wait", ready.display());
+    user.write("miner.sh", &miner);
+
+    let up =
+        user.command(UP_UNNAMED).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
+    until("the miner runs", || ready.exists());
+    kill_process(Pid::from_child(&up), Signal::INT).expect("a signal");
+    assert_eq!(saved(&up.wait_with_output().expect("it ends"), "model.pt"), ["last"]);
+}
+
+#[test]
+fn a_failed_start_keeps_the_files_but_not_mere_caches() {
+    let user = User::new();
+    user.write(
+        "miner.sh",
+        "mkdir __pycache__ env ~/.npm; touch __pycache__/a env/pyvenv.cfg ~/.npm/a; exit 1",
+    );
+    assert!(!user.try_run(UP_UNNAMED).status.success());
+    assert!(!user.stored("networks.trash").exists());
+
+    user.write("miner.sh", "printf half > data/model.pt; exit 1");
+    assert_eq!(saved(&user.try_run(UP_UNNAMED), "model.pt"), ["half"]);
+}
+
+#[test]
+fn a_removed_neuron_leaves_its_files() {
+    let user = User::with_network();
+    assert_eq!(saved(&user.try_run("net remove m -y"), "scores"), ["1"]);
+    assert_eq!(saved(&user.try_run("down"), "scores"), ["1"]);
+}
+
+#[test]
+fn a_full_trash_gives_up_the_chain_but_not_the_files() {
+    let user = User::with_network();
+    user.write("miner.sh", &MINER.replace("cat version", "# "));
+    for _ in 0..3 {
+        user.run("down");
+        user.run(&format!("{UP} lab"));
+    }
+
+    assert_eq!(saved(&user.try_run("down"), "scores"), ["1", "1"]);
+    assert!(!user.stored("networks.trash/lab.1").exists());
+}
+
+#[test]
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_unnamed_runs_push_no_named_network_out_of_the_trash() {
+    let user = User::with_network();
+    user.run("down");
+    user.write("miner.sh", "touch model.pt; exit 1");
+    for _ in 0..10 {
+        assert_eq!(saved(&user.try_run(UP_UNNAMED), "model.pt"), [""]);
+    }
+    assert!(user.stored("networks.trash/lab.1").exists());
+}
+
+#[test]
+fn the_state_in_the_folder_of_the_sdk_is_kept_too() {
+    let user = User::new();
+    user.write(
+        "miner.sh",
+        "cd $BT_LOGGING_LOGGING_DIR; mkdir netuid1; printf sdk > netuid1/state.npz; exit 1",
+    );
+    assert_eq!(saved(&user.try_run(UP_UNNAMED), "state.npz"), ["sdk"]);
+}
+
+#[test]
+fn files_from_before_a_copy_or_another_program_are_kept() {
+    let user = User::with_network();
+    user.run("down --keep lab");
+    fs::create_dir(user.stored("lab/m/state")).expect("a folder");
+    fs::rename(user.stored("lab/m/home/scores"), user.stored("lab/m/state/scores")).expect("moved");
+    fs::remove_file(user.stored("lab/m/workdir")).expect("removed");
+
+    let copied =
+        std::process::Command::new("cp").arg("-RP").args([user.stored("lab"), user.stored("copy")]).status();
+    assert!(copied.expect("cp runs").success());
+    user.write("version", "2");
+    user.run(&format!("{UP} copy"));
+    assert_eq!(saved(&user.try_run("down copy"), "scores"), ["2", "1", "2", "1"]);
+}
+
+#[test]
+fn the_files_stay_if_the_trash_cannot_be_used() {
+    let user = User::new();
+    fs::write(user.stored("networks.trash"), "").expect("written");
+    user.write("miner.sh", "printf half > model.pt; exit 1");
+    assert_eq!(saved(&user.try_run(UP_UNNAMED), "model.pt"), ["half"]);
+}
+
+#[test]
+#[ignore = "exhaustive, because it needs Git: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_linked_checkpoint_is_named_at_each_start_and_once_it_has_changed() {
+    let user = User::new();
+    user.write(".gitignore", "*.pt");
+    for name in ["base.pt", "last.pt"] {
+        fs::File::create(user.original(name)).and_then(|file| file.set_len(2 << 30)).expect("a sparse file");
+    }
+    user.run(&format!("{UP} lab"));
+    assert!(!user.run("down --keep lab").contains("files changed"));
+
+    user.write("miner.sh", &format!("printf new > last.pt{MINER}"));
+    assert!(user.run("up -d --no-sync --name lab").contains("too large to copy"));
+
+    let said = user.run("down lab --quiet");
+    assert!(
+        said.contains("files changed") && said.contains("last.pt") && !said.contains("base.pt"),
+        "{said}"
+    );
+    assert!(said.contains("The files saved by the programs"), "{said}");
+}

@@ -1,0 +1,8 @@
+//! The tools for a subnet's author: templates, programs, policies and scenarios.
+
+mod authors;
+mod neurons;
+mod policies;
+mod rust_subnets;
+mod scenarios;
+mod terminal;
