@@ -45,7 +45,7 @@ pub use credentials::{NEVER_SIGNED, create_never_signed, load_account, load_key,
 pub use settings::TlsSettings;
 #[doc(hidden)]
 pub use settings::{P2pTable, RpcTable, Settings, StorageTable};
-pub use taonet_neuron::{
+pub use taonet_api::{
     secrets::{OF_SDK, hex_bytes, is_secret, parse_secret, save_key},
     trusted_block::TrustedBlock,
 };
@@ -133,7 +133,7 @@ fn read(file: &Path, if_missing: &str) -> Result<String, Error> {
 }
 
 fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
-    taonet_neuron::error::Error::unreadable(file, error, if_missing).into()
+    taonet_api::error::Error::unreadable(file, error, if_missing).into()
 }
 
 #[cfg(test)]

@@ -7,13 +7,13 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
+use taonet_api::error::{CHECK_THE_LIMITS, FREE_THE_PORT, NO_SPACE};
 use taonet_chain::{
     Code, Hash,
     text::{places, shortened},
 };
-use taonet_neuron::error::{CHECK_THE_LIMITS, FREE_THE_PORT, NO_SPACE};
 
-pub use taonet_neuron::error::{
+pub use taonet_api::error::{
     EXIT_CONFIG, EXIT_FAILED, EXIT_IN_USE, EXIT_STORAGE, FREE_THE_DISK, remedy_for_full_disk,
     remedy_for_open_files, report, wrap,
 };
@@ -207,9 +207,9 @@ impl Error {
     }
 }
 
-impl From<taonet_neuron::error::Error> for Error {
-    fn from(error: taonet_neuron::error::Error) -> Error {
-        use taonet_neuron::error::Error::{Access, Config, Internal, Listen, System};
+impl From<taonet_api::error::Error> for Error {
+    fn from(error: taonet_api::error::Error) -> Error {
+        use taonet_api::error::Error::{Access, Config, Internal, Listen, System};
 
         match error {
             Config { file, line, sentence, remedy } => Error::Config { file, line, sentence, remedy },

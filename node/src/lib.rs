@@ -1,5 +1,5 @@
 //! A runnable node: its storage, its gRPC API, and the loop that drives the replica (the consensus state machine). The
-//! client, the miner and the validator come from [`taonet_neuron`], which a subnet can use without this crate.
+//! miner and the validator come from [`taonet_neuron`], which a subnet can use without this crate.
 //!
 //! ```text
 //!  peers ──▶ p2p ──▶ driver ──▶ Replica::step ──▶ store (RocksDB)      only the driver's thread writes
@@ -8,8 +8,8 @@
 //! ```
 //!
 //! Where to begin: [`config`] has the settings, and [`spawn`] starts a node. `driver.rs` is the main loop, and
-//! [`store`] is the database. `rpc/` serves the API that `proto/taonet/v1/node.proto` describes, and [`client`] is the
-//! client for that API. [`roles`] has the miner and the validator of a subnet. `examples/small_node.rs` is a whole
+//! [`store`] is the database. `rpc/` serves the API that `api/proto/taonet/v1/node.proto` describes, and [`client`] is
+//! the client for it. [`roles`] has the miner and the validator of a subnet. `examples/small_node.rs` is a whole
 //! node in one file.
 //!
 //! A first reader can skip two folders. `endpoints/` serves the official SDK, Ethereum's tools and browsers.
@@ -47,7 +47,7 @@ pub use system::{log_marks, network_id::NetworkId, pid_note, ports};
 
 /// The errors of the API.
 pub mod api_error {
-    pub use taonet_neuron::api_error::*;
+    pub use taonet_api::api_error::*;
 }
 
 /// Signed HTTP requests between neurons.
@@ -57,34 +57,17 @@ pub mod btauth {
 
 /// The typed client of a node's API.
 pub mod client {
-    pub use taonet_neuron::client::*;
+    pub use taonet_api::client::*;
 }
 
-/// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
+/// The messages of the API. `api/proto/generate` generates them from `api/proto/taonet/v1`.
 pub mod proto {
-    pub use taonet_neuron::proto::*;
+    pub use taonet_api::proto::*;
 }
 
 /// The miner, the validator and the customers of a subnet.
 pub mod roles {
     pub use taonet_neuron::roles::*;
-}
-
-#[cfg(test)]
-#[test]
-fn the_generated_code_is_up_to_date() {
-    use sha2::{Digest, Sha256};
-    let descriptions = [
-        include_str!("../proto/taonet/v1/node.proto"),
-        include_str!("../proto/taonet/v1/links.proto"),
-        include_str!("../proto/taonet/v1/calls.proto"),
-        include_str!("../proto/internal.proto"),
-    ];
-    let hash = hex::encode(Sha256::digest(descriptions.concat()));
-    let code = include_str!("../neuron/proto/taonet.v1.rs");
-    let command = "cargo run --manifest-path node/proto/generate/Cargo.toml --example generate";
-    let header = code.lines().next().expect("a first line");
-    assert!(header.ends_with(&hash), "a description has changed: run `{command}`");
 }
 
 pub use api_error::ApiError;

@@ -1,15 +1,15 @@
 //! Safe access to files, ports and connections, which a node shares with neurons.
 
-pub(crate) use taonet_neuron::system::{connections, network_id, signals};
-pub use taonet_neuron::system::{log_marks, pid_note, ports};
+pub(crate) use taonet_api::system::{connections, network_id, signals};
+pub use taonet_api::system::{log_marks, pid_note, ports};
 
 /// Reads and writes files safely, and within limits.
 pub mod files {
     use crate::Error;
     use std::path::Path;
-    use taonet_neuron::system::files;
+    use taonet_api::system::files;
 
-    pub use taonet_neuron::system::files::*;
+    pub use taonet_api::system::files::*;
 
     /// Reads a text file of at most `limit` bytes, in any of the encodings that editors use.
     pub fn read_text(path: &Path, limit: u64) -> Result<String, Error> {

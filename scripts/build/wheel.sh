@@ -63,7 +63,7 @@ pip_install "$tools" hatchling==1.27.0 wheel==0.45.1
 say "packing taonet $version for $system on $machine"
 # shellcheck disable=SC2086 # a list of files
 "$tools/bin/python" scripts/build/notices.py "$stage/licenses" $static_libraries
-tar -cf - Cargo.toml pyproject.toml scripts/build/wheel_hook.py testnet/python/taonet node/proto/taonet |
+tar -cf - Cargo.toml pyproject.toml scripts/build/wheel_hook.py testnet/python/taonet node/api/proto/taonet |
     tar -xf - -C "$stage"
 (
     cd "$stage"

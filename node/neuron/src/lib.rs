@@ -28,41 +28,11 @@
 //! [`Miner::with_state`] gives each miner a state of its own. The crate `taonet-testkit` tests a [`Subnet`]
 //! on a simulated chain and on real nodes.
 
-// `taonet-node` exports these modules, or shares their code.
-#[doc(hidden)]
-pub mod api_error;
+// `taonet-node` exports these modules.
 #[doc(hidden)]
 pub mod btauth;
 #[doc(hidden)]
-pub mod client;
-#[doc(hidden)]
-pub mod error;
-#[doc(hidden)]
-pub mod guard;
-#[doc(hidden)]
-pub mod links;
-#[doc(hidden)]
-pub mod logging;
-#[doc(hidden)]
 pub mod roles;
-#[doc(hidden)]
-pub mod secrets;
-#[doc(hidden)]
-pub mod system;
-#[doc(hidden)]
-pub mod trusted_block;
-
-mod old_names;
-
-/// The messages of the API. `node/proto/generate` generates them.
-#[doc(hidden)]
-pub mod proto {
-    #![allow(missing_docs, unreachable_pub, clippy::all, clippy::too_many_lines)]
-    include!("../proto/taonet.v1.rs");
-
-    #[doc(hidden)]
-    pub use {AuthoritySetChanges as Turns, ListAuthoritySetChangesRequest as ListTurnsRequest};
-}
 
 pub use roles::{
     own::{
@@ -70,10 +40,4 @@ pub use roles::{
         Weights,
     },
     run_neuron,
-};
-
-pub(crate) use {
-    api_error::{ApiError, ErrorName},
-    client::{Client, Signer},
-    error::Error,
 };

@@ -18,8 +18,8 @@ use std::{
     path::Path,
     sync::Arc,
 };
+use taonet_api::secrets::{self, read_secret};
 use taonet_chain::{AccountId, Keypair, SigningKey};
-use taonet_neuron::secrets::{self, read_secret};
 use tokio_rustls::{
     TlsAcceptor,
     rustls::{

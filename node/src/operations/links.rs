@@ -20,12 +20,12 @@
 use crate::{Error, system::files};
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path};
+use taonet_api::links::{LinkEntry, entries, link_faults};
 use taonet_chain::{Genesis, genesis::runtime::read_toml, text::places::line_at};
 use taonet_consensus::{Link, LinkStatus};
-use taonet_neuron::links::{LinkEntry, entries, link_faults};
 use taonet_p2p::{FaultControl, NodeFaults};
 
-pub use taonet_neuron::links::{from_proto, to_proto};
+pub use taonet_api::links::{from_proto, to_proto};
 
 /// The name of the file in a node's directory.
 pub const LINKS_FILE: &str = "links.toml";

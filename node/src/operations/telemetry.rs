@@ -5,8 +5,8 @@
 //!    include the metrics of the peer-to-peer network.
 //! 2. A bug in code that only reports on the chain never stops a node (`contained`).
 
-pub(crate) use taonet_neuron::logging::{DEFAULT_LOG, print_note};
-pub use taonet_neuron::logging::{
+pub(crate) use taonet_api::logging::{DEFAULT_LOG, print_note};
+pub use taonet_api::logging::{
     LOG_FILE_VARIABLE, LOG_VARIABLE, LogFormat, init_logging, keep_short, last_lines, log_file, wants_color,
     wrap_lines_with,
 };

@@ -31,9 +31,9 @@ use crate::{
     store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
     system::connections::CLIENT,
 };
+use taonet_api::system::network_id::NetworkId;
 use taonet_chain::{Code, NetworkKind, ledger::subnets};
 use taonet_consensus::{Error, Production};
-use taonet_neuron::system::network_id::NetworkId;
 use tokio::{
     sync::{mpsc, oneshot},
     task::spawn_blocking,

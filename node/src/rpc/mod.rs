@@ -38,7 +38,7 @@ pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
 pub(crate) use history::state_at;
 pub(crate) use server::{neurons, serve as serve_router};
-pub(crate) use taonet_neuron::guard::{self, Guard, is_json};
+pub(crate) use taonet_api::guard::{self, Guard, is_json};
 
 #[cfg(test)]
 mod fuzz;
@@ -65,12 +65,10 @@ use axum::{
 use context::Service;
 use futures::future::OptionFuture;
 use std::sync::Arc;
+use taonet_api::DESCRIPTOR;
 use taonet_chain::Code as Kind;
 use tokio::{net::TcpListener, sync::Semaphore};
 use tonic::{Code, Status};
-
-/// The description of the API, which gRPC reflection serves.
-const DESCRIPTOR: &[u8] = include_bytes!("../../proto/taonet.v1.bin");
 
 /// The size limit for a request. It is enough for the longest transaction in a gRPC message.
 const MAX_REQUEST_BYTES: usize = 64 * 1024;

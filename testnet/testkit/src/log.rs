@@ -8,8 +8,9 @@ use std::{
     path::PathBuf,
     sync::{Arc, Mutex},
 };
+use taonet_api::system::connections::locked;
 use taonet_chain::AccountId;
-use taonet_neuron::{roles::use_names_from, system::connections::locked};
+use taonet_neuron::roles::use_names_from;
 use tracing::{Dispatch, Event, Level};
 use tracing_subscriber::{
     Registry,

@@ -12,14 +12,11 @@ use std::{
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
-use taonet_neuron::{
-    api_error::ApiError,
-    roles::{
-        Activity,
-        chain::Chain,
-        hosted::{Hosted, Role, RoundReport},
-    },
-    system::connections::locked,
+use taonet_api::{api_error::ApiError, system::connections::locked};
+use taonet_neuron::roles::{
+    Activity,
+    chain::Chain,
+    hosted::{Hosted, Role, RoundReport},
 };
 use taonet_simulator::HarnessError;
 use taonet_subnets::neurons::Policy;

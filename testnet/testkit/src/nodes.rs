@@ -20,13 +20,13 @@ use std::{
     thread,
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Hash, Keypair, Sr25519Keypair, state::MemoryState};
-use taonet_neuron::{
+use taonet_api::{
     api_error::ApiError,
     client::{Access, Client},
     proto::Production,
-    roles::chain::{GrpcChain, Pacing},
 };
+use taonet_chain::{AccountId, Call, Hash, Keypair, Sr25519Keypair, state::MemoryState};
+use taonet_neuron::roles::chain::{GrpcChain, Pacing};
 use taonet_simulator::{
     HarnessError,
     explain::Record,

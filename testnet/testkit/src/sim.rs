@@ -19,16 +19,14 @@ use std::{
         mpsc,
     },
 };
+use taonet_api::api_error::ApiError;
 use taonet_chain::{
     AccountId, Call, Domain, Hash, Keypair, beacon,
     ledger::{channels::Channel, children, identities, params::settings, stakes},
     roles::{self, Rules, Subnet, payments::ChannelView},
     state::MemoryState,
 };
-use taonet_neuron::{
-    api_error::ApiError,
-    roles::chain::{Chain, Head, Standing},
-};
+use taonet_neuron::roles::chain::{Chain, Head, Standing};
 use taonet_simulator::{
     HarnessError,
     explain::Record,

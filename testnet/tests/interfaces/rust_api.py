@@ -8,6 +8,7 @@ Rules:
    generated from the protobuf files may grow.
 4. So a new public struct must not be such a struct.
 5. What is `#[doc(hidden)]` is not recorded, and is free of rule 4. What a release has shown stays, even if hidden.
+6. An internal crate counts as hidden. Its items are recorded only under the paths by which other crates export them.
 """
 
 import json
@@ -31,6 +32,7 @@ GENERATED = "taonet.v1.rs"
 # The test kit exports items and whole modules of other crates. Their contents are recorded under those crates.
 TESTKIT = "taonet_testkit::"
 REPEATED_MODULES = (f"{TESTKIT}chain::", f"{TESTKIT}harness::")
+INTERNAL = ("taonet_api",)
 OPTIONS = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow"
 
 # An item of rustdoc, together with the crate whose index it refers to.
@@ -98,7 +100,7 @@ class Api:
         # Pairs of a name under which an item is exported, and the name in its definition.
         self.renamed: set[tuple[str, str]] = set()
         self.paths: list[tuple[str, Item]] = []
-        self.hidden_paths: set[str] = set()
+        self.hidden_paths = set(INTERNAL)
         for name, crate in self.crates.items():
             self.walk(name, (crate, crate["index"][str(crate["root"])]))
 

@@ -42,7 +42,7 @@ const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf
 const USERS: [(&str, &[&str]); 19] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
-    ("tonic", &["taonet-neuron", "taonet-node"]),
+    ("tonic", &["taonet-api", "taonet-node"]),
     ("multiversion", &["taonet-subnets"]),
     ("ndarray", &["taonet-simulator", "taonet-subnets"]),
     ("ed25519-dalek", &["taonet-chain"]),
@@ -54,10 +54,10 @@ const USERS: [(&str, &[&str]); 19] = [
     ("frame-metadata", &["taonet-runtime"]),
     ("twox-hash", &["taonet-chain"]),
     ("tokio-tungstenite", &["taonet-node"]),
-    ("webpki-roots", &["taonet-neuron"]),
+    ("webpki-roots", &["taonet-api"]),
     ("fips203", &["taonet-node"]),
-    ("clap", &["taonet-neuron", "taonet-node", "taonet-testnet"]),
-    ("getrandom", &["taonet-neuron", "taonet-node", "taonet-testnet"]),
+    ("clap", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-testnet"]),
+    ("getrandom", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-testnet"]),
     ("rand", &[]),
 ];
 

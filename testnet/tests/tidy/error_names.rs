@@ -7,8 +7,9 @@ use std::fs;
 use taonet_node::ErrorName;
 
 /// The folders of the code that handles errors of the API, each with the extension of its files.
-const FOLDERS: [(&str, &str); 6] = [
+const FOLDERS: [(&str, &str); 7] = [
     ("node/src", "rs"),
+    ("node/api/src", "rs"),
     ("node/neuron/src", "rs"),
     ("node/runtime/src/fork", "rs"),
     ("testnet/src", "rs"),
@@ -19,7 +20,7 @@ const FOLDERS: [(&str, &str); 6] = [
 const PYTHON_NAMES: &str = "testnet/python/taonet/_error_names.py";
 
 /// The files that turn names into text, and the list of Python's classes, one of which is named like an error.
-const EXEMPT: [&str; 3] = ["node/neuron/src/api_error.rs", PYTHON_NAMES, "testnet/python/taonet/__init__.py"];
+const EXEMPT: [&str; 3] = ["node/api/src/api_error.rs", PYTHON_NAMES, "testnet/python/taonet/__init__.py"];
 
 /// Substrate's words that are spelled like one of our errors: the role of a node, and a pallet.
 const OF_SUBSTRATE: [&str; 2] = [r#"{ "Authority" } else { "Full" }"#, r#""System", "#];

@@ -51,7 +51,7 @@ fn sources() -> Vec<(String, String)> {
     let root = root();
     // Two paths are exempt: the RocksDB bindings, which are one long list of declarations, and the generated code of
     // the API.
-    let exempt = [root.join("node/librocksdb-sys"), root.join("node/neuron/proto/taonet.v1.rs")];
+    let exempt = [root.join("node/librocksdb-sys"), root.join("node/api/proto/taonet.v1.rs")];
     let paths = CRATES.iter().flat_map(|name| files(&root.join(name), "rs"));
     paths
         .filter(|path| !exempt.iter().any(|one| path.starts_with(one)))
@@ -180,8 +180,15 @@ fn links_in_documents_lead_somewhere() {
 const PAGE: &str = "docs/constants.md";
 
 /// The source folders that are scanned for limits.
-const WITH_LIMITS: [&str; 6] =
-    ["chain/src", "consensus/src", "p2p/src", "node/src", "node/neuron/src", "node/runtime/src"];
+const WITH_LIMITS: [&str; 7] = [
+    "chain/src",
+    "consensus/src",
+    "p2p/src",
+    "node/src",
+    "node/api/src",
+    "node/neuron/src",
+    "node/runtime/src",
+];
 
 /// Constants that are limits although their names do not begin with `MAX_`.
 const OTHERS: [&str; 15] = [

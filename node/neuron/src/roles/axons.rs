@@ -7,7 +7,6 @@
 use super::protocol::{
     self, CONNECTION_TIME, ENVELOPE_BYTES, FORWARD, Job, MAX_CONNECTIONS, MAX_OWN_WORK_TIME, NoResponse,
 };
-use crate::system::connections::locked;
 use axum::{
     body::{Bytes, to_bytes},
     http::{Request, Response},
@@ -21,6 +20,7 @@ use std::{
         atomic::{AtomicU64, Ordering},
     },
 };
+use taonet_api::system::connections::locked;
 use taonet_chain::AccountId;
 use tokio::{
     net::TcpListener,

@@ -4,14 +4,6 @@
 //!
 //! [`Chain`] is a trait, so that tests can run the roles against a simulated chain.
 
-use crate::{
-    ApiError, Client, Signer,
-    client::Access,
-    error::Error,
-    proto,
-    secrets::{is_secret, load_key, parse_secret},
-    system::network_id::NetworkId,
-};
 use futures::{FutureExt, Stream, StreamExt, stream};
 use std::{
     cell::Cell,
@@ -24,6 +16,14 @@ use std::{
         atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
+};
+use taonet_api::{
+    ApiError, Client, Signer,
+    client::Access,
+    error::Error,
+    proto,
+    secrets::{is_secret, load_key, parse_secret},
+    system::network_id::NetworkId,
 };
 use taonet_chain::ledger::identities::{self, Commitment};
 pub use taonet_chain::roles::{Neuron, RevealTiming, Rules, Subnet};

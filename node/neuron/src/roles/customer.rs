@@ -24,14 +24,14 @@ use super::{
         may_connect, post, read_header,
     },
 };
-use crate::{
-    ApiError, Client, ErrorName,
-    api_error::{escaped, quoted},
-};
 use futures::future::{join_all, try_join_all};
 use serde::Serialize;
 use serde_json::Value;
 use std::{collections::BTreeMap, time::Duration};
+use taonet_api::{
+    ApiError, Client, ErrorName,
+    api_error::{escaped, quoted},
+};
 use taonet_chain::{
     AccountId, Code, Keypair, Signature,
     call::Voucher,

@@ -14,7 +14,7 @@ use super::{
     customer::Market,
     protocol::{self, HttpRequest, protect},
 };
-use crate::{ApiError, ErrorName, btauth::now_ns, guard::Guard, system::connections::listen};
+use crate::btauth::now_ns;
 use axum::{
     Json,
     http::{StatusCode, header::CONTENT_TYPE},
@@ -22,6 +22,7 @@ use axum::{
 };
 use serde_json::{Value, json};
 use std::{cmp::Reverse, net::SocketAddr, time::Duration};
+use taonet_api::{ApiError, ErrorName, guard::Guard, system::connections::listen};
 use taonet_chain::Code;
 use taonet_subnets::neurons::beliefs::{Belief, Question, WHOLE};
 use tokio::{net::TcpListener, sync::Mutex};

@@ -10,7 +10,6 @@ use super::{
     query::Query,
     validator::ValidatorLoop,
 };
-use crate::error::Error;
 use std::{
     io,
     net::SocketAddr,
@@ -18,6 +17,7 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use taonet_api::error::Error;
 use taonet_chain::Keypair;
 use taonet_subnets::neurons::{MinerPolicy, Policy};
 use tokio::{

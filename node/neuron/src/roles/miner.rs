@@ -26,12 +26,6 @@ use super::{
     protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, Job, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
     work::Work,
 };
-use crate::{
-    ApiError,
-    client::Access,
-    error::Error,
-    system::connections::{listen, locked},
-};
 use axum::response::IntoResponse;
 use futures::{StreamExt, stream::FuturesUnordered};
 use model::{FIELDS_VARIABLE, base_url};
@@ -39,6 +33,12 @@ use std::{
     collections::{BTreeMap, VecDeque},
     env,
     net::SocketAddr,
+};
+use taonet_api::{
+    ApiError,
+    client::Access,
+    error::Error,
+    system::connections::{listen, locked},
 };
 use taonet_chain::{AccountId, Call, roles::axon_info};
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};

@@ -56,15 +56,15 @@ pub use validator::{
     scores::{MinerScore, read_scores},
 };
 
-use crate::{
+use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, parser::ValueSource};
+use futures::FutureExt;
+use std::process::ExitCode;
+use taonet_api::{
     client::Access,
     error::{Error, exit_code},
     logging::{DEFAULT_LOG, LogFormat, init_logging},
     system::signals::stop_signal,
 };
-use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, parser::ValueSource};
-use futures::FutureExt;
-use std::process::ExitCode;
 use taonet_subnets::neurons::registry::AnyTask;
 use work::Work;
 

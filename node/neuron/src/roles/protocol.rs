@@ -14,12 +14,7 @@
 //! The headers and the fields of the offer are named as in the x402 payment protocol.
 
 use super::{chain::Neuron, json_text::JsonText};
-use crate::{
-    btauth::ErrorReply,
-    system::connections::{
-        Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, ipv6_listener,
-    },
-};
+use crate::btauth::ErrorReply;
 use axum::{
     Json,
     body::{Body, Bytes, to_bytes},
@@ -37,6 +32,9 @@ use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
     sync::Arc,
     time::Duration,
+};
+use taonet_api::system::connections::{
+    Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, ipv6_listener,
 };
 use taonet_chain::{
     AccountId, Domain, Keypair, Signature, call::Voucher, encoding::expect_serialized,

@@ -3,11 +3,11 @@
 //! All neurons of a test share one computer, so the time until an answer arrives says little about the miner. Only the
 //! time inside the miner's own function counts here, and a pause of the whole process counts only in small part.
 
-use crate::system::connections::locked;
 use std::{
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
+use taonet_api::system::connections::locked;
 
 /// A time limit is counted in this many steps. A step that ends late counts for two at most.
 const STEPS: u32 = 8;

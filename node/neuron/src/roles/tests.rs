@@ -9,12 +9,6 @@ use super::{
     miner, validator,
     work::Work,
 };
-use crate::{
-    ApiError,
-    client::Access,
-    error::{EXIT_CONFIG, EXIT_IN_USE, Error},
-    secrets::save_key,
-};
 use futures::{Stream, StreamExt, stream};
 use std::{
     collections::BTreeMap,
@@ -22,6 +16,12 @@ use std::{
     path::Path,
     pin::Pin,
     sync::{Arc, Mutex},
+};
+use taonet_api::{
+    ApiError,
+    client::Access,
+    error::{EXIT_CONFIG, EXIT_IN_USE, Error},
+    secrets::save_key,
 };
 use taonet_chain::{
     AccountId, Call, Hash, Keypair, beacon, ledger::channels::Channel, roles::payments::ChannelView,

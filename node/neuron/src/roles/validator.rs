@@ -32,15 +32,6 @@ use super::{
     questions::Questions,
     work::Work,
 };
-use crate::{
-    api_error::{ApiError, ErrorName, escaped},
-    client::Access,
-    error::Error,
-    system::{
-        connections::{listen, locked},
-        files::{MAX_DATA_BYTES, read_text},
-    },
-};
 use axum::{http::header::CONTENT_TYPE, response::IntoResponse};
 use futures::{
     FutureExt, StreamExt,
@@ -55,6 +46,15 @@ use std::{
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
     time::Duration,
+};
+use taonet_api::{
+    api_error::{ApiError, ErrorName, escaped},
+    client::Access,
+    error::Error,
+    system::{
+        connections::{listen, locked},
+        files::{MAX_DATA_BYTES, read_text},
+    },
 };
 use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
 use taonet_subnets::neurons::{

@@ -17,7 +17,7 @@
 //! know them), and `WithThoughts` (with more tokens). Concurrent questions share their progress in `Negotiation`.
 
 use super::thinking::{self, Mode};
-use crate::{api_error::escaped, roles::protocol::exchange, system::connections::locked};
+use crate::roles::protocol::exchange;
 use axum::{
     body::{Body, Bytes},
     http,
@@ -25,6 +25,7 @@ use axum::{
 use futures::{StreamExt, stream};
 use serde_json::{Map, Value, json};
 use std::{sync::Mutex, time::Duration};
+use taonet_api::{api_error::escaped, system::connections::locked};
 use taonet_subnets::neurons::{
     beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
     task::Task,

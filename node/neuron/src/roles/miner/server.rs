@@ -36,11 +36,7 @@ use super::{
     },
     model::Endpoint,
 };
-use crate::{
-    api_error::escaped,
-    btauth::{ErrorReply, Request, Verifier, header, now_ns},
-    system::connections::locked,
-};
+use crate::btauth::{ErrorReply, Request, Verifier, header, now_ns};
 use axum::{
     Json,
     http::{StatusCode, header::CONTENT_TYPE},
@@ -54,6 +50,7 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use taonet_api::{api_error::escaped, system::connections::locked};
 use taonet_chain::{
     AccountId, Keypair,
     ledger::channels::Channel,

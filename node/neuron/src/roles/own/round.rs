@@ -1,15 +1,11 @@
 //! What a validator sees in a round, and how it asks miners.
 
 use super::{Coldkey, Hotkey, Weights};
-use crate::{
-    api_error::escaped,
-    roles::{
-        chain::{Standing, Subnet, name},
-        json_text::JsonText,
-        protocol::{NoResponse, Question},
-        query::{MAX_ERROR, Permits, Query},
-    },
-    system::connections::locked,
+use crate::roles::{
+    chain::{Standing, Subnet, name},
+    json_text::JsonText,
+    protocol::{NoResponse, Question},
+    query::{MAX_ERROR, Permits, Query},
 };
 use futures::future::join_all;
 use serde::{Serialize, de::DeserializeOwned};
@@ -19,6 +15,7 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use taonet_api::{api_error::escaped, system::connections::locked};
 use taonet_chain::{call::Field, ledger::identities, roles};
 use taonet_subnets::amount::Alpha;
 

@@ -1,7 +1,6 @@
 //! A validator that is an async function, and the files with its state and its newest weights.
 
 use super::{Hotkey, Result, Weights, round::Round, thread::on_thread};
-use crate::{error::Error, system::files};
 use futures::{FutureExt, future::LocalBoxFuture};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
@@ -10,6 +9,7 @@ use std::{
     path::{Path, PathBuf},
     sync::Arc,
 };
+use taonet_api::{error::Error, system::files};
 use taonet_chain::roles::Subnet;
 use tokio::sync::Mutex;
 

@@ -33,7 +33,7 @@ use taonet_subnets::neurons::{
 };
 
 async fn listener() -> (TcpListener, SocketAddr) {
-    crate::system::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
+    taonet_api::system::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
 }
 
 /// A custom task, in which the answer repeats the challenge.
@@ -82,7 +82,7 @@ async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
     let config = taonet_node::Config { dir: folder.path().into(), settings, genesis, key: key("//Bob") };
     let node = taonet_node::spawn(config).await.expect("a node");
-    let client = crate::Client::connect(&node.address().to_string()).await.expect("a client");
+    let client = taonet_api::Client::connect(&node.address().to_string()).await.expect("a client");
 
     let published = async |uri| {
         let (listener, address) = listener().await;

@@ -1,18 +1,15 @@
 //! A validator's page `/scores`: each miner's score with its reason, and one question with its answers.
 
 use super::Role;
-use crate::{
-    api_error::escaped,
-    client::MAX_ANSWER_BYTES,
-    roles::{
-        chain::Subnet,
-        protocol,
-        query::{MAX_ERROR, Response},
-    },
+use crate::roles::{
+    chain::Subnet,
+    protocol,
+    query::{MAX_ERROR, Response},
 };
 use axum::{body::Body, http};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
+use taonet_api::{api_error::escaped, client::MAX_ANSWER_BYTES};
 use taonet_chain::{AccountId, encoding::expect_serialized};
 use taonet_subnets::neurons::{
     Rating, Uid,

@@ -14,7 +14,7 @@ use taonet_subnets::amount::Tao;
 
 /// The methods that the generated servers route.
 pub(super) fn methods(_: &Network) -> BTreeSet<String> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../node/neuron/proto/taonet.v1.rs");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../node/api/proto/taonet.v1.rs");
     let code = fs::read_to_string(file).expect("the generated code");
 
     code.split('"').filter_map(|text| text.strip_prefix("/taonet.v1.")).map(str::to_owned).collect()

@@ -99,7 +99,7 @@ pub const FREE_THE_PORT: &str = "stop the process using the address, or choose a
 pub const CHECK_THE_LIMITS: &str = "check your permissions and resource limits, then try again";
 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
-pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
+pub fn exit_code(result: Result<(), Error>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
     eprint!("{}", report(&error.to_string(), error.remedy()));
     ExitCode::from(error.exit_code())
@@ -122,7 +122,7 @@ pub enum Error {
 }
 
 impl Error {
-    pub(crate) fn config(file: &Path, sentence: impl ToString, remedy: impl Into<String>) -> Error {
+    pub fn config(file: &Path, sentence: impl ToString, remedy: impl Into<String>) -> Error {
         Error::config_at(file, None, sentence, remedy)
     }
 
@@ -159,7 +159,7 @@ impl Error {
         })
     }
 
-    pub(crate) fn exit_code(&self) -> u8 {
+    pub fn exit_code(&self) -> u8 {
         match self {
             Error::Listen { .. } => EXIT_IN_USE,
             Error::Config { .. } | Error::Access(_) => EXIT_CONFIG,

@@ -1,0 +1,54 @@
+//! Internal: no stable API. What a node and its clients share: the gRPC API, its client and its errors.
+//!
+//! Programs should take [`client`], [`proto`] and [`api_error`] from `taonet-node`, which exports them. The folder
+//! `proto` describes the API. The other modules have what both ends of a connection need: credentials, logs, and safe
+//! access to files and ports.
+
+#![allow(missing_docs, reason = "many items are public only so that the node and the neurons can use them")]
+
+pub mod api_error;
+pub mod client;
+pub mod error;
+pub mod guard;
+pub mod links;
+pub mod logging;
+pub mod secrets;
+pub mod system;
+pub mod trusted_block;
+
+mod old_names;
+
+/// The messages of the API. `proto/generate` generates them.
+pub mod proto {
+    #![allow(unreachable_pub, clippy::all, clippy::too_many_lines)]
+    include!("../proto/taonet.v1.rs");
+
+    #[doc(hidden)]
+    pub use {AuthoritySetChanges as Turns, ListAuthoritySetChangesRequest as ListTurnsRequest};
+}
+
+pub use {
+    api_error::{ApiError, ErrorName},
+    client::{Client, Signer},
+    error::Error,
+};
+
+/// The description of the API that the reflection service sends.
+pub const DESCRIPTOR: &[u8] = include_bytes!("../proto/taonet.v1.bin");
+
+#[cfg(test)]
+#[test]
+fn the_generated_code_is_up_to_date() {
+    use sha2::{Digest, Sha256};
+    let descriptions = [
+        include_str!("../proto/taonet/v1/node.proto"),
+        include_str!("../proto/taonet/v1/links.proto"),
+        include_str!("../proto/taonet/v1/calls.proto"),
+        include_str!("../proto/internal.proto"),
+    ];
+    let hash = hex::encode(Sha256::digest(descriptions.concat()));
+    let code = include_str!("../proto/taonet.v1.rs");
+    let command = "cargo run --manifest-path node/api/proto/generate/Cargo.toml --example generate";
+    let header = code.lines().next().expect("a first line");
+    assert!(header.ends_with(&hash), "a description has changed: run `{command}`");
+}
