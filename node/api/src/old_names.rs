@@ -15,7 +15,18 @@ pub(crate) fn with_moved_targets(filter: Targets) -> Targets {
             None => {}
         }
     }
-    filter.with_targets(moved)
+    let filter = filter.with_targets(moved);
+
+    // This crate's modules were in `taonet_neuron` next.
+    let mut extracted = Targets::new();
+    for (target, level) in &filter {
+        if let Some(module) = target.strip_prefix("taonet_neuron") {
+            extracted.extend([(format!("taonet_api{module}"), level)]);
+        }
+    }
+    // A level that the filter gives to today's name wins.
+    let explicit = filter.clone();
+    filter.with_targets(extracted).with_targets(explicit)
 }
 
 #[cfg(test)]
@@ -34,5 +45,20 @@ mod tests {
 
         let filter = with_moved_targets("taonet_node::roles=debug".parse().expect("a filter"));
         assert!(filter.would_enable("taonet_neuron::roles::miner", &Level::DEBUG));
+    }
+
+    #[test]
+    fn a_filter_finds_the_modules_of_this_crate_under_their_earlier_names() {
+        let shows_debug = |filter: &str| {
+            let filter = with_moved_targets(filter.parse().expect("a filter"));
+            filter.would_enable("taonet_api::system::connections", &Level::DEBUG)
+        };
+
+        for old in ["taonet_node", "taonet_node::connections", "taonet_neuron", "taonet_neuron::system"] {
+            assert!(shows_debug(&format!("info,{old}=debug")), "{old}");
+            assert!(!shows_debug(&format!("debug,{old}=info")), "{old}");
+        }
+        assert!(!shows_debug("info,taonet_neuron::roles=debug"));
+        assert!(!shows_debug("taonet_neuron=debug,taonet_api=info"));
     }
 }
