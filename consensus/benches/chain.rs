@@ -3,18 +3,13 @@
 //!
 //! `cargo bench -p taonet-consensus`
 
-/// The in-memory network.
-#[allow(unused, reason = "a benchmark compiles the test modules, but not their tests")]
-#[path = "../../testnet/simulator/src/sim/mod.rs"]
-pub mod sim;
-
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use sim::{Link, Options, World};
 use taonet_chain::{
     Keypair, Network,
     genesis::{DevOptions, Genesis, Timing},
 };
 use taonet_consensus::{Config, Incoming, MemoryStore, Message, Outgoing, Replica, Timer};
+use taonet_netsim::{Link, Options, World};
 
 /// A timing without any wait between blocks.
 const INSTANT: Timing = Timing { slot_ms: 0, ..Timing::DEV };

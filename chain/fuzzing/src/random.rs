@@ -1,1 +1,1 @@
-../../../testnet/simulator/src/sim/random.rs
+../../../consensus/netsim/src/random.rs

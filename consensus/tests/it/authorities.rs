@@ -1,9 +1,6 @@
 //! Changes of authorities: by a command at any height, and by the elections of stake mode.
 
-use crate::{
-    calm,
-    sim::{Options, Violation, World, storm},
-};
+use crate::calm;
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Authority, Body, Call, ConsensusMode, Keypair, Transaction,
@@ -13,6 +10,7 @@ use taonet_chain::{
     },
     params::Param,
 };
+use taonet_netsim::{Options, Violation, World, storm};
 use taonet_subnets::amount::Tao;
 
 /// Seven nodes, of which four are authorities at genesis.

@@ -3,11 +3,8 @@
 //! Such a node may sign twice. The simulator still checks that all decide the same blocks, and that none takes its own
 //! past for another node.
 
-use crate::{
-    calm,
-    rejoin::LONG_MS,
-    sim::{Link, Options, Random, Violation, World},
-};
+use crate::{calm, rejoin::LONG_MS};
+use taonet_netsim::{Link, Options, Random, Violation, World};
 
 fn with_secret_keys(options: Options, seed: u64) -> Result<World, Violation> {
     let mut world = World::new(options.link(Link::delay(20, 15)), seed)?;

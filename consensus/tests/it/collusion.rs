@@ -1,9 +1,7 @@
 //! The same attack forks the chain with more than a third of the power, and fails with less.
 
-use crate::{
-    calm,
-    sim::{Link, Violation, World, collusion::collude},
-};
+use crate::calm;
+use taonet_netsim::{Link, Violation, World, collusion::collude};
 
 /// A network whose first `colluders` authorities collude.
 fn attacked(powers: &[u64], colluders: usize, seed: u64) -> Result<World, Violation> {

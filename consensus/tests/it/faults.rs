@@ -5,15 +5,7 @@
 //! - Byzantine authorities. With less than a third of the power, they do no harm and are punished. With more, they can
 //!   break the agreement, but they leave evidence.
 
-use crate::{
-    calm,
-    sim::{
-        Link, Violation, World,
-        byzantine::{self, Equivocator, MessageFilter},
-        checks::Conservation,
-        storm::{self, Report, Storm},
-    },
-};
+use crate::calm;
 use taonet_chain::{
     AccountId, BlockId, Call, CallError, ConsensusMode, Event, Keypair,
     event::{AuthorityJailed, JailCause},
@@ -22,6 +14,12 @@ use taonet_chain::{
     state::{MemoryState, Overlay, StateRead},
 };
 use taonet_consensus::{Committed, Replica, Store};
+use taonet_netsim::{
+    Link, Violation, World,
+    byzantine::{self, Equivocator, MessageFilter},
+    checks::Conservation,
+    storm::{self, Report, Storm},
+};
 use taonet_subnets::amount::Tao;
 
 /// The height during which nodes crash.

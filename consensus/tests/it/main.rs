@@ -11,13 +11,10 @@ mod rejoin;
 mod reverts;
 mod sparse;
 
-/// The in-memory network of `taonet-simulator`. As a dependency it would be unoptimized, which makes these tests a
-/// third slower, and they could not reach its private parts.
-#[path = "../../../testnet/simulator/src/sim/mod.rs"]
-pub mod sim;
+use taonet_netsim::Options;
 
 /// Authorities of equal power on a fast network, under the newest revision.
-fn calm(authorities: u16) -> sim::Options {
-    let options = sim::Options::calm(authorities);
-    sim::Options { genesis: options.genesis.with_newest_revision(), ..options }
+fn calm(authorities: u16) -> Options {
+    let options = Options::calm(authorities);
+    Options { genesis: options.genesis.with_newest_revision(), ..options }
 }

@@ -1,12 +1,10 @@
 //! Networks in memory: regular blocks, missing nodes, restarts, transactions, wrong clocks, and synchronization.
 
-use crate::{
-    calm,
-    sim::{Link, Random, Violation, World, byzantine::SyncForger, storm},
-};
+use crate::calm;
 use std::collections::BTreeSet;
 use taonet_chain::{Body, Call, Hash, Keypair, Transaction, ledger::accounts};
 use taonet_consensus::{DoubleSignGuard, Error, Misbehavior, Replica, Step, Store};
+use taonet_netsim::{Link, Random, Violation, World, byzantine::SyncForger, storm};
 use taonet_subnets::amount::Tao;
 
 const SLOT_MS: u64 = 250;

@@ -12,7 +12,6 @@
 //!
 //! The second half of this file has the types that Malachite needs. Nothing is signed.
 
-use crate::sim::random::Random;
 use arc_malachitebft_core_driver::{Driver, Input as TheirInput, Output as TheirOutput};
 use arc_malachitebft_core_types as core;
 use core::{
@@ -26,6 +25,7 @@ use std::{
 };
 use taonet_chain::{AccountId, AuthoritySet, Hash, Proposal, Signature, Vote, VoteKind};
 use taonet_consensus::tendermint::{Agreement, Input, Output, Step, Validity};
+use taonet_netsim::random::Random;
 
 const HEIGHT: u64 = 1;
 const RUNS: u64 = 30_000;

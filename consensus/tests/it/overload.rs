@@ -1,10 +1,8 @@
 //! Networks whose messages take longer than any timeout, as they do when the nodes wait for a processor.
 
-use crate::{
-    calm,
-    sim::{Link, Violation, World},
-};
+use crate::calm;
 use taonet_chain::Timing;
+use taonet_netsim::{Link, Violation, World};
 
 /// Longer than the longest timeout of the genesis, and than the wait for requested blocks.
 const DELAY_MS: u64 = Timing::DEV.max_timeout_ms + 3_000;

@@ -6,10 +6,10 @@
 use crate::{
     calm,
     network::{key, transfer},
-    sim::{Link, Options, Random, Violation, World, storm},
 };
 use taonet_chain::{Authority, ledger::accounts};
 use taonet_consensus::{Rejoining, Replica, Store, WalEntry, snapshot::LIFE};
+use taonet_netsim::{Link, Options, Random, Violation, World, storm};
 
 /// Time enough for any recovery.
 pub(crate) const LONG_MS: u64 = 120_000;

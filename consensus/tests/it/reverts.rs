@@ -3,9 +3,9 @@
 use crate::{
     calm,
     rejoin::{LONG_MS, lose},
-    sim::{Link, Violation, World, storm::Storm},
 };
 use taonet_consensus::{Rejoining, Replica};
+use taonet_netsim::{Link, Violation, World, storm::Storm};
 
 /// Four nodes of the owner and two colleagues with seats, of whom the second has gone home.
 fn five_of_six(link: Link, seed: u64) -> Result<World, Violation> {

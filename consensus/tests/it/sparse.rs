@@ -3,13 +3,13 @@
 use crate::{
     calm,
     network::{key, transfer},
-    sim::{
-        Link, Violation, World,
-        byzantine::{Context, MessageFilter},
-    },
 };
 use taonet_chain::ledger::accounts;
 use taonet_consensus::{Message, Step};
+use taonet_netsim::{
+    Link, Violation, World,
+    byzantine::{Context, MessageFilter},
+};
 
 /// Leaves only the links between neighbours in `path`.
 fn connect_along(world: &mut World, path: &[usize]) -> Result<(), Violation> {

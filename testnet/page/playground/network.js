@@ -1,6 +1,6 @@
 // The figures of the Blocks view: a diagram of the nodes with their messages, their chains, and their states.
 //
-// The types below are those of testnet/simulator/src/sim/scripted/recording.rs. Messages move by a CSS transition,
+// The types below are those of consensus/netsim/src/scripted/recording.rs. Messages move by a CSS transition,
 // which playground.css leaves out for readers who prefer reduced motion.
 
 /* global element, largest, setAttributes, setChildren, setText, smallest */

@@ -24,7 +24,12 @@ pub mod layout;
 #[doc(hidden)]
 pub mod old_names;
 pub mod scenario;
-pub mod sim;
+
+/// A network of many replicas in one process. Time is virtual, and a seed determines the faults. Begin with
+/// [`World`](sim::World).
+pub mod sim {
+    pub use taonet_netsim::*;
+}
 
 use taonet_chain::{CallError, Receipt};
 

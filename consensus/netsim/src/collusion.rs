@@ -16,7 +16,7 @@ use taonet_chain::{BlockId, Vote, VoteKind};
 use taonet_consensus::Message;
 
 /// Makes these nodes collude.
-pub(crate) fn collude(world: &mut World, nodes: &[usize]) {
+pub fn collude(world: &mut World, nodes: &[usize]) {
     let honest = (0..world.len()).filter(|node| !nodes.contains(node));
     let colluder = Colluder { deceived: honest.step_by(2).collect(), attacks: Arc::default() };
 

@@ -2,7 +2,7 @@
 //! situation for which it is documented. A network that is stuck in any other way fails the storm.
 
 use super::{Run, votes};
-use crate::sim::{checks::Violation, world::World};
+use crate::{checks::Violation, world::World};
 use taonet_chain::AuthoritySet;
 use taonet_consensus::{Rejoining, Store, Time, WalEntry};
 

@@ -4,7 +4,7 @@ use super::{super::trace::Line, Event, World};
 use taonet_consensus::{Message, Time};
 
 /// An event that has not happened yet.
-pub(in crate::sim) struct Pending<'a> {
+pub(crate) struct Pending<'a> {
     /// Events are numbered in the order in which they were scheduled.
     pub id: u64,
     pub at: Time,
@@ -15,7 +15,7 @@ pub(in crate::sim) struct Pending<'a> {
 
 impl World {
     /// The pending events, in the order in which they will happen.
-    pub(in crate::sim) fn pending(&self) -> impl Iterator<Item = Pending<'_>> {
+    pub(crate) fn pending(&self) -> impl Iterator<Item = Pending<'_>> {
         self.queue.iter().map(|(&(at, id), (node, event))| {
             let delivery = match event {
                 Event::Deliver { from, packet } => Some((*from, &*packet.message)),
@@ -26,7 +26,7 @@ impl World {
     }
 
     /// Removes and returns the lines that the trace has gained since the last call.
-    pub(in crate::sim) fn take_trace(&mut self) -> Vec<Line> {
+    pub(crate) fn take_trace(&mut self) -> Vec<Line> {
         self.trace.drain(..).collect()
     }
 }

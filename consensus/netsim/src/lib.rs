@@ -1,3 +1,5 @@
+//! Internal: no stable API. Programs should use it as `taonet_simulator::sim`, whose paths are stable.
+//!
 //! Simulates a network in one process. Time is virtual and all randomness comes from one seed, but nodes really sign
 //! messages and execute blocks.
 //!
@@ -11,18 +13,19 @@
 //!    ([`byzantine`]), or run a second node with the same key ([`Options::twin`]).
 //!
 //! ```
-//! use taonet_simulator::sim::{Options, World};
+//! use taonet_netsim::{Options, World};
 //! let mut world = World::new(Options::calm(4).observers(1), 7)?;
 //! world.cut(0, 4)?;              // messages from node 0 no longer reach the observer
 //! world.crash_at_call(1, 3, 0);  // node 1 fails at its third store call, and loses what was not synced
 //! let done = world.run_until(60_000, |world| world.highest() >= 5)?;
 //! assert!(done && !world.is_up(1));
-//! # Ok::<(), taonet_simulator::sim::Violation>(())
+//! # Ok::<(), taonet_netsim::Violation>(())
 //! ```
 
 pub mod byzantine;
 pub mod checks;
-pub(crate) mod collusion;
+#[doc(hidden)]
+pub mod collusion;
 pub mod node;
 pub mod random;
 #[doc(hidden)]

@@ -61,7 +61,8 @@ impl World {
     }
 
     /// Copies a node's disk.
-    pub(crate) fn back_up(&mut self, node: usize) {
+    #[doc(hidden)]
+    pub fn back_up(&mut self, node: usize) {
         let branch = self.nodes[node].branch;
         let copy = self.nodes[node].disk().cloned().map(|mut store| {
             store.sync_wal();
@@ -73,7 +74,8 @@ impl World {
 
     /// Puts the last copy back on a node that is down. A log that was cut short looks the same. Returns `false` if
     /// there is no copy.
-    pub(crate) fn restore_backup(&mut self, node: usize) -> bool {
+    #[doc(hidden)]
+    pub fn restore_backup(&mut self, node: usize) -> bool {
         let Some(backup) = self.nodes[node].backup.clone() else { return false };
 
         self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
@@ -118,7 +120,8 @@ impl World {
     }
 
     /// From its next start on, each honest node watches for another one with its key. None may ever find one.
-    pub(crate) fn treat_keys_as_secret(&mut self) {
+    #[doc(hidden)]
+    pub fn treat_keys_as_secret(&mut self) {
         for node in &mut self.nodes {
             node.has_secret_key = !self.checks.accountability.faulty.contains(&node.id);
         }

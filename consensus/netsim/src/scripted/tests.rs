@@ -1,7 +1,7 @@
 //! Checks recordings of random scripts. The browser tests in `testnet/tests/page/blocks.js` cover the stories.
 
 use super::{Recording, Script, narration, record, recording::FrameKind};
-use crate::sim::{Random, START_MS, trace::Event};
+use crate::{Random, START_MS, trace::Event};
 use std::collections::BTreeSet;
 
 fn run(seed: u64, actions: &[String]) -> Recording {

@@ -1,7 +1,7 @@
 //! What a scripted run records. Times are milliseconds since its start, and a node is identified by its index.
 
 use super::names::Names;
-use crate::sim::trace::Line;
+use crate::trace::Line;
 use serde::Serialize;
 use taonet_chain::{AccountId, AuthoritySet, BlockId, Vote, VoteKind};
 use taonet_consensus::{Agreement, Message, Step, Time};

@@ -2,7 +2,7 @@
 //! happen while the network is still recovering from another.
 
 use super::{MAX_TIMEOUTS, Run, check_progress, draw_quorum, lose_disk};
-use crate::sim::{checks::Violation, world::World};
+use crate::{checks::Violation, world::World};
 use std::collections::BTreeSet;
 use taonet_consensus::Step;
 

@@ -8,7 +8,7 @@ use super::{
     recording::{Deed, FrameKind, Stage, Transit, lock_of, message_kind, quorum, vote_kind, vote_of},
     script::Action,
 };
-use crate::sim::trace::Event;
+use crate::trace::Event;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AccountId, BlockId, Proposal, Vote, VoteKind};
 use taonet_consensus::{Agreement, Committed, Message, Step};

@@ -20,7 +20,7 @@ mod authorities;
 mod operator;
 
 use super::{Load, Plan, Report, Storm, topology::Topology};
-use crate::sim::{Link, START_MS, checks::Violation, node::Options, random::Random, world::World};
+use crate::{Link, START_MS, checks::Violation, node::Options, random::Random, world::World};
 use authorities::{change_authorities, elect_by_stake, next_set};
 use std::collections::BTreeSet;
 use taonet_chain::{

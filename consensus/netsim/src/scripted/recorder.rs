@@ -10,7 +10,7 @@ use super::{
     },
     script::{Action, Script},
 };
-use crate::sim::{
+use crate::{
     Link, START_MS,
     byzantine::{Context, Equivocator, MessageFilter},
     checks::Violation,

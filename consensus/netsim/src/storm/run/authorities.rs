@@ -19,7 +19,7 @@ use super::{
     super::{Plan, replace_authorities, submit},
     Run,
 };
-use crate::sim::{checks::Violation, node::observer_key, random::Random};
+use crate::{checks::Violation, node::observer_key, random::Random};
 use taonet_chain::{
     AccountId, Authority, AuthoritySet, Call, ConsensusMode, Genesis, Keypair,
     genesis::{GenesisAccount, GenesisRootStake, ParamText},

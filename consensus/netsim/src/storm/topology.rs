@@ -1,6 +1,6 @@
 //! The links of a sparse network: a line, a ring, a star or a random tree.
 
-use crate::sim::random::Random;
+use crate::random::Random;
 use std::collections::BTreeSet;
 
 /// The pairs of nodes that have a direct link.

@@ -1,7 +1,7 @@
 //! Random timelocked weights and commitments for a storm, in the format of the official SDK.
 
 use super::Load;
-use crate::sim::random::Random;
+use crate::random::Random;
 use taonet_chain::{
     Call, Keypair, call::Field, calls::COMMIT_REVEAL_VERSION, drand, genesis::DEV_NETUID as NETUID,
     params::ParamId,
