@@ -22,7 +22,7 @@ use taonet_chain::{
     ledger::params::Limits,
 };
 use taonet_node::{ApiError, client::Client};
-use taonet_testnet::load::Spread;
+use taonet_orchestrator::load::Spread;
 use tempfile::TempDir;
 
 /// The number of blocks in a day, at four blocks per second.

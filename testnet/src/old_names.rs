@@ -1,8 +1,10 @@
-//! The paths that the first release had, so that programs which use them still compile. Nothing here is new.
+//! The paths that earlier releases had, so that programs which use them still compile. Nothing here is new.
 //!
-//! The crates that its `taonet init` wrote depend on this crate without the feature `processes`.
+//! The crates that the first release's `taonet init` wrote depend on this crate without the feature `processes`.
 
 pub use taonet_conformance as conformance;
+#[cfg(feature = "processes")]
+pub use taonet_orchestrator::{load, network, screen};
 
 pub mod explain {
     pub use taonet_simulator::explain::{BlockTrace as Witness, trace::trace as witness, *};

@@ -12,7 +12,7 @@ install -d "$root" "$root/bin" "$root/etc" "$root/licenses" "$root/root" "$root/
 install -d -m 1777 "$root/tmp"
 install "$here"/localnet*.sh "$root/scripts"
 install -D "$here/taonet.sh" "$root/usr/local/bin/taonet"
-install -m 644 "$here"/../../../testnet/python/shim/*.py "$root/shim"
+install -m 644 "$here"/../../../testnet/orchestrator/shim/*.py "$root/shim"
 ln -s bash "$root/bin/sh"
 ln -s ../bin "$root/usr/bin"
 echo root:x:0:0::/root:/bin/bash > "$root/etc/passwd"

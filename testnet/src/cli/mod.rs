@@ -21,10 +21,6 @@ mod offline;
 mod output;
 mod pipe;
 
-use crate::{
-    network::{process::open_files, wrap},
-    screen::wrapping::{fit_log, stderr_width, stdout_width},
-};
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms, subnet_argument};
@@ -35,6 +31,10 @@ use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Orderin
 use taonet_node::{
     cli::{Global, NodeCommand},
     roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names_from},
+};
+use taonet_orchestrator::{
+    network::{process::open_files, wrap},
+    screen::wrapping::{fit_log, stderr_width, stdout_width},
 };
 
 /// A lightweight reference network for Bittensor subnets, in one binary
@@ -302,11 +302,11 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> CommandResult {
         }
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
         Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[], names), output),
-        Command::Sell { folder } => Ok(crate::network::blocks::sales::run(&folder)),
+        Command::Sell { folder } => Ok(taonet_orchestrator::network::blocks::sales::run(&folder)),
         Command::Pipe { commands: false } => pipe::run(names),
         Command::Pipe { commands: true } => pipe::command_lines::run(),
         Command::Node(node) => {
-            crate::network::calls::name_signers(node.dir());
+            taonet_orchestrator::network::calls::name_signers(node.dir());
             Ok(node.run(&taonet_runtime::Subtensor))
         }
     }
@@ -320,8 +320,8 @@ fn chain_commands() -> Vec<commands::ChainCommand> {
 #[cfg(test)]
 mod tests {
     use super::{chain::commands::ChainCommand, *};
-    use crate::screen::WIDTH;
     use taonet_chain::Call;
+    use taonet_orchestrator::screen::WIDTH;
 
     fn line(commands: &[ChainCommand]) -> clap::Command {
         grammar(commands, &[], &Names::new(&[]))

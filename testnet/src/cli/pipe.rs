@@ -42,7 +42,6 @@ use super::{
     },
     output::{self, CommandResult, system},
 };
-use crate::network::blocks::block_driver::Follower;
 use answers::{Answer, Json, ParameterUnit, Participant, encode};
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;
@@ -59,6 +58,7 @@ use taonet_chain::{
     params::{self, Param, Scope},
 };
 use taonet_node::ApiError;
+use taonet_orchestrator::network::blocks::block_driver::Follower;
 use taonet_simulator::{
     HarnessError,
     harness::{

@@ -32,7 +32,7 @@ GENERATED = "taonet.v1.rs"
 # The test kit exports items and whole modules of other crates. Their contents are recorded under those crates.
 TESTKIT = "taonet_testkit::"
 REPEATED_MODULES = (f"{TESTKIT}chain::", f"{TESTKIT}harness::")
-INTERNAL = ("taonet_api", "taonet_netsim")
+INTERNAL = ("taonet_api", "taonet_netsim", "taonet_orchestrator")
 OPTIONS = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow"
 
 # An item of rustdoc, together with the crate whose index it refers to.

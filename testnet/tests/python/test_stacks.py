@@ -4,7 +4,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-SHIM = Path(__file__).parents[2] / "python/shim"
+SHIM = Path(__file__).parents[2] / "orchestrator/shim"
 
 # Each threshold starts a garbage collection at another allocation, so one of them falls into the reading.
 PROGRAM = """

@@ -56,8 +56,8 @@ const USERS: [(&str, &[&str]); 19] = [
     ("tokio-tungstenite", &["taonet-node"]),
     ("webpki-roots", &["taonet-api"]),
     ("fips203", &["taonet-node"]),
-    ("clap", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-testnet"]),
-    ("getrandom", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-testnet"]),
+    ("clap", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-orchestrator", "taonet-testnet"]),
+    ("getrandom", &["taonet-api", "taonet-neuron", "taonet-node", "taonet-orchestrator", "taonet-testnet"]),
     ("rand", &[]),
 ];
 

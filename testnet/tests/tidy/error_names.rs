@@ -7,12 +7,14 @@ use std::fs;
 use taonet_node::ErrorName;
 
 /// The folders of the code that handles errors of the API, each with the extension of its files.
-const FOLDERS: [(&str, &str); 7] = [
+const FOLDERS: [(&str, &str); 9] = [
     ("node/src", "rs"),
     ("node/api/src", "rs"),
     ("node/neuron/src", "rs"),
     ("node/runtime/src/fork", "rs"),
     ("testnet/src", "rs"),
+    ("testnet/orchestrator/src", "rs"),
+    ("testnet/orchestrator/shim", "py"),
     ("testnet/python", "py"),
     ("testnet/page", "js"),
 ];

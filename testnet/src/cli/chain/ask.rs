@@ -8,16 +8,13 @@
 //! A voucher is no transaction. The TAO moves, and buys alpha, only when the miner collects it on the chain.
 
 use super::signing;
-use crate::{
-    cli::{
-        input::{keys, lookup, names::Names},
-        networks::stall_reports,
-        output::{
-            self, CommandResult, Output, Signals, block_on, exact, figures, legend, percent, rounded, share,
-            shorten, table::Table, without_control_codes,
-        },
+use crate::cli::{
+    input::{keys, lookup, names::Names},
+    networks::stall_reports,
+    output::{
+        self, CommandResult, Output, Signals, block_on, exact, figures, legend, percent, rounded, share,
+        shorten, table::Table, without_control_codes,
     },
-    network::neurons::TOUR,
 };
 use clap::Args;
 use serde::Serialize;
@@ -29,6 +26,7 @@ use taonet_node::{
     proto::{self, Production},
     roles::{self, BuyerArgs, Market, Purchase},
 };
+use taonet_orchestrator::network::neurons::TOUR;
 use taonet_simulator::explain;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},

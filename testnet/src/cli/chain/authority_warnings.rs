@@ -6,12 +6,9 @@
 //! joined to a shared network. The comparison uses the set on which the elections will settle, not the next era's.
 
 use super::{effects::acting, old_nodes, session::Session};
-use crate::{
-    cli::{
-        input::{lookup, names::Names},
-        output::for_stderr,
-    },
-    network::{faults::links::Quorum, health::node_requests::in_time, stored::seats::dependence},
+use crate::cli::{
+    input::{lookup, names::Names},
+    output::for_stderr,
 };
 use std::collections::BTreeSet;
 use taonet_chain::{
@@ -24,6 +21,9 @@ use taonet_node::{
     ApiError,
     health::AskFacts,
     proto::{GetTeamRequest, Status},
+};
+use taonet_orchestrator::network::{
+    faults::links::Quorum, health::node_requests::in_time, stored::seats::dependence,
 };
 
 /// The authorities that the chain will have once all pending elections are over.

@@ -7,21 +7,19 @@
 //! `is_cut` means that the list has left out older calls. `taonet explain neuron` uses `first_refusal`.
 
 use super::{screens, session::Session};
-use crate::{
-    cli::{
-        input::{lookup, names::Names},
-        output::{rounded, table::Table},
-    },
-    network::{
-        calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
-        faults::neuron_links::{Traffic, traffic},
-    },
+use crate::cli::{
+    input::{lookup, names::Names},
+    output::{rounded, table::Table},
 };
 use clap::Args;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AccountId, CallError, Code, stricter};
 use taonet_node::{ApiError, Client, find_call, proto::Production};
+use taonet_orchestrator::network::{
+    calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
+    faults::neuron_links::{Traffic, traffic},
+};
 
 /// How many of the newest failed calls get advice of their own. Each costs a few requests to the node.
 const MAX_ADVISED: usize = 20;

@@ -2,9 +2,10 @@
 //! transaction, so it bans the peers that send it, and stops following the chain.
 
 use super::session::Session;
-use crate::{cli::output::for_stderr, network::health::node_requests::in_time};
+use crate::cli::output::for_stderr;
 use taonet_chain::{Call, Code};
 use taonet_node::{ApiError, ErrorName, health::AskFacts};
+use taonet_orchestrator::network::health::node_requests::in_time;
 use taonet_p2p::Version;
 
 /// The first release that can decode [`Call::DevRestrict`].

@@ -16,12 +16,17 @@
 //! (`network.json`), so they are skipped for a network on another computer. `keys::of_neuron()` is `Some` if a neuron's
 //! program has started this command.
 
-use crate::{
-    cli::{
-        input::{keys, lookup, names::Names, spellings},
-        networks::stall_reports,
-        output::{CliError, CommandResult, Output, block_on},
-    },
+use crate::cli::{
+    input::{keys, lookup, names::Names, spellings},
+    networks::stall_reports,
+    output::{CliError, CommandResult, Output, block_on},
+};
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+use std::{env, future::pending, pin::pin, process::ExitCode, time::Duration};
+use taonet_chain::{AccountId, Code};
+use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Production};
+use taonet_orchestrator::{
     network::{
         blocks::time::next_epoch,
         programs::{
@@ -39,11 +44,6 @@ use crate::{
     },
     screen::Screen,
 };
-use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use std::{env, future::pending, pin::pin, process::ExitCode, time::Duration};
-use taonet_chain::{AccountId, Code};
-use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Production};
 use tokio::time::{Instant, sleep};
 
 /// How often the command checks the processes and the timeout while no new block arrives.

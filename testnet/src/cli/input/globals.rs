@@ -10,12 +10,10 @@
 //!    network at all.
 
 use super::lookup;
-use crate::{
-    cli::output::{CliError, Output},
-    network::{database_work, health::node_requests, record::Home},
-};
+use crate::cli::output::{CliError, Output};
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
+use taonet_orchestrator::network::{database_work, health::node_requests, record::Home};
 
 /// The commands that work on a whole network of this computer. They take the nodes' credentials from its folder.
 const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";

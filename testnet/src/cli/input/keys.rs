@@ -1,6 +1,6 @@
 //! The user's keys, which are stored in `~/.taonet/keys`.
 
-use crate::{cli::output::system, network::record::Home};
+use crate::cli::output::system;
 use serde::Serialize;
 use std::{
     env, fs, io,
@@ -8,6 +8,7 @@ use std::{
 };
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{ApiError, ErrorName, config};
+use taonet_orchestrator::network::record::Home;
 
 /// The environment variable that holds the path of a neuron's key file. The variable is set when `taonet` starts a
 /// neuron's program.

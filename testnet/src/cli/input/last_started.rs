@@ -6,9 +6,10 @@
 //! 2. A network that is kept is never chosen in this way, so `down` cannot remove it by mistake.
 //! 3. Each start replaces the one before. When the last network is gone, no older one takes its place.
 
-use crate::{cli::output::remark, network::record::NetworkRecord};
+use crate::cli::output::remark;
 use std::{env, fs, io};
 use taonet_node::files;
+use taonet_orchestrator::network::record::NetworkRecord;
 
 fn working_folder() -> Option<String> {
     env::current_dir().ok().map(|folder| folder.to_string_lossy().into_owned())

@@ -1,8 +1,8 @@
 //! The limits of the counts on the command line. Each lies far above what people need, and below what would use up
 //! the memory or never end.
 
-use crate::load::cores;
 use std::num::NonZeroUsize;
+use taonet_orchestrator::load::cores;
 
 /// The maximum number of seeds that one process runs storms for.
 pub(crate) const MAX_SEEDS: usize = 1_000_000;

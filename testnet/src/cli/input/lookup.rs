@@ -9,8 +9,17 @@
 //! The second half of the file reads network files and scenarios (`Source`).
 
 use super::{last_started, questions};
-use crate::{
-    cli::output::{CliError, EXIT_USAGE, block_on, remark},
+use crate::cli::output::{CliError, EXIT_USAGE, block_on, remark};
+use std::{
+    env, io,
+    net::{TcpStream, ToSocketAddrs},
+    path::{Path, PathBuf},
+    sync::Once,
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, client::BlockingClient, files};
+use taonet_orchestrator::{
     network::{
         Options,
         endpoint::Endpoint,
@@ -22,15 +31,6 @@ use crate::{
     },
     screen::Screen,
 };
-use std::{
-    env, io,
-    net::{TcpStream, ToSocketAddrs},
-    path::{Path, PathBuf},
-    sync::Once,
-    time::Duration,
-};
-use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, client::BlockingClient, files};
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
@@ -319,8 +319,8 @@ pub(crate) fn from_environment(quiet: bool) -> Option<Options> {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::network::{process::Process, record::SCHEMA};
     use std::{net::TcpListener, process::Command};
+    use taonet_orchestrator::network::{process::Process, record::SCHEMA};
 
     /// The record of a network whose nodes do not run.
     pub(crate) fn record(id: &str, nodes: usize) -> NetworkRecord {

@@ -41,10 +41,7 @@ use super::{
     keys,
     lookup::{self, record},
 };
-use crate::{
-    cli::output::{CliError, remark, without_control_codes},
-    network::stored::{accounts::Named, names},
-};
+use crate::cli::output::{CliError, remark, without_control_codes};
 use address_book::{Known, Name};
 use clap::{Arg, Command};
 use std::{
@@ -68,6 +65,7 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client, ErrorName, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
+use taonet_orchestrator::network::stored::{accounts::Named, names};
 use taonet_simulator::{explain, scenario::file::nearest};
 
 /// The names that one command knows. Its parsers and threads share them through clones.

@@ -7,14 +7,12 @@
 //! JSON had other keys call `with_keys` or `with_binary`, which print no note. `init_offline` is all that
 //! `taonet init --offline` does.
 
-use crate::{
-    init::{self, Dependency, File, Name},
-    screen::wrapping::print_stderr,
-};
+use crate::init::{self, Dependency, File, Name};
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use serde_json::Value;
 use std::{ffi::OsString, fs, io, path::Path};
 use taonet_node::ApiError;
+use taonet_orchestrator::screen::wrapping::print_stderr;
 use taonet_simulator::old_names::renew;
 
 /// The old keys of a JSON object, and the keys whose values they repeat.

@@ -3,12 +3,9 @@
 //! Only `up --setup` applies a file. `restart`, and `up` without `--setup`, run the stored commands. Without a warning,
 //! an author who has changed a command would go on measuring the old one.
 
-use crate::{
-    cli::{
-        input::lookup::Source,
-        output::{Output, wrap},
-    },
-    network::record::NetworkRecord,
+use crate::cli::{
+    input::lookup::Source,
+    output::{Output, wrap},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -17,6 +14,7 @@ use std::{
 };
 use taonet_chain::{Domain, Hash, text::quoted};
 use taonet_node::files;
+use taonet_orchestrator::network::record::NetworkRecord;
 
 /// The options with which `up` last applied a network file.
 #[derive(Serialize, Deserialize)]

@@ -17,26 +17,12 @@
 //! `signing.rs` calls `make_block` to get a transaction of `taonet dev` executed if blocks are made manually.
 
 use super::stall_reports::naming_paused_nodes;
-use crate::{
-    cli::{
-        input::{limits, lookup::find, names::Names},
-        output::{
-            CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, counted, duration,
-            prefix, table::Table,
-        },
+use crate::cli::{
+    input::{limits, lookup::find, names::Names},
+    output::{
+        CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, counted, duration,
+        prefix, table::Table,
     },
-    network::{
-        blocks::expired_weights,
-        health::{
-            Health,
-            forecast::{will_depend, will_stop},
-        },
-        record::{Home, NetworkRecord, NodeRecord},
-        stored::turn::Turn,
-        time::{TimeControl, mode_name, next_epoch},
-        waits::program_warnings,
-    },
-    screen::Screen,
 };
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
@@ -52,6 +38,20 @@ use taonet_node::{
     cli::Global,
     proto::{Epochs, Mined, Production, Subnet, mine_request::Until},
     store::Saved,
+};
+use taonet_orchestrator::{
+    network::{
+        blocks::expired_weights,
+        health::{
+            Health,
+            forecast::{will_depend, will_stop},
+        },
+        record::{Home, NetworkRecord, NodeRecord},
+        stored::turn::Turn,
+        time::{TimeControl, mode_name, next_epoch},
+        waits::program_warnings,
+    },
+    screen::Screen,
 };
 use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},

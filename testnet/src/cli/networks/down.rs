@@ -12,11 +12,16 @@
 //! what the command line has, and decides whether a stopped network that was kept may be deleted. A network is *kept*
 //! if it is marked to outlive its processes. A *leftover* is a folder of taonet's that has no record.
 
-use crate::{
-    cli::{
-        input::lookup::find_only,
-        output::{self, CliError, CommandResult, Output, block_on},
-    },
+use crate::cli::{
+    input::lookup::find_only,
+    output::{self, CliError, CommandResult, Output, block_on},
+};
+use clap::{ArgMatches, Args, parser::ValueSource};
+use serde_json::json;
+use std::{fs, process::ExitCode, sync::Arc, time::Duration};
+use taonet_chain::Code;
+use taonet_node::{ApiError, ErrorName, cli::Global, store::Syncs};
+use taonet_orchestrator::{
     network::{
         process::stop_all,
         programs::{isolation, user_home},
@@ -29,11 +34,6 @@ use crate::{
     },
     screen::wrapping::print_even_if_quiet,
 };
-use clap::{ArgMatches, Args, parser::ValueSource};
-use serde_json::json;
-use std::{fs, process::ExitCode, sync::Arc, time::Duration};
-use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, cli::Global, store::Syncs};
 
 /// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
 const WORTH_KEEPING: Duration = Duration::from_secs(600);

@@ -2,20 +2,15 @@
 //! *check*, which runs on a new network.
 //!
 //! This module is only the command line. `DrillCommand::subject` turns the network file into a `Subject`, and `watch`
-//! runs `crate::drill::Drill` on it. The exit code is 1 if a check has failed, and otherwise `EXIT_NOT_TRIED` if a
+//! runs `taonet_orchestrator::drill::Drill` on it. The exit code is 1 if a check has failed, and otherwise `EXIT_NOT_TRIED` if a
 //! check has no verdict.
 
 mod monitor;
 mod report;
 
-use crate::{
-    cli::{
-        input::lookup::Source,
-        output::{CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Output, Signals, block_on},
-    },
-    drill::{Check, Drill, Subject, Verdict},
-    network::plan::Options,
-    screen::{Screen, program},
+use crate::cli::{
+    input::lookup::Source,
+    output::{CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Output, Signals, block_on},
 };
 use clap::{Args, ValueEnum};
 use monitor::Monitor;
@@ -24,6 +19,11 @@ use std::{num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread
 use taonet_chain::{
     params::{ParamId, names},
     text::quoted,
+};
+use taonet_orchestrator::{
+    drill::{Check, Drill, Subject, Verdict},
+    network::plan::Options,
+    screen::{Screen, program},
 };
 use taonet_simulator::harness::SubnetSpec;
 use taonet_subnets::{amount::Alpha, values};

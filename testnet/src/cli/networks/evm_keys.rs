@@ -1,11 +1,11 @@
 //! What Ethereum tools need to use a network, for `taonet up --json` and `taonet accounts`.
 
-use crate::network::{plan, record::NetworkRecord};
 use serde_json::{Value, json};
 use taonet_chain::{
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::{LOCALNET_CHAIN_ID, LOCALNET_KEYS},
 };
+use taonet_orchestrator::network::{plan, record::NetworkRecord};
 
 /// The endpoint, chain id and funded keys for Ethereum tools. `None` if the genesis does not fund these keys.
 pub(super) fn access(record: &NetworkRecord) -> Option<Value> {

@@ -1,18 +1,9 @@
 //! `taonet export nodes`: checks what the user asks for, lets `network::remote::export` write a new network or one more
 //! node for an existing one, and prints the commands that start it.
 
-use crate::{
-    cli::{
-        input::lookup::Source,
-        output::{CliError, CommandResult, EXIT_USAGE, Output, system},
-    },
-    network::{
-        plan::{Options, limits::MAX_NODES},
-        remote::{
-            P2P_PORT,
-            export::{self, Exported, loopback, newcomer},
-        },
-    },
+use crate::cli::{
+    input::lookup::Source,
+    output::{CliError, CommandResult, EXIT_USAGE, Output, system},
 };
 use clap::Args;
 use std::{
@@ -23,6 +14,13 @@ use std::{
 };
 use taonet_chain::{ConsensusMode, text::quoted};
 use taonet_node::{config::load_genesis, files};
+use taonet_orchestrator::network::{
+    plan::{Options, limits::MAX_NODES},
+    remote::{
+        P2P_PORT,
+        export::{self, Exported, loopback, newcomer},
+    },
+};
 use taonet_p2p::Address;
 use taonet_simulator::harness::{NetworkSpec, Preset};
 use taonet_subnets::values;

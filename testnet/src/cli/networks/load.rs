@@ -6,26 +6,26 @@
 //! taonet load --flood 100000                    # all at once: do blocks still come on time?
 //! ```
 //!
-//! This file is only the command line of `crate::load`, whose `Load` is called `Engine` here. `Engine::prepare_on`
+//! This file is only the command line of `taonet_orchestrator::load`, whose `Load` is called `Engine` here. `Engine::prepare_on`
 //! funds the sending accounts, and `Engine::run` sends transactions as a `Plan` says, reports each new block as an
 //! `Arrival`, and returns the measurement as a `Round`.
 
-use crate::{
-    cli::{
-        input::{
-            limits,
-            lookup::{self, find},
-            names::Names,
-            spellings,
-        },
-        output::{self, CliError, CommandResult, Output, failure_if, system},
+use crate::cli::{
+    input::{
+        limits,
+        lookup::{self, find},
+        names::Names,
+        spellings,
     },
-    load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
-    screen::Screen,
+    output::{self, CliError, CommandResult, Output, failure_if, system},
 };
 use clap::Args;
 use serde_json::json;
 use taonet_node::{ApiError, Client, proto::Production};
+use taonet_orchestrator::{
+    load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
+    screen::Screen,
+};
 
 /// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
 const WARM_UP: usize = 8;

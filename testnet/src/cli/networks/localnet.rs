@@ -8,15 +8,7 @@
 mod arguments;
 mod warnings;
 
-use crate::{
-    cli::output::{CliError, CommandResult, Output, Signals, block_on},
-    network::{
-        Options,
-        node::{self, Node},
-        record::Home,
-        remote::localnet::{self, Choices, Started},
-    },
-};
+use crate::cli::output::{CliError, CommandResult, Output, Signals, block_on};
 use clap::Args;
 use serde_json::json;
 use std::{
@@ -27,6 +19,12 @@ use std::{
 };
 use taonet_chain::params::runtimes::Runtime;
 use taonet_node::ApiError;
+use taonet_orchestrator::network::{
+    Options,
+    node::{self, Node},
+    record::Home,
+    remote::localnet::{self, Choices, Started},
+};
 use taonet_simulator::layout;
 
 #[derive(Debug, Args)]

@@ -12,16 +12,9 @@
 
 mod reader;
 
-use crate::{
-    cli::{
-        input::lookup::find,
-        output::{CliError, CommandResult, Output, block_on, reader_gone, stdout, system},
-    },
-    network::{record::NetworkRecord, stored::turn::Turn},
-    screen::{
-        for_terminal,
-        wrapping::{fit_log, stdout_width},
-    },
+use crate::cli::{
+    input::lookup::find,
+    output::{CliError, CommandResult, Output, block_on, reader_gone, stdout, system},
 };
 use clap::Args;
 use reader::{Item, Reader};
@@ -34,6 +27,13 @@ use std::{
 };
 use taonet_chain::text::printable_json;
 use taonet_node::cli::Global;
+use taonet_orchestrator::{
+    network::{record::NetworkRecord, stored::turn::Turn},
+    screen::{
+        for_terminal,
+        wrapping::{fit_log, stdout_width},
+    },
+};
 use taonet_simulator::scenario::file::nearest;
 use tokio::{signal::ctrl_c, time::sleep};
 

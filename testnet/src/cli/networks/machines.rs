@@ -14,23 +14,13 @@
 //! `offline/sim.rs`.
 
 use super::export_nodes::{ExportNodes, host};
-use crate::{
-    cli::{
-        input::lookup::{network_file, read_text},
-        offline::{
-            lab::print_map,
-            sim::{self, Partial, ShardResult},
-        },
-        output::{CliError, CommandResult, Output, Signals, block_on, system},
+use crate::cli::{
+    input::lookup::{network_file, read_text},
+    offline::{
+        lab::print_map,
+        sim::{self, Partial, ShardResult},
     },
-    network::{
-        hosts,
-        kubernetes::{Manifests, yaml},
-        node::ALL_ORIGINS,
-        record::Home,
-        remote::guest_node,
-        stored::folders::check_name,
-    },
+    output::{CliError, CommandResult, Output, Signals, block_on, system},
 };
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -44,6 +34,14 @@ use std::{
 };
 use taonet_chain::text::printable_json;
 use taonet_node::{cli::Global, client::Access, files::MAX_DATA_BYTES};
+use taonet_orchestrator::network::{
+    hosts,
+    kubernetes::{Manifests, yaml},
+    node::ALL_ORIGINS,
+    record::Home,
+    remote::guest_node,
+    stored::folders::check_name,
+};
 use taonet_simulator::lab;
 
 /// The name of a node that joins, unless the user chooses one.

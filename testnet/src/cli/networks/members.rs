@@ -5,8 +5,17 @@
 //! `will_stop` and `will_depend` forecast the quorum after a change. They only warn, and never prevent the change.
 
 use super::{stall_reports::naming_paused_nodes, status::why_no_blocks, up::listen};
-use crate::{
-    cli::output::{CliError, Output, duration, rounded},
+use crate::cli::output::{CliError, Output, duration, rounded};
+use clap::{ArgGroup, Args, Subcommand};
+use serde_json::json;
+use std::{
+    net::SocketAddrV4,
+    path::PathBuf,
+    pin::pin,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+use taonet_orchestrator::{
     network::{
         health::{
             Health,
@@ -17,15 +26,6 @@ use crate::{
         time::Productions,
     },
     screen::Screen,
-};
-use clap::{ArgGroup, Args, Subcommand};
-use serde_json::json;
-use std::{
-    net::SocketAddrV4,
-    path::PathBuf,
-    pin::pin,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
 };
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;

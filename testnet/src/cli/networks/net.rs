@@ -22,21 +22,9 @@ mod recover;
 mod selection;
 
 use super::{members::Members, status::why_no_blocks};
-use crate::{
-    cli::{
-        input::{lookup::find, old_forms},
-        output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
-    },
-    network::{
-        faults::{
-            links::{Change, Faults, Quorum, describe, status_name},
-            neuron_links::{self, ports},
-        },
-        health::{Health, forecast::will_stop},
-        node::{self, Node, NodeState},
-        record::{NetworkRecord, NodeRecord},
-        time::{Productions, mode_name},
-    },
+use crate::cli::{
+    input::{lookup::find, old_forms},
+    output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
 };
 use clap::{Args, Subcommand};
 use neuron_faults::NeuronArgs;
@@ -46,6 +34,16 @@ use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_node::{ApiError, ErrorName, cli::Global, proto::Status};
+use taonet_orchestrator::network::{
+    faults::{
+        links::{Change, Faults, Quorum, describe, status_name},
+        neuron_links::{self, ports},
+    },
+    health::{Health, forecast::will_stop},
+    node::{self, Node, NodeState},
+    record::{NetworkRecord, NodeRecord},
+    time::{Productions, mode_name},
+};
 use taonet_subnets::values;
 
 #[derive(Debug, Subcommand)]

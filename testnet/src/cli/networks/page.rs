@@ -26,17 +26,10 @@ mod top;
 
 pub(crate) use top::Top;
 
-use crate::{
-    cli::{
-        chain::screens,
-        input::{globals, keys::entropy, lookup::find},
-        output::{CommandResult, Output, Signals, block_on, system},
-    },
-    network::{
-        process::{Writers, pid_files},
-        process_manager::taonet,
-        record::NetworkRecord,
-    },
+use crate::cli::{
+    chain::screens,
+    input::{globals, keys::entropy, lookup::find},
+    output::{CommandResult, Output, Signals, block_on, system},
 };
 use clap::Args;
 use read::Live;
@@ -56,6 +49,11 @@ use std::{
 };
 use taonet_chain::encoding::expect_serialized;
 use taonet_node::{ApiError, cli::Global, files, page::Request};
+use taonet_orchestrator::network::{
+    process::{Writers, pid_files},
+    process_manager::taonet,
+    record::NetworkRecord,
+};
 use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE, for_page};
 use tokio::{sync::Semaphore, task::spawn_blocking};
 

@@ -5,17 +5,9 @@
 //! Python code that makes the SDK's timelocks work on this chain. A neuron is *idle* if it has a wallet and no program,
 //! so that the user can run one for it with `--neuron`.
 
-use crate::{
-    cli::{
-        input::lookup,
-        output::{CliError, CommandResult, Output, block_on, system},
-    },
-    network::{
-        faults::neuron_links::ports,
-        plan::Preset,
-        programs::{isolation, proxy, sdk, shim, user_home},
-        record::{NetworkRecord, NeuronRecord},
-    },
+use crate::cli::{
+    input::lookup,
+    output::{CliError, CommandResult, Output, block_on, system},
 };
 use clap::Args;
 use serde_json::json;
@@ -26,6 +18,12 @@ use std::{
     process::{Command, ExitCode},
 };
 use taonet_node::cli::Global;
+use taonet_orchestrator::network::{
+    faults::neuron_links::ports,
+    plan::Preset,
+    programs::{isolation, proxy, sdk, shim, user_home},
+    record::{NetworkRecord, NeuronRecord},
+};
 
 /// A loopback address that mainnet's rules accept for an axon.
 const OTHER_LOOPBACK: &str = "127.0.0.2";
@@ -106,7 +104,7 @@ OTHER_LOOPBACK.into() });
         if neuron.is_some() || isolation::settings::is_in_test() {
             set_home(&mut command, &network, neuron)?;
         }
-        crate::network::process::open_files::restore()
+        taonet_orchestrator::network::process::open_files::restore()
             .map_err(|error| system("failed to set the open file limit", &error))?;
 
         // `exec` returns only if it fails.

@@ -1,12 +1,10 @@
 //! `taonet shim`: provides the shim, the Python code that adapts the official SDK to a local chain. The command is for
 //! tests that start their chain themselves, and so cannot use `taonet run`.
 
-use crate::{
-    cli::output::{CommandResult, Output, system},
-    network::{programs::shim, record::Home},
-};
+use crate::cli::output::{CommandResult, Output, system};
 use serde_json::json;
 use std::process::ExitCode;
+use taonet_orchestrator::network::{programs::shim, record::Home};
 
 /// Writes the shim beside the networks, and prints its folder.
 pub(crate) fn run(output: Output) -> CommandResult {

@@ -7,11 +7,14 @@
 //!
 //! `keys::of_neuron()` is `Some` if a neuron's program has started this command.
 
-use crate::{
-    cli::{
-        input::{keys, lookup},
-        output::Output,
-    },
+use crate::cli::{
+    input::{keys, lookup},
+    output::Output,
+};
+use std::{future::pending, pin::pin, time::Duration};
+use taonet_chain::{AccountId, Code, Hash};
+use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Preparation};
+use taonet_orchestrator::{
     network::{
         health::{self, Health},
         node::NodeState,
@@ -19,9 +22,6 @@ use crate::{
     },
     screen::Screen,
 };
-use std::{future::pending, pin::pin, time::Duration};
-use taonet_chain::{AccountId, Code, Hash};
-use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Preparation};
 use tokio::time::{sleep, timeout};
 
 /// How often a command checks whether a node has been paused.

@@ -11,21 +11,10 @@ mod processor;
 mod remote;
 mod verdict;
 
-use crate::{
-    cli::{
-        chain::screens,
-        input::lookup::{self, find},
-        output::{CliError, CommandResult, Output, block_on, grouped, legend, prefix, table::Table},
-    },
-    network::{
-        faults::links::Quorum,
-        health::Health,
-        node::NodeState,
-        plan::Preset,
-        record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord},
-        time::{Productions, mode_name},
-    },
-    screen::{with_colored_states, wrapping::wrap_fields},
+use crate::cli::{
+    chain::screens,
+    input::lookup::{self, find},
+    output::{CliError, CommandResult, Output, block_on, grouped, legend, prefix, table::Table},
 };
 use clap::Args;
 use members::Members;
@@ -37,6 +26,17 @@ use std::{
 };
 use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto};
+use taonet_orchestrator::{
+    network::{
+        faults::links::Quorum,
+        health::Health,
+        node::NodeState,
+        plan::Preset,
+        record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord},
+        time::{Productions, mode_name},
+    },
+    screen::{with_colored_states, wrapping::wrap_fields},
+};
 use taonet_simulator::layout;
 
 /// Lists every network that has a `network.json`.

@@ -23,22 +23,10 @@ mod preset;
 mod report;
 
 use super::{evm_keys, watch};
-use crate::{
-    cli::{
-        input::{limits, lookup::Source, old_forms},
-        offline::fork,
-        output::{CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, block_on, failure_if},
-    },
-    network::{
-        Fork, NewNetwork, Running, epochs,
-        neurons::TOUR,
-        plan,
-        programs::{crashes, failure},
-        record::{Home, NetworkRecord},
-        state::StateFile,
-        time::TimeControl,
-    },
-    screen::{Screen, program},
+use crate::cli::{
+    input::{limits, lookup::Source, old_forms},
+    offline::fork,
+    output::{CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, block_on, failure_if},
 };
 use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
@@ -51,6 +39,18 @@ use std::{
 };
 use taonet_chain::{ConsensusMode, genesis::DEV_NETUID, params::runtimes::Runtime};
 use taonet_node::{ApiError, proto::Production, store::Syncs};
+use taonet_orchestrator::{
+    network::{
+        Fork, NewNetwork, Running, epochs,
+        neurons::TOUR,
+        plan,
+        programs::{crashes, failure},
+        record::{Home, NetworkRecord},
+        state::StateFile,
+        time::TimeControl,
+    },
+    screen::{Screen, program},
+};
 use taonet_simulator::harness::spec::{PresetName, SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 

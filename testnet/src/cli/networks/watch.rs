@@ -5,16 +5,9 @@
 //! `Watch::follow` returns. The watch only reports, and restarts nothing. Other commands may add, remove and restart
 //! processes meanwhile. `find_members` and `find_restarted` bring those changes into the record.
 
-use crate::{
-    cli::{
-        chain::{ask::collections, screens},
-        output::{CliError, figures, percent, rounded, without_control_codes},
-    },
-    network::{Running, health::Health, node::NodeState, programs::crashes, record::NetworkRecord},
-    screen::{
-        Screen, program,
-        wrapping::{NARROW, list, progress_width},
-    },
+use crate::cli::{
+    chain::{ask::collections, screens},
+    output::{CliError, figures, percent, rounded, without_control_codes},
 };
 use std::{
     cmp::Reverse,
@@ -25,6 +18,13 @@ use taonet_node::{
     ApiError,
     client::Client,
     proto::{Block, Metagraph, Neuron, Subnet},
+};
+use taonet_orchestrator::{
+    network::{Running, health::Health, node::NodeState, programs::crashes, record::NetworkRecord},
+    screen::{
+        Screen, program,
+        wrapping::{NARROW, list, progress_width},
+    },
 };
 use taonet_simulator::layout::display_width;
 use tokio::time::{sleep, timeout};

@@ -9,17 +9,14 @@ use super::{
     fork::{self, bar},
     scenario::{backend_kind, sources, write, write_report},
 };
-use crate::{
-    cli::output::{
-        CliError, CommandResult, Output, block_on, grouped, legend, printable, remark, table::Table, wrap,
-    },
-    network::backend,
-    screen::Screen,
+use crate::cli::output::{
+    CliError, CommandResult, Output, block_on, grouped, legend, printable, remark, table::Table, wrap,
 };
 use clap::Args;
 use std::{fmt::Write, fs, path::PathBuf, process::ExitCode};
 use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
 use taonet_node::files;
+use taonet_orchestrator::{network::backend, screen::Screen};
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html},

@@ -11,15 +11,9 @@
 mod check;
 mod download;
 
-use crate::{
-    cli::{
-        input::{spellings, toml_strings},
-        output::{
-            CliError, CommandResult, Output, block_on, duration, for_stderr, grouped, printable, stdout,
-        },
-    },
-    network::Fork,
-    screen::Screen,
+use crate::cli::{
+    input::{spellings, toml_strings},
+    output::{CliError, CommandResult, Output, block_on, duration, for_stderr, grouped, printable, stdout},
 };
 use clap::Args;
 use serde_json::json;
@@ -36,6 +30,7 @@ use taonet_chain::{
     params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{ApiError, ErrorName, config::read_genesis, substrate::Progress};
+use taonet_orchestrator::{network::Fork, screen::Screen};
 use taonet_runtime::Download;
 use taonet_simulator::harness::NetworkSpec;
 
@@ -143,7 +138,7 @@ async fn download<T>(
 /// If only a proxy leads to the internet, the usual advice to try another node would not help.
 fn with_proxy_hint(mut error: ApiError) -> ApiError {
     if error.is(ErrorName::Unreachable)
-        && let Some(variable) = crate::network::programs::proxy::variable()
+        && let Some(variable) = taonet_orchestrator::network::programs::proxy::variable()
     {
         error.remedy += &format!(
             " taonet connects directly, and does not use the proxy in {variable}. If this computer needs the proxy, \

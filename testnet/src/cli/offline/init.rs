@@ -8,7 +8,6 @@ use crate::{
         output::{CommandResult, Output},
     },
     init::{self, Dependency, Name},
-    screen::program,
 };
 use clap::Args;
 use serde_json::json;
@@ -19,6 +18,7 @@ use std::{
 };
 use taonet_chain::text::quoted;
 use taonet_node::ApiError;
+use taonet_orchestrator::screen::program;
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {

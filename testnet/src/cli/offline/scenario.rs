@@ -12,13 +12,9 @@
 
 mod list;
 
-use crate::{
-    cli::{
-        input::lookup::{Source, cannot_read},
-        output::{CliError, CommandResult, EXIT_USAGE, Output, failure_if, remark, wrap},
-    },
-    network::backend,
-    screen::{Screen, program},
+use crate::cli::{
+    input::lookup::{Source, cannot_read},
+    output::{CliError, CommandResult, EXIT_USAGE, Output, failure_if, remark, wrap},
 };
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
@@ -35,6 +31,10 @@ use taonet_chain::{
     text::{printable_json, quoted},
 };
 use taonet_node::files;
+use taonet_orchestrator::{
+    network::backend,
+    screen::{Screen, program},
+};
 use taonet_simulator::{
     HarnessError, layout,
     scenario::{
@@ -316,7 +316,7 @@ impl Run {
         // A program may turn out to need the SDK's sr25519 keys only when it opens its wallet. That fails the run, but
         // this process remembers the program (`has_learned`), so the next attempt gives it the right keys.
         let result = loop {
-            let attempt = crate::network::programs::wallet::Attempt::begin();
+            let attempt = taonet_orchestrator::network::programs::wallet::Attempt::begin();
             let result = backend::start(checked, &job.source.folder).and_then(|mut backend| {
                 taonet_simulator::scenario::run(checked, &mut *backend, &mut progress)
             });

@@ -8,15 +8,12 @@
 //! (`run_all`) and prints the sum of their reports. With `--shard`, a process prints a `ShardResult` instead. `taonet
 //! join` (`cli/networks/machines.rs`) adds those up, and `lab.rs` uses them for its trials too.
 
-use crate::{
-    cli::{
-        input::{
-            limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
-            old_forms,
-        },
-        output::{CliError, CommandResult, Output, failure_if, stdout},
+use crate::cli::{
+    input::{
+        limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
+        old_forms,
     },
-    screen::Screen,
+    output::{CliError, CommandResult, Output, failure_if, stdout},
 };
 use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
@@ -34,6 +31,7 @@ use std::{
     thread,
 };
 use taonet_chain::ConsensusMode;
+use taonet_orchestrator::screen::Screen;
 use taonet_simulator::{
     lab, layout,
     sim::{
@@ -350,7 +348,7 @@ fn run_all(
     };
 
     thread::scope(|scope| {
-        for _ in 0..threads.unwrap_or_else(crate::load::cores).clamp(1, storms.len().max(1)) {
+        for _ in 0..threads.unwrap_or_else(taonet_orchestrator::load::cores).clamp(1, storms.len().max(1)) {
             scope.spawn(work);
         }
     });

@@ -27,13 +27,6 @@ pub(crate) use taonet_simulator::{
     layout::{IS_QUIET, legend, shorten},
 };
 
-use crate::{
-    network::programs::{terminal, wrapper::received},
-    screen::{
-        Screen, WIDTH, for_terminal,
-        wrapping::{fit_stderr, print_stderr, stderr_width},
-    },
-};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::{
@@ -48,6 +41,13 @@ use std::{
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
 use taonet_node::{ApiError, cli::Global, log_marks};
+use taonet_orchestrator::{
+    network::programs::{terminal, wrapper::received},
+    screen::{
+        Screen, WIDTH, for_terminal,
+        wrapping::{fit_stderr, print_stderr, stderr_width},
+    },
+};
 use taonet_simulator::layout;
 use tokio::{
     io::Interest,

@@ -6,7 +6,6 @@
 //! 2. A reader that has closed the pipe, as `head` does, is no error.
 
 use super::CliError;
-use crate::screen::wrapping::{stderr_width, stdout_width};
 use std::{
     fmt::Display,
     io::{self, Write},
@@ -14,6 +13,7 @@ use std::{
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
 use taonet_node::telemetry::wants_color;
+use taonet_orchestrator::screen::wrapping::{stderr_width, stdout_width};
 use taonet_simulator::layout;
 
 static HAS_FAILED: AtomicBool = AtomicBool::new(false);

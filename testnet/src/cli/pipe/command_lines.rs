@@ -48,7 +48,7 @@ impl CommandLines {
 
         // Reset the global state that the previous command has left.
         output::forget_remarks();
-        crate::network::process::list_cache::forget();
+        taonet_orchestrator::network::process::list_cache::forget();
         output::IS_QUIET.store(false, Ordering::Relaxed);
 
         let mut matches = self.grammar.try_get_matches_from_mut(&words).ok()?;

@@ -13,7 +13,6 @@
 //!    come from Python too.
 
 use super::answers::DueValidator;
-use crate::network::time::is_online_from;
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::{Ipv4Addr, SocketAddr},
@@ -24,6 +23,7 @@ use taonet_chain::{
     query,
     roles::{self, Ballot, Rules, Subnet},
 };
+use taonet_orchestrator::network::time::is_online_from;
 use taonet_simulator::harness::{Quality, Sim};
 use taonet_subnets::neurons::{
     Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, WeightSource, Weights, validator::lead,

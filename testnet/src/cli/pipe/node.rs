@@ -29,11 +29,11 @@ use crate::cli::{
     networks::stall_reports,
     output::{block_on, reader_gone},
 };
-use crate::network::{time::working_validators, waits::refused_weights};
 use clap::ArgMatches;
 use std::{rc::Rc, time::Duration};
 use taonet_chain::{Code, Event, Hash, event::EventKind};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto};
+use taonet_orchestrator::network::{time::working_validators, waits::refused_weights};
 use taonet_simulator::explain::{payout::Payout, whole};
 use tokio::time::sleep;
 

@@ -1,26 +1,24 @@
 //! The pipe's requests about the programs of a network of processes.
 
 use super::answers::{Answer, encode};
-use crate::{
-    cli::output::block_on,
-    network::{
-        blocks::block_driver::Follower,
-        process::stop_all,
-        programs::{
-            crashes,
-            failure::keep_logs,
-            isolation::{self, file_kinds::CACHE},
-            missing_shim,
-        },
-        record::NetworkRecord,
-        stored::accounts,
-        waits::{IF_IT_SLEEPS, program_warnings, refused_weights, wait_report::Awaited},
-    },
-};
+use crate::cli::output::block_on;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
 use taonet_node::{ApiError, config::OF_SDK};
+use taonet_orchestrator::network::{
+    blocks::block_driver::Follower,
+    process::stop_all,
+    programs::{
+        crashes,
+        failure::keep_logs,
+        isolation::{self, file_kinds::CACHE},
+        missing_shim,
+    },
+    record::NetworkRecord,
+    stored::accounts,
+    waits::{IF_IT_SLEEPS, program_warnings, refused_weights, wait_report::Awaited},
+};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -10,12 +10,9 @@ use super::{
     neuron_details::DetailsByHotkey,
     uncounted,
 };
-use crate::{
-    cli::{
-        chain::{event_names, screens},
-        input::names::Names,
-    },
-    network::waits::program_warnings::dropped_weight,
+use crate::cli::{
+    chain::{event_names, screens},
+    input::names::Names,
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -38,6 +35,7 @@ use taonet_chain::{
     step::Payment,
 };
 use taonet_node::{ApiError, proto};
+use taonet_orchestrator::network::waits::program_warnings::dropped_weight;
 use taonet_simulator::explain::{
     self, Record,
     payout::{Payout, is_received, is_withheld},

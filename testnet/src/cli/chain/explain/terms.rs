@@ -12,18 +12,16 @@
 //! cases. Words that are no topic reach `Explain::run`, which tries `topic_of_name` and then falls back to `explain`.
 
 use super::{EpochOptions, Node, Topic};
-use crate::{
-    cli::{
-        input::names::Names,
-        output::{CliError, CommandResult, Output, wrap},
-    },
-    network::record::{Home, NetworkRecord},
+use crate::cli::{
+    input::names::Names,
+    output::{CliError, CommandResult, Output, wrap},
 };
 use clap::{Arg, Args, Command, FromArgMatches, Subcommand};
 use serde::Serialize;
 use std::{ffi::OsString, process::ExitCode};
 use taonet_chain::params::{Param, Scope, names};
 use taonet_node::cli::Global;
+use taonet_orchestrator::network::record::{Home, NetworkRecord};
 use taonet_simulator::{
     explain::error,
     scenario::{facts, file::nearest},

@@ -2,13 +2,13 @@
 //!
 //! A node of an earlier release cannot send them in bulk. It is asked for the state of each epoch instead.
 
-use crate::screen::Screen;
 use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::{BlockingClient, history::PastEpoch},
     proto,
 };
+use taonet_orchestrator::screen::Screen;
 use taonet_simulator::explain::{grouped, payout::Payout};
 
 /// How long a read may take before it shows its progress, in seconds.

@@ -1,8 +1,8 @@
 //! Tests the text output of the commands. Also checks that no line is wider than a terminal.
 
 use super::*;
-use crate::screen::WIDTH;
 use serde_json::Value;
+use taonet_orchestrator::screen::WIDTH;
 
 const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const BOB: &str = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E";

@@ -20,16 +20,13 @@
 //! it.
 
 use super::arguments::Subnet;
-use crate::{
-    cli::{
-        chain::{
-            commands::{ChainCommand, plan_tx},
-            session::{Plan, PlannedCall, SecretFile, Session},
-        },
-        input::keys,
-        output::system,
+use crate::cli::{
+    chain::{
+        commands::{ChainCommand, plan_tx},
+        session::{Plan, PlannedCall, SecretFile, Session},
     },
-    network::record::Home,
+    input::keys,
+    output::system,
 };
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -44,6 +41,7 @@ use taonet_chain::{
     roles,
 };
 use taonet_node::{ApiError, ErrorName, proto};
+use taonet_orchestrator::network::record::Home;
 use taonet_subnets::yuma::{
     mechanisms::storage_index,
     submission::{Commitment, WeightsPayload},

@@ -7,20 +7,10 @@
 //! The order of the entries is their priority. An account is shown under its first name, and a name belongs to the
 //! first account that has it. `Known::find` and `table` must agree on that.
 
-use crate::{
-    cli::input::{
-        keys,
-        lookup::{self, record},
-        shared_network,
-    },
-    network::{
-        plan::{self, Preset},
-        record::{NetworkRecord, NeuronRecord},
-        stored::{
-            accounts::{Named, hotkey_lines, lines},
-            names,
-        },
-    },
+use crate::cli::input::{
+    keys,
+    lookup::{self, record},
+    shared_network,
 };
 use std::{collections::HashSet, time::Instant};
 use taonet_chain::{
@@ -29,6 +19,14 @@ use taonet_chain::{
     ledger::governance::{DEPOSITS, HOLDERS},
 };
 use taonet_node::{cli::Global, config};
+use taonet_orchestrator::network::{
+    plan::{self, Preset},
+    record::{NetworkRecord, NeuronRecord},
+    stored::{
+        accounts::{Named, hotkey_lines, lines},
+        names,
+    },
+};
 use taonet_simulator::{explain, scenario::file::nearest};
 
 /// A [`Named`] that owns its texts.

@@ -4,10 +4,7 @@
 //! TAO, but scripts use these names there too. So the command warns, and neither fails nor asks.
 
 use super::Names;
-use crate::{
-    cli::output::{Output, for_stderr},
-    network::stored::names::is_development,
-};
+use crate::cli::output::{Output, for_stderr};
 use std::{collections::BTreeSet, sync::PoisonError};
 use taonet_chain::{
     AccountId, Call, NetworkKind,
@@ -16,6 +13,7 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
 };
 use taonet_node::config::{self, OF_SDK};
+use taonet_orchestrator::network::stored::names::is_development;
 
 impl Names {
     /// Prints a warning for each public key to which `call` may give money or power.

@@ -1,15 +1,13 @@
 //! Names keys and accounts in the commands that hints suggest.
 
 use super::{Names, address_book::Name};
-use crate::{
-    cli::input::{
-        command_line::{CommandLine, KEY, may_be_secret},
-        keys,
-    },
-    network::stored::names::is_development,
+use crate::cli::input::{
+    command_line::{CommandLine, KEY, may_be_secret},
+    keys,
 };
 use taonet_chain::{AccountId, keys::DEV_ACCOUNTS, text::quoted};
 use taonet_node::config;
+use taonet_orchestrator::network::stored::names::is_development;
 
 /// Stands for a key that this computer does not have.
 const UNKNOWN_KEY: &str = "KEY";

@@ -1,14 +1,14 @@
 //! Shows the progress of a drill on stderr, and collects its results.
 
 use super::report::{self, Report};
-use crate::{
-    drill::{Check, Event, Finding, Progress},
-    screen::Screen,
-};
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::{IsTerminal, stderr},
     time::Duration,
+};
+use taonet_orchestrator::{
+    drill::{Check, Event, Finding, Progress},
+    screen::Screen,
 };
 use tokio::time::Instant;
 

@@ -1,11 +1,9 @@
 //! The report of a drill, as text and as JSON.
 
-use crate::{
-    cli::output::wrap,
-    drill::{Finding, LongSleep, Verdict},
-};
+use crate::cli::output::wrap;
 use serde::Serialize;
 use std::collections::BTreeSet;
+use taonet_orchestrator::drill::{Finding, LongSleep, Verdict};
 use taonet_simulator::layout;
 
 const NOT_COVERED: &str =

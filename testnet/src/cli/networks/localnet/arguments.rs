@@ -7,10 +7,10 @@
 //!    `--rpc-cors`, a `--port` in [`PEER_PORTS`] is ignored too.
 //! 4. A Substrate node's `--rpc-cors` also takes a list of sites. Any value but `all` is ignored.
 
-use crate::network::node::ALL_ORIGINS;
 use clap::{Arg, Args, Command};
 use std::{ffi::OsString, ops::Range};
 use taonet_node::cli::Global;
+use taonet_orchestrator::network::node::ALL_ORIGINS;
 
 /// Where Substrate nodes listen for peers by convention.
 const PEER_PORTS: Range<u16> = 30_300..30_400;

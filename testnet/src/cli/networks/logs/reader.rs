@@ -11,7 +11,6 @@
 //! log. `log_file::start` then says how many bytes of the stream come before the log file. So a position below `start`
 //! is in the old log or deleted, and any other is at the offset `position - start` of the log file.
 
-use crate::network::process::wait_until;
 use std::{
     collections::VecDeque,
     fs::{self, File, TryLockError},
@@ -20,6 +19,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_node::telemetry::log_file;
+use taonet_orchestrator::network::process::wait_until;
 
 /// How many bytes are read at a time.
 const CHUNK_BYTES: u64 = 1 << 20;

@@ -4,20 +4,18 @@
 //! others only if the neuron connects to ports of its own (`ports::OwnLink`). They apply the faults and count the
 //! traffic there. `network::faults::neuron_links` changes the faults, and collects the counts as `Traffic`.
 
-use crate::{
-    cli::output::{CliError, Output, table::Table},
-    network::{
-        faults::{
-            links::Change,
-            neuron_links::{self, NeuronChange, Traffic, ports},
-        },
-        members::deregistration::Replaced,
-        neurons,
-        record::NetworkRecord,
-        waits::readiness,
-    },
-};
+use crate::cli::output::{CliError, Output, table::Table};
 use clap::Args;
+use taonet_orchestrator::network::{
+    faults::{
+        links::Change,
+        neuron_links::{self, NeuronChange, Traffic, ports},
+    },
+    members::deregistration::Replaced,
+    neurons,
+    record::NetworkRecord,
+    waits::readiness,
+};
 use taonet_subnets::values;
 
 /// The period of a limit on requests unless `--per` gives another, in milliseconds.

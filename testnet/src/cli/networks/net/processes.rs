@@ -9,8 +9,8 @@
 //! `net.rs` calls `Action::run`. The members are sorted, so nodes are restarted before the neurons that need them.
 
 use super::selection::{Member, Scope, named, select, split};
-use crate::{
-    cli::output::CliError,
+use crate::cli::output::CliError;
+use taonet_orchestrator::{
     network::{
         faults::{lost_database::after_restart, neuron_links},
         health::forecast::will_stop,
@@ -133,7 +133,9 @@ impl Action {
                     .await
                     .map_err(|failure| failure.error)
             };
-            if let Err(failure) = crate::network::waits::wait_report::saying(record, screen, works).await {
+            if let Err(failure) =
+                taonet_orchestrator::network::waits::wait_report::saying(record, screen, works).await
+            {
                 done.retain(|member| *member != Member::Neuron(index));
                 failed = failed.or(Some(failure));
             }

@@ -1,15 +1,8 @@
 //! `taonet net recover`: resumes the chain after too many authorities have lost their databases.
 
-use crate::{
-    cli::{
-        input::lookup,
-        output::{CliError, CommandResult, Output, ask, block_on},
-    },
-    network::{
-        faults::recovery::{OwnNode, Survey},
-        health::node_requests::in_time,
-        record::NetworkRecord,
-    },
+use crate::cli::{
+    input::lookup,
+    output::{CliError, CommandResult, Output, ask, block_on},
 };
 use serde_json::json;
 use std::{path::Path, process::ExitCode};
@@ -18,6 +11,11 @@ use taonet_node::{
     ApiError, ErrorName,
     cli::Global,
     health::{AskFacts, HealthSnapshot},
+};
+use taonet_orchestrator::network::{
+    faults::recovery::{OwnNode, Survey},
+    health::node_requests::in_time,
+    record::NetworkRecord,
 };
 
 pub(super) fn run(global: &Global) -> CommandResult {

@@ -1,10 +1,8 @@
 //! Resolves the names that a command gets to nodes and neurons.
 
-use crate::{
-    cli::output::CliError,
-    network::{node::NodeState, record::NetworkRecord},
-};
+use crate::cli::output::CliError;
 use std::{collections::BTreeSet, path::Path};
+use taonet_orchestrator::network::{node::NodeState, record::NetworkRecord};
 
 /// A node or a neuron, by its index in the record. Nodes sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,8 @@
 //! Tests of the arguments of `taonet net`.
 
 use super::{processes::left_as_they_are, *};
-use crate::{cli::input::lookup::tests::record, network::process::Process};
+use crate::cli::input::lookup::tests::record;
+use taonet_orchestrator::network::process::Process;
 
 #[test]
 fn times_and_losses_are_read_with_their_units() {

@@ -14,10 +14,7 @@
 //! added there needs a pattern here, with the same words in the same order.
 
 use super::{controls, read::Live};
-use crate::{
-    cli::output::{block_on, system},
-    network::{process_manager::taonet, record::NetworkRecord},
-};
+use crate::cli::output::{block_on, system};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
 use serde_json::Value;
@@ -29,6 +26,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{ApiError, ErrorName};
+use taonet_orchestrator::network::{process_manager::taonet, record::NetworkRecord};
 use tokio::time::timeout;
 
 /// The prefix of a command whose output is wanted as JSON.

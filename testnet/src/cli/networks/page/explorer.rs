@@ -20,22 +20,20 @@ mod subnets;
 mod view;
 
 use super::read::Live;
-use crate::{
-    cli::{
-        chain::screens,
-        input::{
-            keys,
-            names::{Names, quoted},
-        },
-        output::{grouped, shorten},
+use crate::cli::{
+    chain::screens,
+    input::{
+        keys,
+        names::{Names, quoted},
     },
-    network::record::NetworkRecord,
+    output::{grouped, shorten},
 };
 use sentences::ReportedCall;
 use serde_json::Value;
 use std::{collections::BTreeSet, str::FromStr};
 use taonet_chain::{AccountId, Code, Keypair, ethereum::Address};
 use taonet_node::{ApiError, Client, directory::Members, proto};
+use taonet_orchestrator::network::record::NetworkRecord;
 use view::{Section, Text, View, folded, link, linked, text};
 
 /// The longest path, in bytes. A search is a path too.

@@ -21,18 +21,16 @@ mod tabs;
 pub(super) use tabs::TABS;
 
 use super::read::{Network, Subnet};
-use crate::{
-    cli::{
-        chain::screens::safe_mode_notice,
-        output::{figures, grouped, shorten, without_control_codes},
-    },
-    screen::wrapping::{rewrapped, wrap_fields, wrapped},
+use crate::cli::{
+    chain::screens::safe_mode_notice,
+    output::{figures, grouped, shorten, without_control_codes},
 };
 use serde::Serialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
 };
+use taonet_orchestrator::screen::wrapping::{rewrapped, wrap_fields, wrapped};
 use taonet_simulator::{
     explain::story::Story,
     layout,

@@ -16,16 +16,13 @@ mod local;
 mod remote;
 
 use super::controls;
-use crate::{
-    cli::{
-        chain::{
-            explain::{disagreement, execute, roles},
-            market_note::MarketNote,
-        },
-        input::{globals, lookup, names::address_book, shared_network},
-        output::{rounded, system},
+use crate::cli::{
+    chain::{
+        explain::{disagreement, execute, roles},
+        market_note::MarketNote,
     },
-    network::{record::Record, time::mode_name},
+    input::{globals, lookup, names::address_book, shared_network},
+    output::{rounded, system},
 };
 use serde::Serialize;
 use std::{
@@ -46,6 +43,7 @@ use taonet_node::{
     health::{Problem, Verdict},
     proto,
 };
+use taonet_orchestrator::network::{record::Record, time::mode_name};
 use taonet_simulator::{
     HarnessError,
     explain::{self, epoch::epoch, whole},

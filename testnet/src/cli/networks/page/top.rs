@@ -17,10 +17,7 @@ use super::{
     frame::{HELP, Overview, Pager, Position, StoryProgress, TABS, View},
     read::{Live, MAX_BLOCKS},
 };
-use crate::{
-    cli::output::{CliError, CommandResult, Output, Signals, block_on, system},
-    screen::{WIDTH, wrapping::stdout_width},
-};
+use crate::cli::output::{CliError, CommandResult, Output, Signals, block_on, system};
 use clap::Args;
 use std::{
     io::{self, IsTerminal, Write},
@@ -34,6 +31,7 @@ use std::{
 };
 use taonet_chain::Code;
 use taonet_node::{ApiError, cli::Global};
+use taonet_orchestrator::screen::{WIDTH, wrapping::stdout_width};
 use termion::{
     cursor::HideCursor, event::Key, input::TermRead, raw::IntoRawMode, screen::IntoAlternateScreen,
 };

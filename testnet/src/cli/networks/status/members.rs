@@ -1,9 +1,6 @@
 //! What `taonet status` says about nodes and neurons beyond their processes: seats, UIDs, and why they have ended.
 
-use crate::{
-    cli::output::wrap,
-    network::record::{NetworkRecord, NeuronRecord, NodeRecord},
-};
+use crate::cli::output::wrap;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::CallError;
 use taonet_node::{
@@ -11,6 +8,7 @@ use taonet_node::{
     health::Verdict,
     proto::{Status, Subnet},
 };
+use taonet_orchestrator::network::record::{NetworkRecord, NeuronRecord, NodeRecord};
 
 /// The authorities and the subnets, according to the node with the highest block.
 pub(super) struct Members {

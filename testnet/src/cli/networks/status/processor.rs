@@ -9,16 +9,16 @@
 //! `taonet status` calls `Processor::of`. The threads are found by the names that `node/src/driver.rs` and
 //! `p2p/src/network.rs` give them, so `THREADS` must follow those.
 
-use crate::network::{
-    record::{NetworkRecord, NodeRecord},
-    time::Productions,
-};
 use std::{
     fs,
     path::PathBuf,
     time::{Duration, UNIX_EPOCH},
 };
 use taonet_node::{Client, proto::Status};
+use taonet_orchestrator::network::{
+    record::{NetworkRecord, NodeRecord},
+    time::Productions,
+};
 use tokio::time::sleep;
 
 /// Blocks are late if this many have taken two slots more than they should.

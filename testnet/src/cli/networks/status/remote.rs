@@ -1,13 +1,7 @@
 //! `taonet status` for a network of which only addresses are known. Each of these nodes also asks its peers.
 
 use super::verdict;
-use crate::{
-    cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table},
-    network::{
-        health::node_requests::{in_order, in_time},
-        remote::export::max_missed_slots,
-    },
-};
+use crate::cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table};
 use serde_json::json;
 use taonet_chain::{
     ConsensusMode,
@@ -18,6 +12,10 @@ use taonet_node::{
     cli::Global,
     client::{Access, BlockingClient},
     health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
+};
+use taonet_orchestrator::network::{
+    health::node_requests::{in_order, in_time},
+    remote::export::max_missed_slots,
 };
 
 pub(super) fn show(global: &Global) -> CommandResult {

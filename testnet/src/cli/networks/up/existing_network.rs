@@ -13,12 +13,16 @@
 //! changing the form of one of its values makes existing networks refuse the option that created them.
 
 use super::{Pace, Start, Up};
-use crate::{
-    cli::{
-        input::lookup::Source,
-        networks::{applied_setup, status::substrate},
-        output::{CliError, CommandResult, Output, system},
-    },
+use crate::cli::{
+    input::lookup::Source,
+    networks::{applied_setup, status::substrate},
+    output::{CliError, CommandResult, Output, system},
+};
+use clap::{ArgMatches, parser::ValueSource};
+use std::collections::BTreeMap;
+use taonet_consensus::Production as Stored;
+use taonet_node::{Permission, cli::Global, files, proto::Production};
+use taonet_orchestrator::{
     network::{
         Running,
         health::Health,
@@ -30,10 +34,6 @@ use crate::{
     },
     screen::Screen,
 };
-use clap::{ArgMatches, parser::ValueSource};
-use std::collections::BTreeMap;
-use taonet_consensus::Production as Stored;
-use taonet_node::{Permission, cli::Global, files, proto::Production};
 use taonet_simulator::harness::spec::SDK_SLOT_MS;
 
 /// The options that have an effect only when a network is created.
@@ -311,7 +311,7 @@ impl Up {
 
         self.share_again(&record)?;
         self.dir.get_or_init(|| record.dir.clone());
-        crate::network::title(&record, screen);
+        taonet_orchestrator::network::title(&record, screen);
 
         // Warn before the start, which may fail because of the old commands.
         let applies_file = options.setup.is_some() && !was_running;

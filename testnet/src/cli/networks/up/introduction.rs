@@ -3,12 +3,13 @@
 //! It also names the other networks of this computer.
 
 use super::{Start, Up};
-use crate::{
-    cli::{
-        input::last_started,
-        networks::status::substrate,
-        output::{CliError, system},
-    },
+use crate::cli::{
+    input::last_started,
+    networks::status::substrate,
+    output::{CliError, system},
+};
+use taonet_node::proto::Production;
+use taonet_orchestrator::{
     network::{
         plan::Preset,
         record::{Home, NetworkRecord},
@@ -18,7 +19,6 @@ use crate::{
         wrapping::{progress_width, stderr_width, wrapped},
     },
 };
-use taonet_node::proto::Production;
 use taonet_simulator::layout::stack_descriptions;
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 

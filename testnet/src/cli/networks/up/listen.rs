@@ -7,8 +7,9 @@
 //! *visitors* there.
 
 use super::Up;
-use crate::{
-    cli::{networks::status::substrate, output::CliError},
+use crate::cli::{networks::status::substrate, output::CliError};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use taonet_orchestrator::{
     network::{
         record::NetworkRecord,
         remote::{
@@ -18,7 +19,6 @@ use crate::{
     },
     screen::Screen,
 };
-use std::net::{Ipv4Addr, SocketAddrV4};
 
 /// Parses `IP` or `IP:PORT`.
 pub(super) fn address(text: &str) -> Result<SocketAddrV4, String> {
@@ -131,5 +131,8 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
 
     let warning = " The keys are public: a remote client can spend any account's TAO, and sign as sudo or as an \
                    authority. Mining, reverts, the block mode and link faults are available only on this computer.\n";
-    screen.line(taonet_simulator::layout::fit(warning, crate::screen::wrapping::progress_width()));
+    screen.line(taonet_simulator::layout::fit(
+        warning,
+        taonet_orchestrator::screen::wrapping::progress_width(),
+    ));
 }

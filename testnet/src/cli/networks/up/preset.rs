@@ -1,11 +1,9 @@
 //! `taonet up --preset`, and the options that each preset allows.
 
 use super::{Pace, Up};
-use crate::{
-    cli::output::CliError,
-    network::plan::{self, Variant},
-};
+use crate::cli::output::CliError;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use taonet_orchestrator::network::plan::{self, Variant};
 use taonet_simulator::harness::spec::PresetName;
 
 pub(super) fn parser() -> impl TypedValueParser<Value = PresetName> {

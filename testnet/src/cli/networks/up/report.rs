@@ -1,18 +1,18 @@
 //! Prints the report of `taonet up --until-epoch`. If miners earned nothing, it says why, while the network still runs.
 
-use crate::{
-    cli::{
-        chain::explain::Executed,
-        input::old_forms,
-        output::{CliError, Output, failure_if},
-    },
-    network::{epochs::Report, record::Record},
-    screen::{program, wrapping::print_even_if_quiet},
+use crate::cli::{
+    chain::explain::Executed,
+    input::old_forms,
+    output::{CliError, Output, failure_if},
 };
 use serde_json::json;
 use std::{
     io::{self, Write},
     process::ExitCode,
+};
+use taonet_orchestrator::{
+    network::{epochs::Report, record::Record},
+    screen::{program, wrapping::print_even_if_quiet},
 };
 use taonet_simulator::explain::Names;
 use tokio::task::spawn_blocking;

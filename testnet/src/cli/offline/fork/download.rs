@@ -7,7 +7,7 @@
 //! `Pages::explain` if the download fails. After a success it calls `Pages::keep`, or `Pages::remove` once the genesis
 //! has been printed. A failure to save is only a warning, and never stops a download.
 
-use crate::{cli::input::toml_strings, network::record::Home};
+use crate::cli::input::toml_strings;
 use std::{
     fs::{self, File},
     io::{self, Write},
@@ -15,6 +15,7 @@ use std::{
 };
 use taonet_chain::Genesis;
 use taonet_node::{ApiError, ErrorName, files};
+use taonet_orchestrator::network::record::Home;
 use taonet_runtime::Download;
 
 /// The size limit for the file of an interrupted fork: more than all values that a fork reads, with their keys.

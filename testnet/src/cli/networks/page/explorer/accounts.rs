@@ -11,15 +11,13 @@ use super::{
     to_block, to_neuron, to_subnet, to_transaction,
     view::{Section, Text, View, Why, link, text},
 };
-use crate::{
-    cli::{
-        chain::market_note::MarketNote,
-        output::{figures, grouped, rounded},
-    },
-    network::calls::{Calls, Row, Wanted},
+use crate::cli::{
+    chain::market_note::MarketNote,
+    output::{figures, grouped, rounded},
 };
 use taonet_chain::AccountId;
 use taonet_node::ApiError;
+use taonet_orchestrator::network::calls::{Calls, Row, Wanted};
 
 /// The number of calls in one view.
 const LISTED: usize = 20;

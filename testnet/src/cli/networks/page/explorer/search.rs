@@ -12,16 +12,14 @@ use super::{
     Explorer, MAX_ROWS, found,
     view::{Section, Text, View, link, text},
 };
-use crate::{
-    cli::{
-        input::{keys, names::address_book},
-        output::grouped,
-    },
-    network::stored::accounts::Named,
+use crate::cli::{
+    input::{keys, names::address_book},
+    output::grouped,
 };
 use std::collections::BTreeSet;
 use taonet_chain::{AccountId, Hash};
 use taonet_node::{ApiError, proto};
+use taonet_orchestrator::network::stored::accounts::Named;
 use taonet_subnets::values::count;
 
 /// The shortest prefix of a hash that is searched for. A shorter one would too often fit a hash by chance.

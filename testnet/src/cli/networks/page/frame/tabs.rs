@@ -1,17 +1,15 @@
 //! The tabs of `taonet top`. Each function renders a whole tab, which `View` then scrolls.
 
 use super::{COLUMN, Line, Overview, View, cell, heading, light, plain};
-use crate::{
-    cli::{
-        networks::page::read::{Network, Proposal, Subnet},
-        output::{
-            figures::{price_of_whole, rounded_whole},
-            grouped, percent,
-        },
+use crate::cli::{
+    networks::page::read::{Network, Proposal, Subnet},
+    output::{
+        figures::{price_of_whole, rounded_whole},
+        grouped, percent,
     },
-    screen::wrapping::{NARROW, wrapped},
 };
 use std::collections::BTreeMap;
+use taonet_orchestrator::screen::wrapping::{NARROW, wrapped};
 use taonet_simulator::scenario::record::{Mark, NeuronRecord};
 
 /// The name of a tab, and the function that renders it.

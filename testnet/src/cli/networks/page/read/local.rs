@@ -1,16 +1,14 @@
 //! Reads the nodes and links of a network on this computer, by asking each node.
 
 use super::{LinkRow, Network, Node};
-use crate::{
-    cli::output::block_on,
-    network::{
-        health::Health,
-        record::{NodeRecord, Record},
-    },
-};
+use crate::cli::output::block_on;
 use taonet_chain::Code;
 use taonet_consensus::LinkStatus;
 use taonet_node::{ApiError, ErrorName, client::BlockingClient, health::Verdict, proto};
+use taonet_orchestrator::network::{
+    health::Health,
+    record::{NodeRecord, Record},
+};
 use taonet_p2p::NodeFaults;
 
 /// The answers of a node that is reachable.

@@ -1,16 +1,14 @@
 //! Reads the nodes and links of a network on other computers, as the node of `--rpc` and its peers see them.
 
 use super::{LinkRow, Network, Node};
-use crate::{
-    cli::input::{lookup, shared_network},
-    network::health::node_requests::in_time,
-};
+use crate::cli::input::{lookup, shared_network};
 use taonet_node::{
     ApiError, Client,
     cli::Global,
     client::BlockingClient,
     health::{AskFacts, Facts},
 };
+use taonet_orchestrator::network::health::node_requests::in_time;
 
 /// Fills in the parts of `network` that are not on the chain, and connects to the node.
 pub(super) fn read_nodes(global: &Global, network: &mut Network) -> Result<BlockingClient, ApiError> {

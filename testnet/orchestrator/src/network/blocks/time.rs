@@ -1,0 +1,507 @@
+//! Controls block production on all nodes of a development network (see `taonet_consensus::control`).
+//!
+//! A command that mines calls `will_restore`, `hold`, `mine`, `wait_for_all` and `release`, in this order. It keeps the
+//! `Holding` that `will_restore` returns until the end, and calls `release` even after an error. `skip_to` is a short
+//! example. `prepare_mining` and `prepare_mode` are in `fork_guard.rs`, and refuse what could fork the chain.
+//!
+//! Each node reports a `Control`: `height` is its last block, `started` the height that it is deciding (or else
+//! `height`), and `branch` rises with each revert. `produce(Production::Manual, 0)` lets no node start a new height.
+//!
+//! Rules:
+//! 1. *Holding* pauses the network. First, each node is told not to start a new height. Then all nodes finish the
+//!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in
+//!    transit.
+//! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
+//!    is down catches up later, unless that could fork the chain (`fork_guard.rs`).
+//! 3. Mining and the end of a hold wait for their *turn*, which is the network's lock (`turn.rs`), unless the command
+//!    has it already.
+//! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
+//!    refuses to start if the nodes have different modes, because there would be no single mode to restore. If it is
+//!    killed, the next command restores the mode (`block_hold.rs`).
+//! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
+//!    would not learn of the change.
+//!
+//! With `--with-neurons`, each block waits for the neurons (`block_barrier.rs`).
+
+pub use super::block_hold::mode_name;
+
+use super::block_hold::{Held, Holding};
+use crate::network::{
+    health::{
+        Health,
+        node_requests::{in_order, in_time},
+        with_quorum,
+    },
+    node::{Node, NodeState, disagreement, reach},
+    stored::{record::NetworkRecord, turn::Turn},
+    waits::state::{Facts, State},
+};
+use std::{
+    fmt,
+    path::Path,
+    sync::{Arc, Weak},
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::{
+    ApiError, ErrorName,
+    client::Client,
+    proto::{Control, Mined, Production, Subnet, mine_request::Until},
+};
+use taonet_subnets::neurons::Policy;
+
+/// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
+pub(super) const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
+const SLOWEST_SYNC: u64 = 50;
+
+/// The production modes of nodes, by name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Productions(pub Vec<(String, Production)>);
+
+impl Productions {
+    /// Asks all running nodes for their modes. Only the nodes of a development network have a mode.
+    pub async fn ask(record: &NetworkRecord) -> Productions {
+        Productions(Health::of(record).await.modes())
+    }
+
+    /// The mode that all nodes share. Returns `None` if the modes differ, or if no node answered.
+    pub fn common(&self) -> Option<Production> {
+        let (_, first) = self.0.first()?;
+        self.0.iter().all(|(_, other)| other == first).then_some(*first)
+    }
+
+    /// Whether at least one node makes blocks only on request.
+    pub fn is_held(&self) -> bool {
+        self.0.iter().any(|(_, production)| *production != Production::Interval)
+    }
+
+    /// Returns a line that tells the user the production mode and how to change it. Returns `None` if blocks come
+    /// automatically.
+    pub fn sentence(&self) -> Option<String> {
+        let how = match self.common() {
+            _ if !self.is_held() => return None,
+            Some(Production::Manual) => {
+                "manual; use `taonet dev mine` or `taonet dev blocks interval`".to_owned()
+            }
+            Some(_) => "one per transaction; reset with `taonet dev blocks interval`".to_owned(),
+            None => format!(
+                "mode differs between nodes: {}; reset with `taonet dev blocks interval`",
+                self.each()
+            ),
+        };
+        Some(format!("blocks: {how}"))
+    }
+
+    /// Lists the mode of each node: `n0 interval, n1 manual`.
+    pub fn each(&self) -> String {
+        let describe =
+            |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
+        self.0.iter().map(describe).collect::<Vec<_>>().join(", ")
+    }
+}
+
+/// A node that is stopped, paused, or does not answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Absent {
+    pub(crate) name: String,
+    /// The state of its process. `Running` means that the process runs but does not answer.
+    pub(crate) state: NodeState,
+}
+
+impl Absent {
+    /// The command that resumes or restarts the node.
+    pub fn remedy(&self) -> String {
+        let verb = if self.state == NodeState::Paused { "resume" } else { "restart" };
+        format!("taonet net {verb} {}", self.name)
+    }
+}
+
+impl fmt::Display for Absent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let what = match self.state {
+            NodeState::Running => "is not responding",
+            NodeState::Paused => "is paused",
+            NodeState::Ended => "is not running",
+        };
+        write!(f, "{} {what}", self.name)
+    }
+}
+
+/// The connections to all nodes of a development network.
+///
+/// Every method fails if a node cannot be reached.
+#[allow(clippy::missing_errors_doc)]
+pub struct TimeControl {
+    /// The nodes that have answered. The first one mines.
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) absent: Vec<Absent>,
+    /// The hotkeys of the working validators. Mining leaves validators no time to set weights, so the mining node keeps
+    /// these validators from becoming inactive.
+    pub(crate) validators: Vec<String>,
+    /// The network's lock, for as long as the command has it.
+    pub(crate) turn: Weak<Turn>,
+}
+
+impl TimeControl {
+    /// Connects to the nodes of a network. Fails if no node answers, or if the network is not a development network.
+    pub async fn of(record: &NetworkRecord) -> Result<TimeControl, ApiError> {
+        let mut nodes = Vec::new();
+        let mut absent = Vec::new();
+
+        let answers = record.ask_all(|client| async move { client.control().await.map(|_| client) }).await;
+        for (node, answer) in record.nodes.iter().zip(answers) {
+            match answer {
+                Ok(client) => nodes.push(Node { record: node.clone(), client }),
+                Err(error) if error.is(ErrorName::NodeSilent) => {
+                    absent.push(Absent { name: node.name.clone(), state: NodeState::of(node.process) });
+                }
+                Err(error) => return Err(error),
+            }
+        }
+
+        if let Some(first) = nodes.first() {
+            let validators = working_validators(record, first.client.control().await?.height);
+            return Ok(TimeControl { nodes, absent, validators, turn: Weak::new() });
+        }
+
+        let sentence = format!("no node of {} is responding: {}", record.id, list(&absent));
+        let remedy = if absent.iter().any(|absent| absent.state != NodeState::Ended) {
+            remedies(&absent)
+        } else {
+            record.how_to_resume()
+        };
+        Err(ApiError::not_found(sentence, &remedy))
+    }
+
+    /// Like [`TimeControl::of`], for a command that has its turn.
+    pub async fn in_turn(record: &NetworkRecord, turn: &Arc<Turn>) -> Result<TimeControl, ApiError> {
+        Ok(TimeControl { turn: Arc::downgrade(turn), ..TimeControl::of(record).await? })
+    }
+
+    /// Returns the network's lock. Waits for it, unless the command has it already.
+    async fn turn(&self, work: &str) -> Result<Arc<Turn>, ApiError> {
+        match self.turn.upgrade() {
+            Some(turn) => Ok(turn),
+            None => Turn::take(self.dir(), work).await.map(Arc::new),
+        }
+    }
+
+    /// The nodes that are stopped, paused, or do not answer.
+    pub fn absent(&self) -> &[Absent] {
+        &self.absent
+    }
+
+    /// The connection to the node that mines.
+    pub fn client(&self) -> &Client {
+        &self.nodes[0].client
+    }
+
+    /// The number of connected nodes.
+    pub fn count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// Asks all nodes at once, and returns their answers in the order of the nodes. Waits for all, even if one fails.
+    pub(super) async fn ask_all<
+        T: Send + 'static,
+        F: Future<Output = Result<T, ApiError>> + Send + 'static,
+    >(
+        &self,
+        ask: impl Fn(Node) -> F,
+    ) -> Result<Vec<T>, ApiError> {
+        in_order(Vec::from_iter(self.nodes.iter().cloned().map(ask))).await.into_iter().collect()
+    }
+
+    /// Returns the name and the block production state of each node.
+    pub async fn controls(&self) -> Result<Vec<(String, Control)>, ApiError> {
+        self.ask_all(|node| async move { Ok((node.record.name, node.client.control().await?)) }).await
+    }
+
+    /// Sets the production mode of all connected nodes. In manual mode, the nodes keep making blocks up to the height
+    /// `horizon`.
+    pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
+        self.ask_all(|node| async move { node.client.produce(production, horizon).await }).await
+    }
+
+    /// Sets the production mode of all nodes. Fails without a change if a node is absent, since it would miss it.
+    pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
+        self.need_all()?;
+
+        let _turn = self.turn("changing the block production mode").await?;
+        self.prepare_mode(production).await?;
+
+        // This mode replaces the one that another command would restore.
+        Held::remove(self.dir())?;
+        let _holding = self.will_release(production)?;
+
+        let all = match self.produce(production, 0).await {
+            // A refusal has changed nothing, so no later command has to finish the change.
+            Err(error) if error.is(ErrorName::DevelopmentRestricted) => {
+                return Held::remove(self.dir()).and(Err(error));
+            }
+            answers => answers?,
+        };
+
+        let started = all.iter().map(|control| control.started).max().unwrap_or(0);
+        if production == Production::Manual && all.iter().all(|control| control.height < started) {
+            // A height that only some nodes have started could neither be decided nor be mined.
+            self.produce(production, started).await?;
+        }
+
+        Held::remove(self.dir())
+    }
+
+    /// The folder of the network.
+    pub(super) fn dir(&self) -> &Path {
+        self.nodes[0].record.dir.parent().unwrap_or(Path::new(""))
+    }
+
+    /// Records the mode that this command will pass to [`TimeControl::release`], in case the command is killed first.
+    pub(crate) fn will_release(&self, mode: Production) -> Result<Holding, ApiError> {
+        Held::write(self.dir(), mode)
+    }
+
+    /// Like [`TimeControl::will_release`], with the mode that the network has when no command holds it.
+    pub async fn will_restore(&self) -> Result<Holding, ApiError> {
+        let mode = match Held::read(self.dir()) {
+            Some(held) => held.mode,
+            None => self.production().await?,
+        };
+        self.will_release(mode)
+    }
+
+    /// Stops all nodes at the same block, and then sets their mode.
+    pub async fn switch_to(&self, mode: Production) -> Result<u64, ApiError> {
+        let _holding = self.will_release(mode)?;
+        let height = self.hold().await;
+        self.release(mode).await.and(height)
+    }
+
+    /// The production mode that all nodes share. Fails if their modes differ.
+    pub async fn production(&self) -> Result<Production, ApiError> {
+        let mut all = self.controls().await?;
+        // A revert leaves a node in manual mode, so the nodes that have missed it have the network's mode.
+        let oldest = all.iter().map(|(_, control)| control.branch).min();
+        all.retain(|(_, control)| Some(control.branch) == oldest);
+
+        let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
+        all.common().ok_or_else(|| {
+            let sentence = format!("the nodes have different block production modes: {}", all.each());
+            let remedy = "Set one mode for all nodes with `taonet dev blocks interval` (or `manual`).";
+            ApiError::named(Code::PolicyViolation, ErrorName::NodesDiffer, sentence, remedy)
+        })
+    }
+
+    /// Holds the network: stops all nodes at the same block, and returns its height. The caller must call
+    /// [`TimeControl::release`] afterwards, even after an error.
+    pub async fn hold(&self) -> Result<u64, ApiError> {
+        // Tell every node to start no new height.
+        let mut held = self.produce(Production::Manual, 0).await?;
+        self.need_one_branch(&held).await?;
+
+        // A node that lacks mined blocks must fetch them, and must not vote on their heights.
+        if held.iter().any(|control| control.height != held[0].height) && self.has_mined() {
+            self.fetch_highest().await?;
+            held = self.produce(Production::Manual, 0).await?;
+        }
+
+        // Let all nodes finish the highest height that any of them has started.
+        let height = held.iter().map(|control| control.started.max(control.height)).max().unwrap_or(0);
+        if held.iter().all(|control| control.height == height && control.hash == held[0].hash) {
+            return Ok(height);
+        }
+
+        self.produce(Production::Manual, height).await?;
+
+        // A node that has been away may be thousands of blocks behind.
+        let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
+        self.wait_for_all(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
+        self.produce(Production::Manual, 0).await?;
+        Ok(height)
+    }
+
+    /// Fails if the nodes are on different branches, as when one has missed a revert.
+    pub(super) async fn need_one_branch(&self, all: &[Control]) -> Result<(), ApiError> {
+        if all.windows(2).all(|pair| pair[0].branch == pair[1].branch) {
+            return Ok(());
+        }
+
+        if let Some(record) = NetworkRecord::with_processes(self.dir())
+            && let Some(error) = Health::of(&record).await.missed_revert
+        {
+            return Err(error);
+        }
+
+        Err(disagreement("the nodes are on different branches"))
+    }
+
+    /// Ends a hold: restores a production mode on all nodes that can be reached. If another command holds the network,
+    /// that command does it at its end. A restricted network has no mode to restore, because it ends a hold itself.
+    pub async fn release(&self, before: Production) -> Result<(), ApiError> {
+        if Held::by_another(self.dir()) {
+            return Ok(());
+        }
+
+        let _turn = self.turn("changing the block production mode").await?;
+        self.prepare_mode(before).await?;
+
+        // Try every node, and collect the reasons of those that fail.
+        let failure_of = |node: Node| async move {
+            let answer = in_time(&node.record.name, node.client.produce(before, 0)).await;
+            let error = answer.err().filter(|error| !error.is(ErrorName::DevelopmentRestricted));
+            Ok(error.map(|error| (node.record.name, error)))
+        };
+        let failures = self.ask_all(failure_of).await?;
+        let (still_held, errors): (Vec<_>, Vec<_>) = failures.into_iter().flatten().unzip();
+
+        let Some(reason) = errors.first() else { return Held::remove(self.dir()) };
+        let sentence =
+            format!("failed to restore the block production mode of {}: {reason}", still_held.join(", "));
+        let remedy = format!("Once all nodes are back up, run `taonet dev blocks {}`.", mode_name(before));
+        Err(ApiError::named(Code::Internal, ErrorName::StillHeld, sentence, &remedy))
+    }
+
+    /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
+    pub async fn mine(&self, until: Until, progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
+        self.mine_for(&self.validators, until, progress).await
+    }
+
+    /// Like [`TimeControl::mine`], but keeps only these validators active.
+    async fn mine_for(
+        &self,
+        validators: &[String],
+        until: Until,
+        mut progress: impl FnMut(&Mined),
+    ) -> Result<Mined, ApiError> {
+        let _turn = self.turn("mining").await?;
+        self.prepare_mining().await?;
+
+        // A node that has lost its database may not sign yet, but another one may.
+        let mut started = self.client().mine(until, validators).await;
+        for node in &self.nodes[1..] {
+            if started.as_ref().is_err_and(|error| error.is(ErrorName::Observing)) {
+                started = node.client.mine(until, validators).await;
+            }
+        }
+
+        let mut stream = started?;
+        while let Some(mined) = stream.message().await? {
+            if mined.done {
+                return Ok(mined);
+            }
+            progress(&mined);
+        }
+        Err(ApiError::stopping())
+    }
+
+    /// Mines up to `height`, unless the network has come so far. Then sets the mode, and returns the height
+    /// at which it did so. If nothing can be mined, blocks come in their slots instead, and the result is `None`.
+    pub(crate) async fn skip_to(&self, height: u64, mode: Production) -> Result<Option<u64>, ApiError> {
+        let _holding = self.will_release(mode)?;
+        let held = self.hold().await?;
+
+        let missing = height.saturating_sub(held);
+        if missing > 0 {
+            // Authorities without development keys cannot mine.
+            if self.mine(Until::Blocks(missing), |_| {}).await.is_err() {
+                return self.release(Production::Interval).await.map(|()| None);
+            }
+            self.wait_for_all(height, TimeControl::time_limit(missing), |_| {}).await?;
+        }
+
+        self.release(mode).await.map(|()| Some(held.max(height)))
+    }
+
+    /// Mines a block, and waits until all nodes have it, because neurons connect to different nodes.
+    pub(crate) async fn mine_one(&self) -> Result<Mined, ApiError> {
+        self.mine_one_for(&self.validators).await
+    }
+
+    pub(crate) async fn mine_one_for(&self, validators: &[String]) -> Result<Mined, ApiError> {
+        let mined = self.mine_for(validators, Until::Blocks(1), |_| {}).await?;
+        self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await.map(|()| mined)
+    }
+
+    /// The working validators, without those that have crashed since this command began. They must become inactive.
+    pub(crate) fn without_crashed(&self, record: &NetworkRecord) -> Vec<String> {
+        let crashed = record.neurons.iter().filter(|neuron| {
+            let facts = Facts::of(neuron);
+            facts.may_crash && facts.state() == State::Excused
+        });
+        let crashed: Vec<&String> = crashed.map(|neuron| &neuron.hotkey).collect();
+        self.validators.iter().filter(|hotkey| !crashed.contains(hotkey)).cloned().collect()
+    }
+
+    /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the
+    /// slowest node. Fails if a node is late, has no quorum, or has a different block.
+    pub async fn wait_for_all(
+        &self,
+        height: u64,
+        time_limit: Duration,
+        progress: impl FnMut(u64),
+    ) -> Result<(), ApiError> {
+        let clients = Vec::from_iter(self.nodes.iter().map(|node| &node.client));
+        let reached =
+            async { reach(&self.nodes, height, time_limit, progress).await.map_err(|(_, error)| error) };
+        with_quorum(self.dir(), &clients, reached).await
+    }
+
+    /// How long the other nodes may take to fetch this number of mined blocks.
+    pub fn time_limit(blocks: u64) -> Duration {
+        SYNC_TIMEOUT + Duration::from_secs(blocks / SLOWEST_SYNC)
+    }
+
+    /// Fails if a node is absent.
+    pub(crate) fn need_all(&self) -> Result<(), ApiError> {
+        if self.absent.is_empty() {
+            return Ok(());
+        }
+        let sentence = format!("{}, but this command needs all nodes", list(&self.absent));
+        Err(ApiError::named(
+            Code::PolicyViolation,
+            ErrorName::NodesMissing,
+            sentence,
+            &remedies(&self.absent),
+        ))
+    }
+}
+
+/// The block in which a subnet's next epoch is due. Fails if it runs no epochs.
+pub fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
+    subnet.next_epoch_block.ok_or_else(|| {
+        let remedy =
+            "Pass --netuid with a subnet whose tempo is above 0. In a fork, only the forked subnet has epochs.";
+        ApiError::not_found(format!("subnet {} runs no epochs", subnet.netuid), remedy)
+    })
+}
+
+/// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
+pub fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
+    let running = record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running);
+    let working =
+        running.filter(|neuron| neuron.is_validator() && stays_online(neuron.policy.as_deref(), height));
+    working.map(|neuron| neuron.hotkey.clone()).collect()
+}
+
+/// Whether a neuron with this policy has no offline period that ends after `height`.
+pub(crate) fn stays_online(policy: Option<&str>, height: u64) -> bool {
+    let policy = policy.and_then(|text| text.parse::<Policy<String>>().ok());
+    policy.is_none_or(|policy| is_online_from(&policy, height))
+}
+
+/// Like [`stays_online`], for a parsed policy.
+pub fn is_online_from<Key>(policy: &Policy<Key>, height: u64) -> bool {
+    policy.offline.as_ref().is_none_or(|blocks| blocks.end <= height)
+}
+
+/// Describes the nodes: `n1 is paused, n2 does not run`.
+pub(crate) fn list(absent: &[Absent]) -> String {
+    absent.iter().map(Absent::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// The commands that bring the nodes back, separated by semicolons.
+pub(crate) fn remedies(absent: &[Absent]) -> String {
+    absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
+}

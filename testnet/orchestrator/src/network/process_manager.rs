@@ -1,0 +1,175 @@
+//! Finds and stops the processes of a network, and prepares new ones.
+//!
+//! The PIDs in a record are only hints. A process belongs to the network if the kernel says that it writes to one of
+//! the network's logs or locks.
+
+use super::{
+    process::{
+        OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all,
+    },
+    programs::user_home,
+    stored::record::{Home, NetworkRecord, NeuronRecord, NodeRecord},
+};
+use std::{
+    env, io,
+    path::{Path, PathBuf},
+    process::Command,
+};
+use taonet_node::ApiError;
+
+/// Keeps the processes in a record up to date.
+pub(crate) struct ProcessManager<'r> {
+    record: &'r mut NetworkRecord,
+}
+
+impl ProcessManager<'_> {
+    pub(crate) fn of(record: &mut NetworkRecord) -> ProcessManager<'_> {
+        ProcessManager { record }
+    }
+
+    /// Finds the processes that the network has now.
+    pub(crate) fn find(&mut self) {
+        self.find_among(&self.writers());
+    }
+
+    fn find_among(&mut self, writers: &Writers) {
+        self.record.supervisor = writers.of(&[OwnerLock::file(&self.record.dir)]).or(self.record.supervisor);
+        for node in &mut self.record.nodes {
+            let lock = node.folder().database_lock();
+            node.process = writers.of(&[node.log.clone(), lock]).or(node.process);
+        }
+        for neuron in &mut self.record.neurons {
+            neuron.process = writers.of(std::slice::from_ref(&neuron.log)).or(neuron.process);
+        }
+    }
+
+    fn find_restarted(&mut self) {
+        if self.lacks_a_process() {
+            self.find();
+        }
+    }
+
+    /// The processes that write to the network's files now.
+    fn writers(&self) -> Writers {
+        // If version 0.5.0 restarts a neuron, only the record has its new PID.
+        let recorded =
+            NetworkRecord::read_with_pids(&self.record.dir).map(|(_, pids)| pids).unwrap_or_default();
+        Writers::noted(&self.record.dir, &[&self.record.dir], &recorded)
+    }
+
+    fn lacks_a_process(&self) -> bool {
+        let neurons_run =
+            self.record.neurons.iter().all(|member| member.is_running() || member.is_finished());
+        !neurons_run || !self.record.nodes.iter().all(NodeRecord::is_running)
+    }
+
+    fn stop(&mut self) -> Vec<Process> {
+        self.find();
+        let stuck = stop_all(&self.record.processes());
+
+        // Also stop any other process that writes to the logs: the page, the market's sellers, and what is left of a
+        // custom program whose wrapper was killed. The notes lead to the latter only when the members have ended.
+        let others = if stuck.is_empty() { self.writers() } else { Writers::below(&self.record.dir) };
+        let left = stop_all(&others.others());
+        if left.is_empty() {
+            OrphanMark::remove_all(&self.record.dir);
+        }
+
+        for home in user_home::all(self.record) {
+            user_home::unlink(&home);
+        }
+        left
+    }
+}
+
+impl NetworkRecord {
+    /// Finds the processes that write to the network's files.
+    pub fn find_processes(&mut self, writers: &Writers) {
+        ProcessManager::of(self).find_among(writers);
+    }
+
+    /// Finds nodes and neurons that were restarted since the last call.
+    pub fn find_restarted(&mut self) {
+        ProcessManager::of(self).find_restarted();
+    }
+
+    /// Stops all processes of the network, and returns any processes that are still running afterwards.
+    pub fn stop(&mut self) -> Vec<Process> {
+        ProcessManager::of(self).stop()
+    }
+
+    /// The network in `dir` as it is now; `None` if it has been removed.
+    pub fn with_processes(dir: &Path) -> Option<NetworkRecord> {
+        let mut record = NetworkRecord::read(dir).ok()?;
+        record.find_restarted();
+        Some(record)
+    }
+}
+
+impl NeuronRecord {
+    /// The neuron's network, as it is now.
+    pub(crate) fn network(&self) -> Result<NetworkRecord, ApiError> {
+        let gone = || {
+            ApiError::not_found(
+                format!("the network that {} belonged to no longer exists", self.name),
+                "Start a new network.",
+            )
+        };
+        NetworkRecord::with_processes(self.folder().network().path()).ok_or_else(gone)
+    }
+}
+
+impl Home {
+    /// All networks with a valid record, sorted by id.
+    pub fn records(&self) -> Vec<NetworkRecord> {
+        let (mut records, pids): (Vec<NetworkRecord>, Vec<Vec<u32>>) =
+            self.folders().filter_map(|dir| NetworkRecord::read_with_pids(&dir).ok()).unzip();
+        let home = self.path().canonicalize().unwrap_or_default();
+
+        // Usually the recorded processes are all that a network has.
+        let pids = pids.concat();
+        let recorded = Writers::among(&home, &pids);
+        let mut incomplete = Vec::new();
+        for record in &mut records {
+            record.find_processes(&recorded);
+            if ProcessManager::of(record).lacks_a_process()
+                || (record.supervisor.is_none() && OwnerLock::is_taken(&record.dir))
+            {
+                incomplete.push(record);
+            }
+        }
+
+        if !incomplete.is_empty() {
+            let dirs: Vec<&Path> = incomplete.iter().map(|record| record.dir.as_path()).collect();
+            let writers = Writers::noted(&home, &dirs, &pids);
+            for record in incomplete {
+                record.find_processes(&writers);
+            }
+        }
+
+        for record in &records {
+            // Killed processes leave their links, and so did version 0.2.0.
+            if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
+                for home in user_home::all(record) {
+                    user_home::unlink(&home);
+                }
+            }
+        }
+        records.sort_by(|a, b| a.id.cmp(&b.id));
+        records
+    }
+}
+
+/// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
+pub fn taonet(network: &NetworkRecord) -> io::Result<Command> {
+    let own = network.binary == PathBuf::new();
+    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
+    command.envs(open_files::for_child());
+
+    if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
+        command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
+    } else {
+        command.env_remove(SUPERVISOR_VARIABLE);
+    }
+    Ok(command)
+}

@@ -1,0 +1,74 @@
+//! Finds the Python programs that need the shim, but run without it.
+//!
+//! A script can replace `PYTHONPATH` as well as a command can, so this looks at the running processes. Only Linux shows
+//! them. Elsewhere, a program is noticed when the chain refuses its timelock, or when it fails (`sdk::remedy`).
+
+use super::{imports, shim};
+use crate::network::stored::record::{NetworkRecord, NeuronRecord};
+use std::{env, fs, path::Path};
+
+/// One warning for all such programs of a network.
+pub fn warning(record: &NetworkRecord) -> Option<String> {
+    let mut found = record.neurons.iter().filter_map(|neuron| Some((&neuron.name, loss(record, neuron)?)));
+    let (name, loss) = found.next()?;
+
+    let subject = match found.count() {
+        0 => format!("{name} runs"),
+        others => format!("{name} and {others} more run"),
+    };
+    Some(format!("{subject} without taonet's shim, so {loss}. {}", shim::HOW_TO_LOAD))
+}
+
+/// What does not work for this neuron, if it runs without the shim.
+fn loss(record: &NetworkRecord, neuron: &NeuronRecord) -> Option<&'static str> {
+    let command = neuron.program.as_ref()?;
+    let has_max_sleep = record.folder().max_sleep(neuron.netuid).exists();
+    if !has_max_sleep && neuron.sdk != Some(true) {
+        return None;
+    }
+
+    // A program that has the shim may start helpers without it.
+    let pythons = Vec::from_iter(neuron.process?.pids_of_program().into_iter().filter_map(loads_shim));
+    if pythons.is_empty() || pythons.contains(&true) {
+        return None;
+    }
+
+    if has_max_sleep {
+        return Some("`max_sleep` has no effect");
+    }
+    let uses_sdk =
+        imports::directly(command, &neuron.workdir) || imports::indirectly(command, &neuron.workdir);
+    uses_sdk.then_some("the SDK cannot use commit-reveal or detect that the chain was reverted")
+}
+
+/// Whether a process loads the shim. `None` if it is no Python program.
+fn loads_shim(pid: u32) -> Option<bool> {
+    let arguments = read_list(pid, "cmdline")?;
+    let (program, arguments) = arguments.split_first()?;
+    if !Path::new(program).file_name()?.to_str()?.starts_with("python") {
+        return None;
+    }
+
+    // Tools such as uv inspect an interpreter with `-I -c` before they start the program.
+    let options = options(arguments);
+    if options.contains('I') && options.contains('c') {
+        return None;
+    }
+
+    let variables = read_list(pid, "environ")?;
+    let path = variables.iter().find_map(|variable| variable.strip_prefix("PYTHONPATH="));
+    let is_on_path = path.into_iter().flat_map(env::split_paths).any(|folder| shim::is_in(&folder));
+    Some(is_on_path && !options.contains(['I', 'E', 'S']))
+}
+
+/// The letters of Python's options, up to the first one that takes a value.
+fn options(arguments: &[String]) -> String {
+    let letters: String = arguments.iter().map_while(|word| word.strip_prefix('-')).collect();
+    letters.split_inclusive(['c', 'm', 'W', 'X']).next().unwrap_or_default().to_owned()
+}
+
+/// The entries of a file in `/proc`. It is empty while the process starts or exits.
+fn read_list(pid: u32, file: &str) -> Option<Vec<String>> {
+    let bytes = fs::read(format!("/proc/{pid}/{file}")).ok().filter(|bytes| !bytes.is_empty())?;
+    Some(String::from_utf8_lossy(&bytes).split('\0').map(str::to_owned).collect())
+}

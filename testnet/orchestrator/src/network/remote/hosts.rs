@@ -1,0 +1,441 @@
+//! Starts one node or neuron of a network that runs on several computers.
+//!
+//! `taonet start --hosts` calls `command_with`, and runs the command that it returns. Each computer builds the same
+//! `NetworkRecord` in memory (`record`), and writes only the folder of its own node or neuron. `node_command` prepares
+//! a node. It writes the *never signed* marker, which lets a node without a database vote, only if `is_new` finds that
+//! the chain is new.
+//!
+//! Rules:
+//! 1. The genesis and all keys are derived from the network file. The computers need to share only this file.
+//! 2. The first host runs `n0`, the second host runs `n1`, and so on. All nodes use the same ports.
+//! 3. The data folder is named after the hash of the genesis. A changed network file therefore starts a new chain in a
+//!    new folder, and the old chain stays on the disk.
+//! 4. A node without a data folder may have lost the record of its earlier votes, and could then sign conflicting
+//!    votes. Such a node first asks the other nodes. If one of them has a block or is recovering, the starting node
+//!    becomes a non-voting observer. If more than two thirds of the nodes are new, so is the network, and the
+//!    starting node votes immediately. While waiting for the answers, the node sends `NO_BLOCKS` and the hash of its
+//!    genesis to every peer that connects. A host with another genesis has not answered yet, so a changed file can be
+//!    rolled out host by host.
+//! 5. A miner listens on the local IP address that its computer uses to connect to the nodes.
+//! 6. If the file names no revision, it is that of the chain which this computer has stored, or else which another
+//!    host is running, or else the newest.
+
+use super::{P2P_PORT, RPC_PORT, settings};
+use crate::{
+    network::{
+        faults::links::Quorum,
+        neurons,
+        plan::{self, Options, invalid},
+        ports::Ports,
+        process_manager::taonet,
+        programs::sdk,
+        stored::{
+            folders::clear_neuron_folder,
+            layout::{NetworkDir, NodeDir},
+            record::{Home, NetworkRecord, NodeRecord, SCHEMA},
+        },
+    },
+    screen::Screen,
+};
+use std::{
+    collections::BTreeSet,
+    fs,
+    future::pending,
+    io,
+    net::{IpAddr, SocketAddr},
+    path::{Path, PathBuf},
+    process::Command,
+    time::Duration,
+};
+use taonet_chain::{Code, DevOptions, Genesis};
+use taonet_node::{
+    ApiError, ErrorName,
+    client::Access,
+    config::create_never_signed,
+    files,
+    health::{AskFacts, Facts},
+    last_signed_in,
+};
+use taonet_p2p::Address;
+use taonet_simulator::harness::NetworkSpec;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+
+/// The environment variable that holds the path of the network file.
+pub const SETUP: &str = "TAONET_SETUP";
+
+/// What a node without a data folder sends on its peer-to-peer port while it waits for the other nodes.
+const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
+
+/// How long a host may take to answer. This is also the pause before all hosts are asked again.
+const ATTEMPT_TIME: Duration = Duration::from_secs(1);
+
+/// Converts a network file to options. If a program uses the official SDK, the file must mark the program with
+/// `sdk = true`. The mark is needed because such a program gets sr25519 keys instead of ed25519 keys. Every computer
+/// must be able to derive all keys from the file alone.
+///
+/// # Errors
+/// Fails if real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
+pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
+    let declared = neurons::of_setup(&setup, false)?;
+    let options = Options { folder, ..Options::of(setup) };
+
+    let mut both = options.neurons()?.into_iter().zip(declared);
+    match both.find(|(found, declared)| found.sdk == Some(true) && declared.sdk.is_none()) {
+        Some((neuron, _)) => {
+            Err(format!("{} imports bittensor; set `sdk = true` next to its command", neuron.name))
+        }
+        None => Ok(options),
+    }
+}
+
+/// Writes the folder of the node or neuron `name`, and returns the command that runs the node or neuron. A miner
+/// listens on `port`.
+///
+/// # Errors
+/// Returns `InvalidInput` if the name is unknown or the number of hosts is wrong. Also fails if the folder cannot be
+/// written.
+pub async fn command(
+    home: &Home,
+    options: &Options,
+    hosts: &[String],
+    member: (&str, u16),
+    screen: &mut Screen,
+) -> io::Result<Command> {
+    command_with(home, options, hosts, member, &Access::default(), screen).await
+}
+
+/// Like [`command`], with the credentials for the other hosts.
+pub async fn command_with(
+    home: &Home,
+    options: &Options,
+    hosts: &[String],
+    (name, port): (&str, u16),
+    access: &Access,
+    screen: &mut Screen,
+) -> io::Result<Command> {
+    let mut record = record(home, options, hosts, access).await?;
+    if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
+        return node_command(home, &record, node, hosts, access, screen).await;
+    }
+
+    let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
+        let known = record.member_names().collect::<Vec<_>>().join(" ");
+        return Err(invalid(format!("the network has no node or neuron {name}; specify one of: {known}")));
+    };
+
+    let dir = record.dir.join(name);
+    clear_neuron_folder(&dir)?;
+    let neuron = &mut record.neurons[index];
+    *neuron = neurons::write(neuron.clone(), &record.dir, &mut Ports::default())?;
+    if port != 0 {
+        neuron.axon_port = Some(port);
+    }
+
+    if neuron.program.is_some() && options.setup.as_ref().is_some_and(|setup| setup.network.is_isolated()) {
+        screen.line("`isolate` has no effect on `taonet start`: the program uses your own files");
+    }
+
+    // Others can reach the axon at the address from which this computer reaches the nodes.
+    screen.line(format!("{name} is waiting for a node at {}", hosts.join(", ")));
+    let ip = own_address(hosts).await;
+    let mut command = neurons::command(&record, index)?;
+    command.env("TAONET_LISTEN", SocketAddr::new(ip, port).to_string());
+    command.envs(["BT_AXON_IP", "BT_AXON_EXTERNAL_IP"].map(|name| (name, ip.to_string())));
+    Ok(command)
+}
+
+/// The name of a chain's folder.
+fn folder_of(genesis: &Genesis) -> String {
+    format!("lab-{}", hex::encode(&genesis.hash().0[..4]))
+}
+
+/// The folder with this name in the home. It is created if it does not exist.
+pub(super) fn folder(home: &Home, id: &str) -> io::Result<PathBuf> {
+    let dir = home.create(id).or_else(|error| home.path().join(id).canonicalize().map_err(|_| error))?;
+    files::check_own_folder(&dir).map(|()| dir)
+}
+
+/// Fails if the node in this folder runs. The node itself would only find that its ports are taken.
+pub(super) fn check_stopped(dir: &Path) -> io::Result<()> {
+    let lock = fs::File::open(NodeDir::at(dir).database_lock());
+    if lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock))) {
+        return Err(invalid(format!("this node is already running in {}", dir.display())));
+    }
+    Ok(())
+}
+
+/// The folder from which the node `name` was last started, of whichever chain.
+fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
+    let is_of_hosts = |dir: &PathBuf| {
+        let has_name = dir.file_name().is_some_and(|id| id.as_encoded_bytes().starts_with(b"lab-"));
+        has_name && files::check_own_folder(dir).is_ok() && NetworkRecord::read(dir).is_err()
+    };
+    let started = |dir: PathBuf| {
+        Some((fs::metadata(NodeDir::at(&dir).key()).ok()?.modified().ok()?, dir.canonicalize().ok()?))
+    };
+
+    home.folders().filter(is_of_hosts).filter_map(|dir| started(dir.join(name))).max().map(|(_, dir)| dir)
+}
+
+/// The first of `all` whose chain is stored here, or else the one that a host is running.
+async fn existing<'a>(
+    home: &Home,
+    hosts: &[String],
+    access: &Access,
+    all: &'a [Genesis],
+) -> Option<&'a Genesis> {
+    if let Some(stored) = all.iter().find(|genesis| home.path().join(folder_of(genesis)).exists()) {
+        return Some(stored);
+    }
+
+    let ask = |host: String, access: Access| async move {
+        timeout(ATTEMPT_TIME, facts_of(&host, &access)).await.ok()?.ok()
+    };
+    let running =
+        JoinSet::from_iter(hosts.iter().map(|host| ask(host.clone(), access.clone()))).join_all().await;
+
+    all.iter().find(|genesis| running.iter().flatten().any(|facts| facts.genesis == genesis.hash()))
+}
+
+/// Writes the genesis, and returns the record of the network.
+async fn record(
+    home: &Home,
+    options: &Options,
+    hosts: &[String],
+    access: &Access,
+) -> io::Result<NetworkRecord> {
+    if hosts.len() != usize::from(options.node_count()) {
+        let nodes = options.node_count();
+        let hosts = hosts.len();
+        return Err(invalid(format!(
+            "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
+        )));
+    }
+
+    let neurons = options.neurons().map_err(invalid)?;
+    let seed = options.setup.as_ref().map_or(0, |setup| setup.seed);
+    let genesis_of =
+        |setup| plan::genesis(&format!("lab-{seed}"), &Options { setup, ..options.clone() }, &neurons);
+    let newest = genesis_of(options.setup.clone())?;
+
+    // If the file names no revision, a chain may already exist under an older one. Continue that chain. (Under a
+    // revision that refuses the file, none can exist.)
+    let all = options.setup.as_ref().map(NetworkSpec::under_each_revision).unwrap_or_default();
+    let all = Vec::from_iter(all.into_iter().filter_map(|setup| genesis_of(Some(setup)).ok()));
+    let genesis = existing(home, hosts, access, &all).await.unwrap_or(&newest);
+
+    let id = folder_of(genesis);
+    let dir = folder(home, &id)?;
+    // Several nodes and neurons may start on this computer at the same time.
+    files::write(&NetworkDir::at(&dir).genesis(), genesis.to_toml().as_bytes())?;
+
+    let node = |(index, host): (u16, &String)| {
+        let name = format!("n{index}");
+        let uri = DevOptions::authority_uri(index);
+        let authority = plan::key(&uri)?.account();
+        Ok(NodeRecord {
+            process: None,
+            dir: dir.join(&name),
+            rpc: format!("http://{host}:{RPC_PORT}"),
+            metrics: format!("http://{host}:{RPC_PORT}/metrics"),
+            substrate: Some(format!("ws://{host}:{}", sdk::PORT)),
+            p2p: vec![Address::of_host(host, P2P_PORT).of_node(authority).to_string()],
+            authority: authority.to_string(),
+            log: PathBuf::new(),
+            name,
+            uri,
+        })
+    };
+
+    Ok(NetworkRecord {
+        schema: SCHEMA,
+        id,
+        preset: plan::FILE.to_owned(),
+        genesis: genesis.hash().to_string(),
+        binary: options.binary.clone(),
+        supervisor: None,
+        slot_ms: genesis.timing().slot_ms,
+        nodes: (0..).zip(hosts).map(node).collect::<io::Result<_>>()?,
+        neurons,
+        accounts: Vec::new(),
+        dir,
+    })
+}
+
+async fn node_command(
+    home: &Home,
+    record: &NetworkRecord,
+    index: usize,
+    hosts: &[String],
+    access: &Access,
+    screen: &mut Screen,
+) -> io::Result<Command> {
+    let node = &record.nodes[index];
+    check_stopped(&node.dir)?;
+    let last = last_folder(home, &node.name).filter(|last| *last != node.dir);
+    if let Some(old) = last.as_deref().and_then(Path::parent) {
+        let which = if node.folder().key().exists() { "an earlier" } else { "a new" };
+        let new = record.dir.display();
+        let old = old.display();
+        screen.line(format!(
+            "the network file now describes {which} chain, in {new}; the previous one stays in {old}"
+        ));
+    }
+
+    fs::create_dir_all(&node.dir)?;
+    let file = settings::write(record, index, hosts, last.as_deref())?;
+
+    // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
+    // The key is written once that is known, so its absence marks a first start.
+    if !node.folder().key().exists() && last_signed_in(&node.dir).is_none() {
+        let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
+        screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
+        // Meanwhile, tell other new nodes that this one has no blocks either.
+        let tell = async {
+            let words = [&NO_BLOCKS[..], record.genesis.as_bytes()].concat();
+            while let Ok((mut peer, _)) = listener.accept().await {
+                // If the write fails, the peer asks again.
+                let _ = peer.write_all(&words).await;
+            }
+            pending().await
+        };
+
+        // The hosts of one network usually have the same credentials.
+        let own =
+            file.api_access(&node.dir).map_err(|error| invalid(format!("{error}; {}", error.remedy())))?.1;
+        let Access { token, ca, .. } = access.clone();
+        let access = Access { token: token.or(own.token), ca: ca.or(own.ca), insecure: true };
+
+        let asking = is_new(hosts, index, &record.genesis, &access, screen);
+        if tokio::select! { is_new = asking => is_new, never = tell => never } {
+            create_never_signed(&node.dir)?;
+        }
+    }
+
+    // Rewrite the key file at every start to reset its permissions. Kubernetes makes the files of a volume
+    // group-readable, and a node refuses a key file that others can read.
+    files::replace(&node.folder().key(), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
+
+    let mut command = taonet(record)?;
+    command.arg("node").arg("--dir").arg(&node.dir);
+    Ok(command)
+}
+
+/// Asks the other nodes until it is clear whether the chain of `genesis` is new. See rule 4.
+async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, screen: &mut Screen) -> bool {
+    let mut shown = BTreeSet::new();
+    loop {
+        // This node counts too.
+        let mut new_hosts = 1;
+        for host in hosts.iter().filter(|host| **host != hosts[own]) {
+            let obstacle = match timeout(ATTEMPT_TIME, chain_of(host, access)).await {
+                Ok(Ok(theirs)) if theirs.genesis != genesis => {
+                    format!(
+                        "{host} has a different genesis; it is ignored until it is started with the same network file"
+                    )
+                }
+                Ok(Ok(HostChain { is_new: true, .. })) => {
+                    new_hosts += 1;
+                    continue;
+                }
+                Ok(Ok(_)) => return false,
+                Ok(Err(error)) if error.code == Code::NotAuthorized => {
+                    format!("ignoring {host}: {}. {}", error.sentence, error.remedy)
+                }
+                Ok(Err(_)) | Err(_) => continue,
+            };
+
+            if shown.insert(obstacle.clone()) {
+                screen.line(obstacle);
+            }
+        }
+
+        if Quorum::count((0..hosts.len()).map(|host| (1, host < new_hosts))).suffices() {
+            return true;
+        }
+        sleep(ATTEMPT_TIME).await;
+    }
+}
+
+/// Asks a host about itself, with TLS if it insists and a certificate is known.
+async fn facts_of(host: &str, access: &Access) -> Result<Facts, ApiError> {
+    let ask = async |scheme| {
+        let client = access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?;
+        Ok::<_, ApiError>(client.facts(false).await?.nodes.pop().unwrap_or_default())
+    };
+
+    match ask("http").await {
+        Err(error) if error.is(ErrorName::TlsNeeded) && access.ca.is_some() => {
+            ask("https").await.map_err(|failed| ApiError { sentence: failed.sentence, ..error })
+        }
+        answer => answer,
+    }
+}
+
+/// What a host says about its chain.
+struct HostChain {
+    /// The hash of its genesis.
+    genesis: String,
+    is_new: bool,
+}
+
+async fn chain_of(host: &str, access: &Access) -> Result<HostChain, ApiError> {
+    let error = match facts_of(host, access).await {
+        Ok(facts) => {
+            // A node that has lost its database has no blocks either, but it does not vote.
+            let is_new = !facts.has_blocks() && facts.may_vote;
+            return Ok(HostChain { genesis: facts.genesis.to_string(), is_new });
+        }
+        Err(error) if error.code == Code::NotAuthorized => return Err(error),
+        Err(error) => error,
+    };
+
+    // A node that is still waiting has no API yet, but answers on its peer-to-peer port.
+    let waiting = async {
+        // The hash has 64 hex digits.
+        let mut sent = [0; NO_BLOCKS.len() + 64];
+        TcpStream::connect((host, P2P_PORT)).await.ok()?.read_exact(&mut sent).await.ok()?;
+        let genesis = String::from_utf8_lossy(sent.strip_prefix(&NO_BLOCKS)?).into_owned();
+        Some(HostChain { genesis, is_new: true })
+    };
+    waiting.await.ok_or(error)
+}
+
+/// Waits until a node accepts a connection, and returns the local IP address of that connection.
+async fn own_address(hosts: &[String]) -> IpAddr {
+    loop {
+        for host in hosts {
+            if let Ok(Ok(stream)) = timeout(ATTEMPT_TIME, TcpStream::connect((host.as_str(), RPC_PORT))).await
+                && let Ok(address) = stream.local_addr()
+            {
+                return address.ip();
+            }
+        }
+        sleep(ATTEMPT_TIME).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_host_continues_the_chain_of_an_older_revision() {
+        // The folder that version 0.2.0 writes for this description.
+        const STORED: &str = "lab-27a19adc";
+        let setup =
+            taonet_simulator::scenario::read::read_setup("[network]\nauthorities = 2\n").expect("valid");
+        let folder = tempfile::tempdir().expect("a folder");
+        let home = Home::at(folder.path());
+        home.create(STORED).expect("a folder");
+        let record = record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
+            .await
+            .expect("a record");
+        assert_eq!(record.id, STORED);
+    }
+}

@@ -1,0 +1,125 @@
+//! Waits until neurons work, after their start or their restart.
+
+use super::{Goal, Pending, start_order::HeldBack};
+use crate::network::{
+    node::Node,
+    programs::{failure::Diagnosis, wallet},
+    stored::record::{NetworkRecord, NeuronRecord},
+    waits,
+};
+use taonet_node::{ApiError, Client, proto::Production};
+use taonet_subnets::neurons::MinerPolicy;
+use tokio::time::timeout;
+
+/// Waits until every neuron works. A built-in miner works once it has published its axon, unless its policy takes it
+/// offline. A custom miner works once a transaction of its hotkey has succeeded; if it has finished, one of its coldkey
+/// counts too. A custom validator works once it has set or committed weights, or if the chain forbids that.
+///
+/// # Errors
+/// Fails if a neuron has ended without working, or does not start working in time.
+pub async fn serving(node: &Node, record: &NetworkRecord) -> Result<(), ApiError> {
+    start(node, record, Vec::new()).await.map_err(|failure| failure.error)
+}
+
+/// Like [`serving`]. Releases the validators of each subnet when its miners work.
+pub(crate) async fn start(
+    node: &Node,
+    record: &NetworkRecord,
+    held_back: Vec<HeldBack>,
+) -> Result<(), Diagnosis> {
+    let all = record
+        .neurons
+        .iter()
+        .filter(|neuron| !has_offline_times(neuron))
+        .map(|neuron| Pending::new(neuron, None));
+    let works = async {
+        if let Err(failure) = in_order(&node.client, record, all.collect(), held_back).await {
+            // If the node has stopped, that is the real cause.
+            if !node.record.is_running() {
+                return Err(node.record.failure("the node stopped before the neurons were ready").into());
+            }
+            return Err(failure);
+        }
+
+        wallet::settle(&record.neurons).await;
+        Ok(())
+    };
+
+    wallet::unless_opened(record, works).await
+}
+
+/// Waits until a restarted neuron has submitted a new transaction, or until its axon accepts connections. `nonce` is
+/// the neuron's next nonce at the time of the restart. Returns immediately for a built-in validator. Also returns
+/// immediately for a custom validator if blocks are made only on request, because that validator may need new blocks
+/// before it acts.
+///
+/// # Errors
+/// Fails if the neuron ends, or does not work in time.
+pub async fn serving_again(
+    client: &Client,
+    neuron: &NeuronRecord,
+    nonce: u64,
+    slot_ms: u64,
+) -> Result<(), ApiError> {
+    let record = NetworkRecord { neurons: vec![neuron.clone()], slot_ms, ..neuron.network()? };
+    again(client, &record, &[(0, nonce)], Vec::new()).await.map_err(|failure| failure.error)
+}
+
+/// Like [`serving_again`], for each index of a neuron with its nonce.
+pub async fn again(
+    client: &Client,
+    record: &NetworkRecord,
+    started: &[(usize, u64)],
+    held_back: Vec<HeldBack>,
+) -> Result<(), Diagnosis> {
+    let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
+    let started = started.iter().map(|&(index, nonce)| (&record.neurons[index], nonce));
+
+    let can_show_work = |neuron: &NeuronRecord| {
+        neuron.is_awaited()
+            && !has_offline_times(neuron)
+            && !(neuron.is_validator() && (is_held || neuron.program.is_none()))
+    };
+
+    let pending = started
+        .filter(|(neuron, _)| can_show_work(neuron))
+        .map(|(neuron, nonce)| Pending::new(neuron, Some(nonce)));
+    in_order(client, record, pending.collect(), held_back).await
+}
+
+/// Waits for the miners while validators are held back, and then for all.
+async fn in_order(
+    client: &Client,
+    record: &NetworkRecord,
+    pending: Vec<Pending>,
+    mut held_back: Vec<HeldBack>,
+) -> Result<(), Diagnosis> {
+    let limit = waits::time_limit(record, Goal::Miners)?;
+    let record = &mut record.clone();
+
+    if !held_back.is_empty() {
+        // Dropping a `HeldBack` starts the validator. Do that as soon as its subnet has no late miner.
+        let release = |late: &[Pending], _: Option<&str>| {
+            held_back.retain(|held| late.iter().any(|miner| miner.netuid == held.netuid));
+        };
+
+        // A miner may itself wait for a validator, so a timeout is no failure yet.
+        let miners_work = waits::until(client, record, Goal::Miners, pending.clone(), release);
+        if let Ok(Err(failure)) = timeout(limit, miners_work).await {
+            return Err(failure);
+        }
+    }
+
+    drop(held_back);
+    waits::until(client, record, Goal::Start, pending, |_, _| {}).await.map(drop)
+}
+
+/// Whether a miner's policy takes it offline for some blocks. Such a miner might never publish an axon.
+fn has_offline_times(neuron: &NeuronRecord) -> bool {
+    if neuron.is_validator() {
+        return false;
+    }
+
+    let policy = neuron.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
+    policy.is_some_and(|policy| policy.offline.is_some())
+}

@@ -1,0 +1,202 @@
+//! Explains what a network is waiting for, during a long wait and after a timeout.
+//!
+//! This module only reports; `waits.rs` decides how long to wait. `Awaited::of` looks at the network once, and never
+//! fails. `summary` is the short form, which `saying` shows during a wait. `diagnosis` is the long form for the error
+//! after a timeout, and quotes the programs' logs through `of_program`.
+
+use super::{
+    lack,
+    neuron_facts::{Look, has_submitted},
+    program_warnings, refused_weights,
+    state::{Lack, OnChain},
+    weight_rules,
+};
+use crate::{
+    network::{
+        health::node_requests::ANSWER_TIMEOUT,
+        node::NodeState,
+        programs::{
+            failure::{last_words, of_program},
+            missing_shim, watchdog,
+        },
+        stored::record::{NetworkRecord, NeuronRecord},
+    },
+    screen::Screen,
+};
+use std::time::Duration;
+use taonet_node::ApiError;
+use tokio::time::{sleep, timeout};
+
+/// How many of the missing things are named, and for how many programs the logs are quoted.
+const SHOWN: usize = 5;
+const DIAGNOSED: usize = 3;
+
+/// How often a long wait says what it waits for.
+const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// What a network waits for.
+#[derive(Default)]
+pub struct Awaited {
+    /// Such as `the weights of judge`; empty if it only needs its next block.
+    missing: Vec<String>,
+    /// The neurons that may explain a timeout, the likeliest first, each with what is known about it.
+    suspects: Vec<(NeuronRecord, String)>,
+    /// The hint for the first validator whose weights the chain has refused.
+    refusal_hint: Option<String>,
+}
+
+impl Awaited {
+    pub async fn of(record: &NetworkRecord) -> Awaited {
+        let mut awaited = Awaited::default();
+        let asked = timeout(ANSWER_TIMEOUT, awaited.ask_chain(record)).await;
+
+        // If no neuron lacks anything, blame the nodes that do not run.
+        if awaited.missing.is_empty() {
+            for node in &record.nodes {
+                let state = NodeState::of(node.process);
+                if state != NodeState::Running {
+                    awaited.missing.push(format!("the node {}, which is {}", node.name, state.name()));
+                }
+            }
+        }
+
+        // If all run, blame the one that was asked, if it has failed to answer.
+        if awaited.missing.is_empty() {
+            awaited.missing.extend(match asked {
+                Ok(Ok(())) => None,
+                Ok(Err(error)) => Some(format!("a response from its first node: {}", error.sentence)),
+                Err(_) => Some("a response from its first node".to_owned()),
+            });
+        }
+
+        // A program that has printed a traceback is always a suspect, and the likeliest one.
+        for neuron in record.neurons.iter().filter(|neuron| watchdog::trouble(neuron).is_some()) {
+            if awaited.suspects.iter().all(|(suspect, _)| suspect.name != neuron.name) {
+                awaited.suspects.push((neuron.clone(), "its process is running".to_owned()));
+            }
+        }
+        awaited.suspects.sort_by_key(|(neuron, _)| watchdog::trouble(neuron).is_none());
+        awaited
+    }
+
+    /// Finds the running neurons that have yet to publish an axon or to set weights.
+    async fn ask_chain(&mut self, record: &NetworkRecord) -> Result<(), ApiError> {
+        let runs = |process| NodeState::of(process) == NodeState::Running;
+        let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
+        let client = node.connect().await?;
+
+        let mut unlikely_suspects = Vec::new();
+        let mut all = Vec::from_iter(
+            record.neurons.iter().filter(|neuron| neuron.is_awaited() && runs(neuron.process)),
+        );
+        // Axons come first, because validators need them.
+        all.sort_by_key(|neuron| (neuron.netuid, neuron.is_validator()));
+
+        let mut look = Look::new(&client);
+        for neuron in all {
+            let facts = look.at(neuron, None).await?;
+            if !facts.is_validator {
+                if facts.lack() == Some(Lack::FirstWork) && !has_submitted(&client, neuron).await? {
+                    self.add("axon", neuron, format!("it has {}", lack(neuron)), None);
+                }
+            } else if facts.is_custom {
+                let last = match facts.chain.filter(OnChain::has_set_weights) {
+                    Some(chain) => format!("it last set weights in block {}", chain.last_update),
+                    None => "it has set no weights".to_owned(),
+                };
+
+                let refusal = refused_weights::latest(record, neuron).await;
+                if let Some(refusal) = &refusal {
+                    self.refusal_hint.get_or_insert_with(|| refused_weights::hint(neuron, refusal));
+                }
+
+                // Nothing waits for a validator whose weights the chain would refuse, so it is a suspect, but not
+                // missing.
+                match weight_rules::why(&client, neuron).await? {
+                    Some(why) => {
+                        unlikely_suspects
+                            .push((neuron.clone(), format!("{last}; {}", weight_rules::sentence(&why))));
+                    }
+                    None if facts.lack().is_some() => self.add("weights", neuron, last, refusal),
+                    None => unlikely_suspects.push((neuron.clone(), last)),
+                }
+            }
+        }
+
+        self.suspects.extend(unlikely_suspects);
+        Ok(())
+    }
+
+    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String, refusal: Option<ApiError>) {
+        let mut missing = format!("the {what} of {}", neuron.name);
+        if let Some(refusal) = refusal {
+            missing += &format!(" (refused: {})", refusal.name);
+        }
+        if let Some(trouble) = watchdog::trouble(neuron) {
+            missing += &format!(" ({})", trouble.sentence());
+        }
+
+        self.missing.push(missing);
+        self.suspects.push((neuron.clone(), known));
+    }
+
+    /// The missing things in one line; `None` if the network only needs its next block.
+    pub fn summary(&self) -> Option<String> {
+        let named = self.missing[..self.missing.len().min(SHOWN)].join(", ");
+        match self.missing.len().saturating_sub(SHOWN) {
+            0 => Some(named).filter(|named| !named.is_empty()),
+            more => Some(format!("{named} and {more} more")),
+        }
+    }
+
+    /// What the likeliest program has logged last, to follow the summary.
+    pub fn last_words(&self) -> String {
+        let suspect = self.suspects.first().filter(|_| !self.missing.is_empty());
+        suspect.map(|(neuron, _)| last_words(neuron)).unwrap_or_default()
+    }
+
+    /// Whether the likeliest cause is a validator.
+    pub fn has_validator(&self) -> bool {
+        self.suspects.first().is_some_and(|(neuron, _)| neuron.is_validator())
+    }
+
+    /// For each program that may be the cause: its refused transactions, and its traceback or its last lines. The
+    /// remedy is set if one is known that is better than to correct the program.
+    pub fn diagnosis(&self) -> (String, Option<String>) {
+        let mut sentences = Vec::new();
+        let mut remedy = None;
+
+        for (neuron, known) in self.suspects.iter().take(DIAGNOSED) {
+            let diagnosis = of_program(neuron, known);
+            if remedy.is_none() && !diagnosis.blames_program && neuron.program.is_some() {
+                remedy = Some(diagnosis.error.remedy);
+            }
+            sentences.push(diagnosis.error.sentence);
+        }
+
+        (sentences.join("\n"), remedy.or_else(|| self.refusal_hint.clone()))
+    }
+}
+
+/// Runs `work`, and shows every [`NOTICE_INTERVAL`] what the network waits for. `work` is the start of some
+/// programs, so afterwards it is known whether their SDK needs a warning.
+pub async fn saying<T>(record: &NetworkRecord, screen: &mut Screen, work: impl Future<Output = T>) -> T {
+    let say = async {
+        loop {
+            sleep(NOTICE_INTERVAL).await;
+            program_warnings::print_once(missing_shim::warning(record), screen);
+
+            let awaited = Awaited::of(record).await;
+            let summary = awaited.summary().unwrap_or_else(|| "its next block".into());
+            screen.progress(&format!(
+                " waiting for {summary} · {:.0} s{}",
+                screen.seconds(),
+                awaited.last_words()
+            ));
+        }
+    };
+    let done = tokio::select! { done = work => done, never = say => never };
+
+    program_warnings::print_new(record, screen).await;
+    done
+}
