@@ -1,9 +1,11 @@
-// ESLint's recommended rules. The files in testnet/page run in a browser, all others in Node.js.
+// ESLint's recommended rules. The files in the two folders `page` run in a browser, all others in Node.js.
 const js = require("@eslint/js");
 const globals = require("globals");
 
+const pages = ["testnet/page/**", "testnet/simulator/page/**"];
+
 module.exports = [
   js.configs.recommended,
-  { files: ["testnet/page/**"], languageOptions: { globals: globals.browser, sourceType: "script" } },
-  { ignores: ["testnet/page/**"], languageOptions: { globals: globals.node } },
+  { files: pages, languageOptions: { globals: globals.browser, sourceType: "script" } },
+  { ignores: pages, languageOptions: { globals: globals.node } },
 ];

@@ -558,7 +558,7 @@ describe('the page', () => {
   });
 
   it('opens reports from their index: the telling plot first, with losers, events and a slider', async () => {
-    const text = fs.readFileSync(`${__dirname}/../../scenarios/cabal-above-kappa.toml`, 'utf8');
+    const text = fs.readFileSync(`${__dirname}/../../simulator/scenarios/cabal-above-kappa.toml`, 'utf8');
     fs.writeFileSync(`${home}/cabal.toml`, text.replace(/^about = "+/m, `$&${HOSTILE}`));
     taonet('scenario run minority-partition', `${home}/cabal.toml`, '--report', `${home}/out`);
     await page.goto(`file://${home}/out/index.html`);

@@ -7,7 +7,7 @@ use std::fs;
 use taonet_node::ErrorName;
 
 /// The folders of the code that handles errors of the API, each with the extension of its files.
-const FOLDERS: [(&str, &str); 9] = [
+const FOLDERS: [(&str, &str); 10] = [
     ("node/src", "rs"),
     ("node/api/src", "rs"),
     ("node/neuron/src", "rs"),
@@ -17,6 +17,7 @@ const FOLDERS: [(&str, &str); 9] = [
     ("testnet/orchestrator/shim", "py"),
     ("testnet/python", "py"),
     ("testnet/page", "js"),
+    ("testnet/simulator/page", "js"),
 ];
 
 const PYTHON_NAMES: &str = "testnet/python/taonet/_error_names.py";

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. The page is a single self-contained file. It loads no external script, font or image.
-//! 2. The page shares its code (`testnet/page`) with the dashboard of a running network, but shows recorded data. The
+//! 2. The page shares its code (`testnet/simulator/page`) with the dashboard of a running network, but shows recorded data. The
 //!    CSV tables hold the same data.
 //! 3. Names come from scenario files and may be hostile: they are escaped in each format.
 
@@ -23,6 +23,9 @@ use taonet_chain::text::{is_control, printable_lines};
 pub const HTML: &str = include_str!("../../page/index.html");
 /// The page's style sheet.
 pub const STYLE: &str = include_str!("../../page/page.css");
+/// The script that draws plots. It is part of [`SCRIPT`], and the playground uses it too.
+#[doc(hidden)]
+pub const PLOTS: &str = include_str!("../../page/plots.js");
 /// The page's script, without the part that loads the data.
 pub const SCRIPT: &str = concat!(
     "'use strict';\n",

@@ -25,10 +25,8 @@ pub(crate) const LINK: Keys = &[("passage", "status")];
 /// The report of `taonet up --until-epoch`.
 pub(crate) const EPOCHS: Keys = &[("complaints", "problems")];
 
-/// What `taonet init --offline` copies from a checkout. The last two are links, which [`copy`] follows only if they are
-/// named here.
-const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node \
-    testnet/simulator testnet/simulator/scenarios testnet/simulator/page testnet/testkit";
+/// What `taonet init --offline` copies from a checkout.
+const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node testnet/simulator testnet/testkit";
 
 fn note(text: &str) {
     print_stderr(&format!("note: {text}"));

@@ -22,7 +22,7 @@ use std::{
     process::{Command, ExitCode, Stdio},
 };
 use taonet_node::{ApiError, page::Request};
-use taonet_simulator::scenario::report::STYLE;
+use taonet_simulator::scenario::report::{PLOTS, STYLE};
 use tokio::net::TcpListener;
 
 /// With the same port each time, a link works again tomorrow and on another computer.
@@ -31,23 +31,14 @@ const PORT: u16 = 9780;
 /// The server needs a token. It need not be secret, because the playground has nothing to protect.
 const TOKEN: &str = "playground";
 
+/// The playground's own script, which follows [`PLOTS`].
 const SCRIPT: &str = concat!(
-    "'use strict';\n",
-    include_str!("../../../page/plots.js"),
     include_str!("../../../page/playground/figures.js"),
     include_str!("../../../page/playground/network.js"),
     include_str!("../../../page/playground/blocks.js"),
     include_str!("../../../page/playground/views.js"),
     include_str!("../../../page/playground/controls.js"),
 );
-
-/// The files that are served, each with its path and its media type.
-const FILES: [(&str, &str, &str); 4] = [
-    ("/", "text/html", include_str!("../../../page/playground/index.html")),
-    ("/page.css", "text/css", STYLE),
-    ("/playground.css", "text/css", include_str!("../../../page/playground/playground.css")),
-    ("/playground.js", "text/javascript", SCRIPT),
-];
 
 #[derive(Debug, Args)]
 pub(crate) struct Playground {
@@ -81,9 +72,17 @@ impl Playground {
                 open_browser(&url);
             }
 
+            let script = ["'use strict';\n", PLOTS, SCRIPT].concat();
+            let files = [
+                ("/", "text/html", include_str!("../../../page/playground/index.html")),
+                ("/page.css", "text/css", STYLE),
+                ("/playground.css", "text/css", include_str!("../../../page/playground/playground.css")),
+                ("/playground.js", "text/javascript", &script),
+            ];
+
             let api = async |request: Request| answer(&request);
             tokio::select! {
-                () = taonet_node::page::serve(&listener, TOKEN, &FILES, api) => (),
+                () = taonet_node::page::serve(&listener, TOKEN, &files, api) => (),
                 _ = signals.next() => (),
             }
             Ok(ExitCode::SUCCESS)

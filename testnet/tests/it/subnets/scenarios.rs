@@ -155,7 +155,7 @@ const ROOTS: [(&str, &str); 3] = [
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_the_same_network_has_the_same_state_after_a_thousand_blocks() {
     let home = Home::new();
-    let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("simulator/scenarios");
     for (name, root) in ROOTS {
         let scenario =
             fs::read_to_string(bundled.join(name).with_extension("toml")).expect("a bundled scenario");
