@@ -9,7 +9,6 @@
 
 #![allow(clippy::disallowed_methods, reason = "only tests use this package, so it need not be pure")]
 
-// A link to the simulator's file. Depending on the simulator would compile it for the unit tests of every crate.
 mod random;
 
 pub use random::Random;
