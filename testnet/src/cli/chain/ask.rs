@@ -7,7 +7,10 @@
 //!
 //! A voucher is no transaction. The TAO moves, and buys alpha, only when the miner collects it on the chain.
 
-use super::signing;
+use super::{
+    money_events::{MoneyEvent, PaymentCollected},
+    signing,
+};
 use crate::cli::{
     input::{keys, lookup, names::Names},
     networks::stall_reports,
@@ -20,10 +23,10 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{cmp::Reverse, collections::BTreeSet, net::SocketAddr, process::ExitCode};
-use taonet_chain::{AccountId, event::EventKind, ledger::channels::Channel};
+use taonet_chain::{AccountId, ledger::channels::Channel};
 use taonet_node::{
     ApiError, Client,
-    proto::{self, Production},
+    proto::Production,
     roles::{self, BuyerArgs, Market, Purchase},
 };
 use taonet_orchestrator::network::neurons::TOUR;
@@ -409,17 +412,17 @@ impl SubnetSpending {
         while let Some(block) = blocks.message().await?
             && block.height <= subnet.height + 2 * u64::from(subnet.tempo)
         {
-            for payment in
-                collections(&block).filter(|payment| (payment.payer, payment.netuid) == (payer, netuid))
-            {
+            let mut collected = PaymentCollected::all_in(&block.events)?;
+            collected.retain(|payment| (payment.payer, payment.netuid) == (payer, netuid));
+            for payment in collected {
                 payees.remove(&payment.payee);
                 payments.push(payment);
             }
 
             if payees.is_empty() {
-                self.collected = payments.iter().map(|payment| payment.amount).sum();
-                self.fees = payments.iter().map(|payment| payment.fee).sum();
-                self.alpha = payments.iter().map(|payment| payment.alpha).sum();
+                self.collected = payments.iter().map(|payment| payment.amount.units()).sum();
+                self.fees = payments.iter().map(|payment| payment.fee.units()).sum();
+                self.alpha = payments.iter().map(|payment| payment.alpha.units()).sum();
                 self.collected_at = Some(block.height);
                 break;
             }
@@ -427,23 +430,6 @@ impl SubnetSpending {
 
         Ok(())
     }
-}
-
-/// The fields of the event `PaymentCollected`.
-#[derive(serde::Deserialize)]
-pub(crate) struct Collection {
-    pub(crate) netuid: u16,
-    payer: AccountId,
-    pub(crate) payee: AccountId,
-    pub(crate) amount: u64,
-    fee: u64,
-    alpha: u64,
-}
-
-/// The payments that miners collected in a block.
-pub(crate) fn collections(block: &proto::Block) -> impl Iterator<Item = Collection> {
-    let events = block.events.iter().filter(|event| event.name == EventKind::PaymentCollected.name());
-    events.filter_map(|event| serde_json::from_str(&event.fields_json).ok())
 }
 
 impl Report {

@@ -83,7 +83,7 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
         executed: executed.clone(),
     };
 
-    let mut remarks = stakes::of_trade(&executed_call());
+    let mut remarks = stakes::of_trade(&executed_call()).unwrap_or_else(|error| vec![error.sentence]);
     remarks.extend(fixed_remark(call).map(str::to_owned));
     if matches!(call, Call::DevFund { .. } | Call::ForceSetBalance { .. }) {
         remarks.extend(halving::note(&session.client, executed.height).await);

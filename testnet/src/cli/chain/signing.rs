@@ -18,7 +18,9 @@
 //! wrappers from `stalled` say what a slow step is waiting for, and notice a transaction that the node has lost.
 
 use super::{
-    authority_warnings, effects, missing_arguments, proxy_calls, screens,
+    authority_warnings, effects, missing_arguments,
+    money_events::{MoneyEvent, StakeAdded, StakeRemoved},
+    proxy_calls, screens,
     session::{Invocation, Plan, PlannedCall, SecretFile, Session},
 };
 use crate::cli::{
@@ -31,7 +33,6 @@ use std::fs;
 use taonet_chain::{
     AccountId, Call, Code, NetworkKind,
     call::stake_flow::{Kind, MoveKind},
-    event::EventKind,
     ledger::subnets::{self, ROOT},
     params::{ParamId, rules::Payout},
 };
@@ -40,7 +41,7 @@ use taonet_node::{
     client::Submitted,
     proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// The account that signs on development networks if no key is given.
 const DEFAULT_KEY: &str = "//Alice";
@@ -372,22 +373,26 @@ impl Session {
     /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
     /// `true` if they do.
     async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
+        // What the alpha is worth in TAO, at the price before the trade.
+        let worth = async |netuid: u16, alpha: Alpha| {
+            let price = self.client.subnet(netuid).await?.pool.unwrap_or_default().price;
+            Ok::<_, ApiError>(alpha.units() as f64 / 1e9 * price as f64 / 1e9)
+        };
+
         // All three sums are in TAO.
         let mut lost = 0.0;
         let mut spent = 0.0;
         let mut sold = 0.0;
-        for event in events {
-            let netuid = event.netuid.and_then(|netuid| u16::try_from(netuid).ok());
-            let Some(((tao, alpha), netuid)) = screens::traded(&screens::fields(event)).zip(netuid) else {
-                continue;
-            };
-
-            // Compare the TAO that changed hands with what the alpha is worth at the price before the trade.
-            let price = self.client.subnet(netuid).await?.pool.unwrap_or_default().price;
-            let tao = tao as f64 / 1e9;
-            let worth = alpha as f64 / 1e9 * price as f64 / 1e9;
-            lost += (tao - worth).abs();
-            if event.name == EventKind::StakeAdded.name() { spent += tao } else { sold += worth }
+        for purchase in StakeAdded::all_in(events)? {
+            let paid = purchase.tao_in.units() as f64 / 1e9;
+            lost += (paid - worth(purchase.netuid, purchase.alpha_out).await?).abs();
+            spent += paid;
+        }
+        for sale in StakeRemoved::all_in(events)? {
+            let received = sale.tao_out.units() as f64 / 1e9;
+            let given = worth(sale.netuid, sale.alpha_in).await?;
+            lost += (received - given).abs();
+            sold += given;
         }
 
         // Moving stake emits both a sale and a purchase. Take the larger side, so that the moved value counts only

@@ -6,7 +6,10 @@
 //! processes meanwhile. `find_members` and `find_restarted` bring those changes into the record.
 
 use crate::cli::{
-    chain::{ask::collections, screens},
+    chain::{
+        money_events::{MoneyEvent, PaymentCollected},
+        screens,
+    },
     output::{CliError, figures, percent, rounded, without_control_codes},
 };
 use std::{
@@ -192,9 +195,13 @@ impl Watch<'_> {
             netuids.push(self.default_netuid);
         }
 
-        for paid in collections(block).filter(|paid| netuids.contains(&paid.netuid)) {
+        let payments = PaymentCollected::all_in(&block.events).unwrap_or_else(|error| {
+            self.screen.line(format!(" ✘ {}", error.sentence));
+            Vec::new()
+        });
+        for paid in payments.iter().filter(|paid| netuids.contains(&paid.netuid)) {
             *self.revenue.entry(paid.netuid).or_default().entry(paid.payee.to_string()).or_default() +=
-                paid.amount;
+                paid.amount.units();
         }
 
         let mut subnets = Vec::new();

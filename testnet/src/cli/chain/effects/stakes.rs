@@ -5,31 +5,24 @@
 //!
 //! A `StakeFlow` is the chain's common description of such calls. `from` and `to` are the hotkey and the netuid of the
 //! stake that shrinks and of the one that grows. `amount` is the alpha that leaves `from`, or `None` for all of it.
-//! Events are read from their JSON by name, so a misspelled event or field gives a sum of 0 and no error.
 
 use super::ExecutedCall;
 use crate::cli::{
-    chain::screens,
+    chain::money_events::{BasketClaimed, CollateralLocked, RootClaimed, StakeAdded, StakeRemoved, sum},
     output::{figures, rounded},
 };
 use taonet_chain::{
     AccountId, Call,
     call::stake_flow::{Kind, StakeFlow},
     calls::max_unstaked,
-    event::EventKind,
     ledger::{neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
+use taonet_node::ApiError;
 use taonet_simulator::explain::epoch::pay::{Pay, Role, of_stakers};
 
 /// A difference of at most this many base units comes from rounding.
 const ROUNDING: u64 = 1_000;
-
-/// The sum of a field over the transaction's events of this kind.
-fn sum(done: &ExecutedCall, event: EventKind, field: &str) -> u64 {
-    let events = done.executed.events.iter().filter(|candidate| candidate.name == event.name());
-    events.filter_map(|event| screens::fields(event).get(field)?.as_u64()).fold(0, u64::saturating_add)
-}
 
 /// The totals of a transaction's purchases and sales of alpha, in base units.
 #[derive(Clone, Copy)]
@@ -42,16 +35,13 @@ struct Trade {
 }
 
 /// The remarks that follow from the transaction's events alone.
-pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
+pub(super) fn of_trade(done: &ExecutedCall) -> Result<Vec<String>, ApiError> {
+    let events = &done.executed.events;
     let trade = Trade {
-        tao_spent: sum(done, EventKind::StakeAdded, "tao_in"),
-        alpha_bought: sum(done, EventKind::StakeAdded, "alpha_out"),
-        alpha_sold: sum(done, EventKind::StakeRemoved, "alpha_in").saturating_add(sum(
-            done,
-            EventKind::StakeRemoved,
-            "fee",
-        )),
-        tao_received: sum(done, EventKind::StakeRemoved, "tao_out"),
+        tao_spent: sum(events, |purchase: StakeAdded| purchase.tao_in.units())?,
+        alpha_bought: sum(events, |purchase: StakeAdded| purchase.alpha_out.units())?,
+        alpha_sold: sum(events, |sale: StakeRemoved| sale.alpha_in.saturating_add(sale.fee).units())?,
+        tao_received: sum(events, |sale: StakeRemoved| sale.tao_out.units())?,
     };
 
     let mut remarks = Vec::new();
@@ -60,7 +50,7 @@ pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
             "the limit applies to the pool's price. Including the pool fee, the price per alpha was {price:.6} τ"
         ));
     }
-    remarks.extend(unexpected_amount(done, trade));
+    remarks.extend(unexpected_amount(done, trade)?);
 
     let moves_within_subnet = done
         .call
@@ -71,7 +61,7 @@ pub(super) fn of_trade(done: &ExecutedCall) -> Vec<String> {
             .push("nothing was traded, although the chain reports this move as a sale and a purchase".into());
     }
 
-    remarks
+    Ok(remarks)
 }
 
 /// The average price of the trade in TAO per alpha, if the pool's fee made it worse than the call's limit price.
@@ -95,9 +85,10 @@ fn price_beyond_limit(call: &Call, trade: Trade) -> Option<f64> {
 }
 
 /// A remark if the call moved more or less than it asked for. Only the first case that applies is reported.
-fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
+fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Result<Option<String>, ApiError> {
     use Call::*;
 
+    let events = &done.executed.events;
     let Trade { tao_spent, alpha_bought, alpha_sold, tao_received } = trade;
     let flow = done.call.stake_flow();
     let asked = flow.and_then(|flow| flow.amount).unwrap_or_default().units();
@@ -109,7 +100,7 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
         format!("only {} of {} {unit} could be traded within the limit", rounded(part), rounded(whole))
     };
 
-    match &done.call {
+    let remark = match &done.call {
         AddStakeLimit { amount, .. } if is_less(tao_spent, amount.units()) => {
             Some(partly(tao_spent, amount.units(), 'τ'))
         }
@@ -119,7 +110,10 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
             rounded(alpha_sold - asked)
         )),
         AddCollateral { alpha, .. }
-            if is_less(sum(done, EventKind::CollateralLocked, "locked"), alpha.units()) =>
+            if is_less(
+                sum(events, |collateral: CollateralLocked| collateral.locked.units())?,
+                alpha.units(),
+            ) =>
         {
             Some(
                 "less alpha was locked than requested, because the pool's price is above the moving price"
@@ -128,19 +122,19 @@ fn unexpected_amount(done: &ExecutedCall, trade: Trade) -> Option<String> {
         }
         ClaimRoot { .. } | ClaimRootWithHotkey { .. } => {
             let claimed = [
-                (EventKind::RootClaimed, "tao"),
-                (EventKind::RootClaimed, "alpha"),
-                (EventKind::BasketClaimed, "tao"),
+                sum(events, |claim: RootClaimed| claim.tao.units())?,
+                sum(events, |claim: RootClaimed| claim.alpha.units())?,
+                sum(events, |claim: BasketClaimed| claim.tao.units())?,
             ];
-            let is_empty = claimed.iter().all(|(event, field)| sum(done, *event, field) == 0);
-            is_empty
+            (claimed == [0; 3])
                 .then(|| "nothing was paid: there are no dividends, or they are too small to claim".into())
         }
         _ if flow.is_some_and(|flow| flow.changes_subnet()) && tao_received > 0 && alpha_bought == 0 => {
             Some("the sale yielded less than the minimum stake, so its TAO went to the free balance".into())
         }
         _ => None,
-    }
+    };
+    Ok(remark)
 }
 
 /// A remark if the call asked for more stake than the actor had. `state` is the state before the block.

@@ -81,7 +81,7 @@ pub(crate) fn fields(event: &proto::Event) -> Map<String, Value> {
 }
 
 /// Returns the amounts of TAO and alpha in a purchase or a sale.
-pub(crate) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
+fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
     let amount = |names: [&str; 2]| names.iter().find_map(|name| fields.get(*name)?.as_u64());
     amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
 }

@@ -11,7 +11,7 @@ mod parameters;
 mod subnets;
 
 pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakers, stakes_of};
-pub(crate) use events::{add_hotkeys, argument_unit, event, fields, is_empty_claim, sentence, traded, unit};
+pub(crate) use events::{add_hotkeys, argument_unit, event, fields, is_empty_claim, sentence, unit};
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use parameters::{parameter_range, parameter_value, parameters};
 pub(crate) use subnets::{
@@ -19,6 +19,7 @@ pub(crate) use subnets::{
     subnet_identity, subnets, weights, why_no_emission, why_zero, withheld,
 };
 
+use super::money_events::{MoneyEvent, PricePaid};
 use crate::cli::{
     input::names::Names,
     output::{
@@ -132,16 +133,20 @@ pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: &Names) ->
     text
 }
 
-/// Omits the events that only repeat the price. A proxy's transaction keeps them, because they say who has paid.
+/// Omits the events that only repeat the price. A proxy's transaction keeps them, because they say who has paid. So
+/// does one whose price cannot be read.
 fn without_price(events: &[proto::Event]) -> Vec<proto::Event> {
     let is_by_proxy = events.iter().any(|event| event.name == EventKind::ProxyExecuted.name());
-    events.iter().filter(|event| is_by_proxy || event.name != EventKind::PricePaid.name()).cloned().collect()
+    if is_by_proxy || price_paid(events).is_none() {
+        return events.to_vec();
+    }
+    events.iter().filter(|event| event.name != EventKind::PricePaid.name()).cloned().collect()
 }
 
 /// Adds up the `PricePaid` events of a transaction. These are charges in addition to the transaction fee.
 pub(crate) fn price_paid(events: &[proto::Event]) -> Option<u64> {
-    let paid = events.iter().filter(|event| event.name == EventKind::PricePaid.name());
-    paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)
+    let prices = PricePaid::all_in(events).ok()?;
+    prices.iter().map(|price| price.amount.units()).reduce(u64::saturating_add)
 }
 
 pub(crate) fn economy(economy: &proto::Economy, names: &Names) -> String {
