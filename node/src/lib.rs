@@ -16,8 +16,8 @@
 //! `operations/` has health, logs and the aids for development.
 //!
 //! A crate that depends on this one needs the following lines in its workspace's `Cargo.toml`, with the source from
-//! which it takes taonet. `taonet init` writes them. Without them, cargo compiles the public `librocksdb-sys`, which
-//! needs libclang and takes longer than everything else together.
+//! which it takes taonet. Without them, cargo compiles the public `librocksdb-sys`, which needs libclang and takes
+//! longer than everything else together. A subnet from `taonet init` does not depend on this crate, and needs no patch.
 //!
 //! ```toml
 //! [patch.crates-io]
