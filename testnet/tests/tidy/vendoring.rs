@@ -1,7 +1,7 @@
 //! `cargo vendor` copies each crate's own folder and nothing else, so no crate may be compiled from a file outside it.
 //!
-//! A crate that needs such a file has a symbolic link to it, such as `Cargo.lock.txt` in the Rust template. Cargo copies
-//! what the link points to. These tests compile nothing: they follow the modules and includes of the sources.
+//! A crate that needs such a file has a symbolic link to it, such as `Cargo.lock.txt` in the Rust template. Cargo
+//! copies what the link points to. These tests compile nothing: they follow the modules and includes of the sources.
 
 use crate::root;
 use std::{

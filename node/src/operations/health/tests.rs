@@ -1,5 +1,5 @@
-//! Plants faults in the facts of four nodes, and checks that sound networks stay well. `testnet/tests/it/faults/diagnosis.rs`
-//! does the same with real nodes.
+//! Plants faults in the facts of four nodes, and checks that sound networks stay well.
+//! `testnet/tests/it/faults/diagnosis.rs` does the same with real nodes.
 
 use super::{Facts, HealthSnapshot, Member, Problem, Process, facts::Waiting};
 use crate::ErrorName;

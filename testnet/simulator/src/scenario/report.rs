@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. The page is a single self-contained file. It loads no external script, font or image.
-//! 2. The page shares its code (`testnet/simulator/page`) with the dashboard of a running network, but shows recorded data. The
-//!    CSV tables hold the same data.
+//! 2. The page shares its code (`testnet/simulator/page`) with the dashboard of a running network, but shows recorded
+//!    data. The CSV tables hold the same data.
 //! 3. Names come from scenario files and may be hostile: they are escaped in each format.
 
 use super::{

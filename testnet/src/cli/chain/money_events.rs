@@ -1,7 +1,7 @@
 //! The events whose amounts the command line adds up, read into types.
 //!
-//! A node sends the fields of an event as JSON. The compiler checks each struct here against the chain's [`Event`], so a
-//! misspelled field does not compile. An event that lacks a field is an error, and never counts as 0.
+//! A node sends the fields of an event as JSON. The compiler checks each struct here against the chain's [`Event`], so
+//! a misspelled field does not compile. An event that lacks a field is an error, and never counts as 0.
 
 use serde::{Deserialize, de::DeserializeOwned};
 use taonet_chain::{AccountId, Event, event::EventKind};

@@ -26,7 +26,8 @@ pub(crate) const LINK: Keys = &[("passage", "status")];
 pub(crate) const EPOCHS: Keys = &[("complaints", "problems")];
 
 /// What `taonet init --offline` copies from a checkout.
-const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node testnet/simulator testnet/testkit";
+const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node \
+    testnet/simulator testnet/testkit";
 
 fn note(text: &str) {
     print_stderr(&format!("note: {text}"));

@@ -2,8 +2,8 @@
 //! *check*, which runs on a new network.
 //!
 //! This module is only the command line. `DrillCommand::subject` turns the network file into a `Subject`, and `watch`
-//! runs `taonet_orchestrator::drill::Drill` on it. The exit code is 1 if a check has failed, and otherwise `EXIT_NOT_TRIED` if a
-//! check has no verdict.
+//! runs `taonet_orchestrator::drill::Drill` on it. The exit code is 1 if a check has failed, and otherwise
+//! `EXIT_NOT_TRIED` if a check has no verdict.
 
 mod monitor;
 mod report;

@@ -6,9 +6,9 @@
 //! taonet load --flood 100000                    # all at once: do blocks still come on time?
 //! ```
 //!
-//! This file is only the command line of `taonet_orchestrator::load`, whose `Load` is called `Engine` here. `Engine::prepare_on`
-//! funds the sending accounts, and `Engine::run` sends transactions as a `Plan` says, reports each new block as an
-//! `Arrival`, and returns the measurement as a `Round`.
+//! This file is only the command line of `taonet_orchestrator::load`, whose `Load` is called `Engine` here.
+//! `Engine::prepare_on` funds the sending accounts, and `Engine::run` sends transactions as a `Plan` says, reports each
+//! new block as an `Arrival`, and returns the measurement as a `Round`.
 
 use crate::cli::{
     input::{
