@@ -5,7 +5,7 @@
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations
 # make check       only check that the code compiles; ARGS=--all-targets includes the tests
-# make dev-build   like make build, but after an edit it compiles only what has changed
+# make dev-build   the program of make up, but after an edit it compiles only what has changed
 # make dev-test    likewise for tests: ARGS=WORD runs the integration tests with that word in their name,
 #                  and CRATE=chain runs that crate's unit tests instead
 # make bench       the main figures of docs/book/speed.md, in about fifteen minutes
@@ -13,8 +13,7 @@
 # make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows apple
 # make fmt         format the Rust code
 # make setup       only install what the build needs; make setup-tests adds what the tests need
-# make build       the program that compiles quickly, as target/release/taonet
-# make optimized   the program that runs quickly, as target/optimized/taonet
+# make build       the optimized program, as target/release/taonet; that of make up is target/debug/taonet
 # make wheel       the static program as a wheel and as an archive, in target/dist
 # make image       the container images; it needs Linux and podman
 # make book        the book as a site, in target/book; it fails on a dead link
@@ -22,13 +21,14 @@
 
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
-INCREMENTAL := --config .cargo/incremental.toml --release --locked
+INCREMENTAL := --config .cargo/incremental.toml --locked
+LINK_PROGRAM := sh scripts/build/link_program.sh $(TARGET)
 ARGS ?=
 
-.PHONY: up test check dev-build dev-test bench lint fmt setup build optimized wheel image book figures help localnet-files
+.PHONY: up test check dev-build dev-test bench lint fmt setup debug build optimized wheel image book figures help localnet-files
 
-up: build
-	@$(TARGET)/release/taonet up $(or $(ARGS),--preset demo)
+up: debug
+	@$(TARGET)/debug/taonet up $(or $(ARGS),--preset demo)
 
 test: test-$(or $(SUITE),main)
 bench: bench-$(or $(WHAT),main)
@@ -43,9 +43,9 @@ bench-%:
 # What each suite and each benchmark needs.
 test-main test-exhaustive test-alone test-widths: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
-test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: build
+test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: debug
 test-python test-lessons test-launch test-model bench-main bench-instant bench-python bench-audit bench-history: wheel
-test-storm bench-load: optimized
+test-storm bench-load: build
 test-localnet: localnet-files
 test-image: image
 
@@ -53,12 +53,14 @@ test-image: image
 scenarios storm storm-operators fuzz soak mutations compare-sdk: %: test-% ;
 instructions load: %: bench-% ;
 check-apple: lint-apple ;
+optimized: build
+	@mkdir -p $(TARGET)/optimized && ln -sf ../release/taonet $(TARGET)/optimized/taonet
 
 lint-rust: setup
 	@$(CARGO) fmt --all --check
-	@$(CARGO) clippy --release --locked --workspace --all-targets -- -D warnings
-	@$(CARGO) clippy --release --locked --workspace --test ethereum -- -D warnings
-	@RUSTDOCFLAGS='-D warnings' $(CARGO) doc --release --locked --workspace --lib --no-deps --document-private-items
+	@$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
+	@$(CARGO) clippy --locked --workspace --test ethereum -- -D warnings
+	@RUSTDOCFLAGS='-D warnings' $(CARGO) doc --locked --workspace --lib --no-deps --document-private-items
 
 lint-scripts:
 	@sh scripts/lint/lint.sh
@@ -78,22 +80,24 @@ setup:
 setup-tests:
 	@sh scripts/build/setup.sh test
 
-build: setup
+debug: setup
 	@echo "build: compiling taonet (about 10 minutes the first time on two cores)" >&2
+	@$(CARGO) build --locked --package taonet-testnet
+	@$(LINK_PROGRAM)
+
+build: setup
+	@echo "build: compiling taonet with all optimizations (about 12 minutes the first time on two cores)" >&2
 	@$(CARGO) build --release --locked --package taonet-testnet
 
 check: setup
-	@$(CARGO) check --locked --workspace $(ARGS)
+	@$(CARGO) check $(INCREMENTAL) --workspace $(ARGS)
 
 dev-build: setup
 	@$(CARGO) build $(INCREMENTAL) --package taonet-testnet
+	@$(LINK_PROGRAM)
 
 dev-test: setup-tests
 	@$(CARGO) test $(INCREMENTAL) $(if $(CRATE),--package taonet-$(CRATE) --lib,--workspace --test it) -- $(ARGS)
-
-optimized: setup
-	@echo "build: compiling taonet with all optimizations (about 12 minutes the first time on two cores)" >&2
-	@$(CARGO) build --profile optimized --locked --package taonet-testnet
 
 # On macOS, setup would install Homebrew's RocksDB, which a wheel must not need.
 ifeq ($(shell uname -s),Darwin)
@@ -120,8 +124,8 @@ localnet-files: wheel
 book:
 	@python3 -B scripts/docs/book.py
 
-figures: build
-	@PATH="$(abspath $(TARGET))/release:$$PATH" python3 -B scripts/docs/figures.py
+figures: debug
+	@PATH="$(abspath $(TARGET))/debug:$$PATH" python3 -B scripts/docs/figures.py
 
 help:
 	@sed -n '/^$$/q; s/^# //p' Makefile

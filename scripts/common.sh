@@ -55,10 +55,10 @@ use_wheel() {
     export PATH="$1/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 }
 
-# Prints the folder of the program of `make build`.
-release_folder() {
-    [ -x "${CARGO_TARGET_DIR:-target}/release/taonet" ] || die "the program taonet is not built" "run make build"
-    (cd "${CARGO_TARGET_DIR:-target}/release" && pwd)
+# Prints the folder of the program of `make up`.
+program_folder() {
+    [ -x "${CARGO_TARGET_DIR:-target}/debug/taonet" ] || die "the program taonet is not built" "run cargo build"
+    (cd "${CARGO_TARGET_DIR:-target}/debug" && pwd)
 }
 
 # Makes sure that Rust has its standard library for the target $1. If not, Rust $2 is installed with it below the folder

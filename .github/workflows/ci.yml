@@ -81,4 +81,4 @@ jobs:
       - run: rustup update stable && rustup default stable
       - run: make up ARGS='--until-epoch 1'
       # The release runs these tests too, so a test that needs Linux must show here first.
-      - run: make test SUITE=python WHEEL_PROFILE=release
+      - run: make test SUITE=python WHEEL_PROFILE=dev

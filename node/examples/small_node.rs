@@ -3,8 +3,8 @@
 //! These commands start four authorities, which make blocks and pay an epoch every five seconds. Ctrl-C stops them.
 //!
 //! ```sh
-//! cargo build --release --workspace --example small_node
-//! seq 0 3 | xargs -P 4 -I % target/release/examples/small_node \
+//! cargo build --example small_node
+//! seq 0 3 | xargs -P 4 -I % target/debug/examples/small_node \
 //!     --authority % --dir target/small/% --listen 127.0.0.1:400% 127.0.0.1:400{0,1,2,3}
 //! ```
 //!

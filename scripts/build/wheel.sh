@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds what a release consists of, in target/dist: a wheel, an archive, and the files of the container image.
 #
-# The program has the profile `optimized`, or that of WHEEL_PROFILE. On Linux it is linked statically, with the
+# The program has the profile `release`, or that of WHEEL_PROFILE. On Linux it is linked statically, with the
 # distribution's librocksdb.a. On macOS, `make wheel` compiles RocksDB, and links everything but the system's libraries.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -10,7 +10,9 @@ cd "$(dirname "$0")/../.."
 mkdir -p "${CARGO_TARGET_DIR:-target}"
 target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)
 dist=$target/dist
-profile=${WHEEL_PROFILE:-optimized}
+profile=${WHEEL_PROFILE:-release}
+program=$target/$profile/taonet
+[ "$profile" != dev ] || program=$target/debug/taonet
 version=$(awk -F'"' '/^version/ { print $2; exit }' Cargo.toml)
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
@@ -37,7 +39,7 @@ link_statically() {
         -C "link-arg=$target/static/name_services.o" -C link-arg=-l:libc.a ||
         die "the program cannot be linked statically" \
             "install a static RocksDB (Debian: librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
-    ! readelf -d "$target/$profile/taonet" | grep NEEDED >&2 ||
+    ! readelf -d "$program" | grep NEEDED >&2 ||
         die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
 }
 
@@ -46,7 +48,7 @@ machine=$(uname -m)
 static_libraries=""
 if [ "$(uname)" = Darwin ]; then
     "${CARGO:-cargo}" build --profile "$profile" --locked -p taonet-testnet --bin taonet
-    ! otool -L "$target/$profile/taonet" | grep -q rocksdb ||
+    ! otool -L "$program" | grep -q rocksdb ||
         die "the program needs the RocksDB of this computer" "run ROCKSDB_FROM_SOURCE=1 make wheel"
     # The compilers build for the version in this variable, or else at most for that of this computer.
     oldest=${MACOSX_DEPLOYMENT_TARGET:-$(sw_vers -productVersion)}
@@ -55,7 +57,7 @@ else
     link_statically
     system=linux platform=manylinux_2_17_$machine.musllinux_1_1_$machine
 fi
-cp "$target/$profile/taonet" "$stage/bin"
+cp "$program" "$stage/bin"
 
 tools=$caches/wheel
 pip_install "$tools" hatchling==1.27.0 wheel==0.45.1

@@ -17,7 +17,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 def cargo_build(root: Path, *words: str) -> list[str]:
     """Builds a package, and returns the paths of its programs."""
-    command = ["cargo", "build", "--profile=optimized", "--locked", "--message-format=json-render-diagnostics", *words]
+    command = ["cargo", "build", "--release", "--locked", "--message-format=json-render-diagnostics", *words]
     built = subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=False)
     if built.returncode != 0:
         raise SystemExit("taonet was not built: the lines above say why")

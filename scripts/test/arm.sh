@@ -23,6 +23,6 @@ export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu"
 
 say "compiling for $target with $(rustc --version)"
-cargo test --release --locked --target $target --lib -p taonet-conformance "$@"
-cargo test --release --locked --target $target --lib -p taonet-chain "$@" calls::tests::pinned
+cargo test --locked --target $target --lib -p taonet-conformance "$@"
+cargo test --locked --target $target --lib -p taonet-chain "$@" calls::tests::pinned
 say "the vectors and the pinned runs agree on $target"

@@ -8,7 +8,7 @@ what=$1
 shift
 target=${CARGO_TARGET_DIR:-target}
 
-bench() { "${CARGO:-cargo}" bench -q --locked --profile optimized "$@"; }
+bench() { "${CARGO:-cargo}" bench -q --locked "$@"; }
 epoch() { bench -p taonet-subnets --features oracle --bench epoch "$@"; }
 
 case $what in
@@ -41,7 +41,7 @@ instructions)
     bench --config "$runner" --workspace --bench scale -- 8 ;;
 load)
     export TAONET_HOME="$target/load-home"
-    taonet=$target/optimized/taonet
+    taonet=$target/release/taonet
     "$taonet" up -d --subnets tour >/dev/null
     trap '"$taonet" down >/dev/null' EXIT
     "$taonet" load "$@"

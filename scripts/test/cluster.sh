@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.."
 
 context=${1:?name a context of kubectl: make test SUITE=cluster ARGS=CONTEXT}
 shift
-PATH="$(release_folder):$PATH"
+PATH="$(program_folder):$PATH"
 namespace=taonet-test-$$
 kubectl() { command kubectl --context "$context" --namespace $namespace "$@"; }
 # Runs a command of taonet in the validator's pod, through the Service $1.

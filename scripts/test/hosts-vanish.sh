@@ -44,7 +44,7 @@ awaits() {
     return 1
 }
 
-PATH="$(release_folder):$PATH:/usr/sbin"
+PATH="$(program_folder):$PATH:/usr/sbin"
 export TAONET_HOME="$1/home"
 cd "$1"
 trap 'tail ./*.log >&2' EXIT

@@ -47,7 +47,7 @@ code() {
 }
 
 repository=$PWD
-PATH="$(release_folder):$PATH:/usr/sbin"
+PATH="$(program_folder):$PATH:/usr/sbin"
 export TAONET_HOME="$1/home" PYTHONPATH="$repository/testnet/python" PYTHONDONTWRITEBYTECODE=1
 cd "$(taonet --quiet init --python "$1/mood")"
 sed -i 's/^authorities = 1/authorities = 4/' subnet.toml

@@ -24,7 +24,7 @@ cd "$work/elsewhere"
 python3 -m venv "$work/pip"
 
 with_pip() { "$work/pip/bin/pip" install --no-cache-dir "git+$url"; }
-with_cargo() { cargo install --locked --profile optimized --git "$url" --root "$work/cargo"; }
+with_cargo() { cargo install --locked --git "$url" --root "$work/cargo"; }
 
 # The function $1 must fail with the remedy, before it compiles the node.
 refuses() {
@@ -60,7 +60,7 @@ with_pip >&2
 imports "$work/pip"
 runs "$work/pip"
 
-say "cargo install --locked --profile optimized --git $url"
+say "cargo install --locked --git $url"
 with_cargo >&2
 runs "$work/cargo"
 

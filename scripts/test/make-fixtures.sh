@@ -1,7 +1,7 @@
 #!/bin/sh
 # Records what a released program stores, for the tests in testnet/tests/it/releases/stored_data.rs.
 #
-#   sh scripts/test/make-fixtures.sh target/release/taonet 0.5.0
+#   sh scripts/test/make-fixtures.sh target/debug/taonet 0.5.0
 set -eu
 [ $# = 2 ] || { echo "usage: sh scripts/test/make-fixtures.sh PROGRAM VERSION" >&2; exit 2; }
 program=$(cd "$(dirname "$1")" && pwd)/$(basename "$1")
@@ -18,4 +18,4 @@ once "$cache" "$packages" pip_install "$cache" $packages
 mkdir -p "$releases/$2"
 [ -f "$releases/$2/network.toml" ] || cp "$releases/0.4.0/network.toml" "$releases/$2"
 "$cache/bin/python" "$releases/make.py" "$program" "$2"
-echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --release --workspace --test it encodings" >&2
+echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --workspace --test it encodings" >&2

@@ -81,7 +81,7 @@ while IFS='%' read -r name file line instead; do
         missed=$((missed + 1))
         continue
     fi
-    if cargo test --release -p taonet-consensus --lib --test it -- --include-ignored > "$copy/log" 2>&1 < /dev/null; then
+    if cargo test -p taonet-consensus --lib --test it -- --include-ignored > "$copy/log" 2>&1 < /dev/null; then
         printf '%-40s %s\n' "$name" 'NOTHING'
         missed=$((missed + 1))
     elif grep -q '^test result: FAILED' "$copy/log"; then

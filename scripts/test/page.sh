@@ -2,7 +2,7 @@
 # Tests the live page, the reports and the playground in a headless Chromium; CHROMIUM may name its file.
 #
 # With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and some packages of npm once for
-# this user. Otherwise it runs the tests. The program comes from `make build`.
+# this user. Otherwise it runs the tests. The program comes from `cargo build`.
 set -eu
 cd "$(dirname "$0")/../.."
 . scripts/common.sh
@@ -29,7 +29,7 @@ if [ "${1:-}" = install ]; then
 else
     CHROMIUM=$(browser)
     for script in ${PAGE_SCRIPT:-testnet/tests/page/*.js}; do
-        CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
+        CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/debug/taonet" \
             node --require ./scripts/test/current_test.js --test-reporter=spec "$@" "$script"
     done
 fi

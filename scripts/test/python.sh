@@ -25,7 +25,7 @@ fi
 if [ "${1:-}" = lessons ]; then
     python3 scripts/docs/figures.py --check
     export TAONET_INSTALLED="$env/bin/taonet"
-    exec cargo test --release --locked --workspace --test it -- --include-ignored the_lesson_o the_lessons_work
+    exec cargo test --locked --workspace --test it -- --include-ignored the_lesson_o the_lessons_work
 fi
 pip_install "$env" pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
     kubernetes-validate==1.37.0 pandas==2.2.3 matplotlib==3.9.4 twine==6.2.0 uv==0.14.0 uv-build==0.14.0

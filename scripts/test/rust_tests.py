@@ -26,7 +26,7 @@ import limit
 
 ROOT = Path(__file__).resolve().parents[2]
 TIMES = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "test-times.json"
-CARGO = [os.environ.get("CARGO", "cargo"), "test", "--release", "--locked", "--workspace"]
+CARGO = [os.environ.get("CARGO", "cargo"), "test", "--locked", "--workspace"]
 # The seconds that a test may take. The slowest ones compile a crate, on a computer that is busy with other tests.
 SECONDS = 900
 SDK_PORT = 9944

@@ -3,7 +3,7 @@
 # the public network: turbobt, substrate-interface, agcli, subxt, and from npm @polkadot/api, polkadot-api and Subsquid.
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
-# `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
+# `cargo build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
 # With `unpinned`, some tests run with the newest SDK on PyPI. That fails if pip cannot install it.
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 # With `compile-subxt`, it only compiles the dependencies of subxt's test.
@@ -13,7 +13,7 @@ cd "$(dirname "$0")/../.."
 
 cache="$caches/sdk"
 only="${1:-}"
-release=$(release_folder)
+programs=$(program_folder)
 export SUBXT_TARGET_DIR="$cache/subxt-target"
 
 if [ "$only" = compile-subxt ]; then
@@ -50,7 +50,7 @@ run() {
     name=$1
     shift
     printf '\n== %s\n' "tests with $name: $*" >&2
-    (cd testnet/tests/sdk && HOME=$home PATH="$release:$PATH" PYTHONDONTWRITEBYTECODE=1 \
+    (cd testnet/tests/sdk && HOME=$home PATH="$programs:$PATH" PYTHONDONTWRITEBYTECODE=1 \
         "$cache/$name/bin/python" -m pytest -q -p no:cacheprovider -W ignore::DeprecationWarning --tb=short \
         -o faulthandler_timeout=600 "$@")
 }
@@ -62,7 +62,7 @@ trap 'exit 130' INT TERM
 if [ "$only" = compare ]; then
     shift
     install_newest
-    HOME=$home PATH="$release:$PATH" "$cache/sdk-11/bin/python" -B testnet/tests/sdk/compare.py "$@"
+    HOME=$home PATH="$programs:$PATH" "$cache/sdk-11/bin/python" -B testnet/tests/sdk/compare.py "$@"
     exit
 fi
 

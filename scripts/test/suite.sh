@@ -14,7 +14,7 @@ within() {
     shift
     python3 -B scripts/test/limit.py $seconds "$@"
 }
-cargo_test() { within 720 "$cargo" test --release --locked --workspace "$@"; }
+cargo_test() { within 720 "$cargo" test --locked --workspace "$@"; }
 
 # Runs the integration tests that have $1 in their name, even ignored ones. Cargo alone would pass if there were none.
 tests_named() {
@@ -61,7 +61,7 @@ ethereum) cargo_test --test ethereum -- "$(cd "${FIXTURES:?name the folder Gener
 neuron)
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    taonet=$(cd "$target/release" && pwd)/taonet
+    taonet=$(cd "$target/debug" && pwd)/taonet
     subnet=$("$taonet" --quiet init "$work/coins")
     within 60 env -u CARGO_TARGET_DIR "$cargo" build --locked --manifest-path "$subnet/neuron/Cargo.toml"
     within 10 env TAONET_HOME="$work" "$taonet" up --setup "$subnet/subnet.toml" --until-epoch 2
@@ -70,11 +70,11 @@ neuron)
 scenarios)
     for way in "" "--on cluster" --broken "--on processes"; do
         # shellcheck disable=SC2086 # a flag and its value
-        within 60 "$target/release/taonet" scenario run $way "$@"
+        within 60 "$target/debug/taonet" scenario run $way "$@"
     done ;;
 storm)
-    within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..1000 --hours 1 "$@"
-    within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake "$@"
+    within 720 "$target/release/taonet" sim storm --nodes 4..10 --seeds 0..1000 --hours 1 "$@"
+    within 720 "$target/release/taonet" sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake "$@"
     export TAONET_LOSSES=20
     tests_named any_nodes
     sh scripts/test/suite.sh storm-operators ;;

@@ -2,11 +2,6 @@
 # Cargo's RUSTC_WRAPPER while the tests compile. Cargo gives a test program the optimization of its crate, which takes
 # longer than it saves: see docs/decisions/0002-one-profile.md. If nothing here matches, the tests only compile longer.
 case " $* " in
-*" --test "*)
-    case "${CARGO_PKG_NAME:-} ${CARGO_CRATE_NAME:-}" in
-    # This contains the simulator and the replica, in which its tests spend their time.
-    "taonet-consensus it") set -- "$@" -C opt-level=z ;;
-    *) set -- "$@" -C opt-level=0 ;;
-    esac ;;
+*" --test "*) set -- "$@" -C opt-level=0 ;;
 esac
 exec "$@"

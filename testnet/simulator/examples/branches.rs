@@ -2,7 +2,7 @@
 //! that favor each other.
 //!
 //! ```sh
-//! cargo run --release -p taonet-simulator --example branches
+//! cargo run --example branches
 //! ```
 //!
 //! Three honest validators score miners on a travelling salesman task. The cabal consists of a fourth validator,

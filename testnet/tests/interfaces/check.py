@@ -100,7 +100,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)} [default: all]")
     parser.add_argument("--record", metavar="VERSION", help="record this release instead of checking")
-    program = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "release/taonet"
+    program = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "debug/taonet"
     parser.add_argument("--program", type=absolute, default=program, help="the program taonet [default: this build]")
     parser.add_argument("--source", type=absolute, default=ROOT, help="its source [default: this checkout]")
     parser.add_argument("--rustdoc", type=absolute, help="a folder with its rustdoc JSON [default: run rustdoc]")
@@ -109,7 +109,7 @@ def main() -> None:
     if not set(parts) <= set(PARTS):
         parser.error(f"the parts are {', '.join(PARTS)}")
     if {"commands", "outputs"} & set(parts) and not options.program.is_file():
-        parser.error(f"{options.program} does not exist; run make build, or give --program")
+        parser.error(f"{options.program} does not exist; run cargo build, or give --program")
     if options.record:
         for part in parts:
             record(part, options)

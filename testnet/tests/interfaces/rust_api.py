@@ -50,15 +50,7 @@ def document(source: Path) -> Path:
         wrapper = Path(folder, "rustdoc")
         wrapper.write_text(f'#!/bin/sh\n[ "$1" = -vV ] || set -- "$@" {OPTIONS}\nRUSTC_BOOTSTRAP=1 exec rustdoc "$@"\n')
         wrapper.chmod(0o755)
-        command = [
-            os.environ.get("CARGO", "cargo"),
-            "doc",
-            "--release",
-            "--locked",
-            "--workspace",
-            "--lib",
-            "--no-deps",
-        ]
+        command = [os.environ.get("CARGO", "cargo"), "doc", "--locked", "--workspace", "--lib", "--no-deps"]
         if subprocess.run(command, cwd=source, env={**os.environ, "RUSTDOC": str(wrapper)}).returncode != 0:
             sys.exit("rustdoc failed; correct the errors above")
     return docs

@@ -59,7 +59,7 @@ impl Step {
 
 fn command_of_make_up() -> String {
     let mut make = Command::new("make");
-    make.args(["--dry-run", "--silent", "--assume-old=build", "up", "ARGS="]).env_remove("MAKEFLAGS");
+    make.args(["--dry-run", "--silent", "--assume-old=debug", "up", "ARGS="]).env_remove("MAKEFLAGS");
     let recipe =
         String::from_utf8(make.current_dir(root()).output().expect("make runs").stdout).expect("text");
     format!("{} # in a second window", recipe.trim().rsplit_once('/').expect("a path").1)
