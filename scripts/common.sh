@@ -9,10 +9,16 @@ say() { printf '%s: %s\n' "$(basename "$0" .sh)" "$*" >&2; }
 # Ends the script with the cause $1 and the remedy $2, if there is one.
 die() { say "$1"; [ $# = 1 ] || say "what to do: $2"; exit 1; }
 
-# Fills the folder $1 anew with the command $3…, unless that has been done for the packages $2.
+# Whether the Python environment $1 works. It stops working when its interpreter is upgraded or moved.
+has_pip() { "$1/bin/pip" --version >/dev/null 2>&1; }
+
+# Fills the folder $1 anew with the command $3…, unless that has been done for the packages $2 and still works.
 once() {
     once_in=$1 once_for=$2
     shift 2
+    for config in "$once_in/pyvenv.cfg" "$once_in"/*/pyvenv.cfg; do
+        [ ! -f "$config" ] || has_pip "${config%/*}" || rm -f "$once_in/packages"
+    done
     [ "$(cat "$once_in/packages" 2>/dev/null)" != "$once_for" ] || return 0
     say "installing into $once_in, once"
     rm -rf "$once_in"
@@ -21,9 +27,9 @@ once() {
     printf '%s' "$once_for" > "$once_in/packages"
 }
 
-# Runs `pip install $2…` in the Python environment $1, which is made if it is missing.
+# Runs `pip install $2…` in the Python environment $1, which is made anew if it is missing or broken.
 pip_install() {
-    [ -x "$1/bin/pip" ] || python3 -m venv "$1" >&2 ||
+    has_pip "$1" || python3 -m venv --clear "$1" >&2 ||
         die "Python 3 with its module venv is missing" "install it (Debian: apt-get install python3-venv) and run this again"
     pip=$1/bin/pip
     shift

@@ -25,6 +25,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
+        id: python
         with:
           python-version: "3.11"
       - uses: actions/setup-node@v6
@@ -42,13 +43,14 @@ jobs:
           version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
           rustup toolchain install "$version" --profile minimal --component clippy,rustfmt --target aarch64-apple-darwin
           rustup default "$version"
+      # The cache has Python environments, which work only with the interpreter that made them.
       - uses: actions/cache@v5
         with:
           path: |
             ~/.cargo/registry
             ~/.cache/taonet
-          key: ci-${{ matrix.part }}-${{ hashFiles('Cargo.lock', 'scripts/**/*.sh') }}
-          restore-keys: ci-${{ matrix.part }}-
+          key: ci-${{ matrix.part }}-${{ steps.python.outputs.python-version }}-${{ hashFiles('Cargo.lock', 'scripts/**/*.sh') }}
+          restore-keys: ci-${{ matrix.part }}-${{ steps.python.outputs.python-version }}-
       - name: Allow the network namespaces of the tests on several hosts
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.part }}
