@@ -10,7 +10,7 @@
 #                  and CRATE=chain runs that crate's unit tests instead
 # make bench       the main figures of docs/book/speed.md, in about fifteen minutes
 #                  WHAT=NAME measures one thing: instant python audit contracts page load history instructions
-# make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows apple
+# make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows dependencies apple
 # make fmt         format the Rust code
 # make setup       only install what the build needs; make setup-tests adds what the tests need
 # make build       the optimized program, as target/release/taonet; that of make up is target/debug/taonet
@@ -67,6 +67,9 @@ lint-scripts:
 
 lint-workflows:
 	@actionlint .github/workflows/*.yml testnet/templates/*/ci.yml
+
+lint-dependencies:
+	@cargo-deny --locked check --deny warnings bans licenses
 
 lint-apple:
 	@sh scripts/lint/apple.sh

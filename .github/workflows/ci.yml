@@ -31,12 +31,10 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: "20"
-      - uses: actions/setup-go@v6
+      - name: Install micromamba, with which .ci/run installs the linters
+        uses: mamba-org/setup-micromamba@v2
         with:
-          go-version: stable
-          cache: false
-      - name: Install actionlint
-        run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+          init-shell: none
       # A newer Rust has new lints, and describes an API in another format.
       - name: Install the Rust version that Cargo.toml names
         run: |

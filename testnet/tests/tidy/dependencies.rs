@@ -1,42 +1,16 @@
-//! Checks the workspace's dependencies offline. The checks cover licences, banned packages, duplicate packages, and
-//! which crate uses which dependency.
+//! Checks which crate uses which dependency. `deny.toml` has the rules about licences, bans and versions.
 //!
 //! Rules:
-//! 1. Every package has a licence that is listed in [`LICENCES`].
-//! 2. No package in [`BANNED`] is built. Each of these packages would add a C library or a second TLS stack.
-//! 3. A heavy dependency may be declared only by the crates that [`USERS`] lists for it. The crates in [`PURE`]
+//! 1. A heavy dependency may be declared only by the crates that [`USERS`] lists for it. The crates in [`PURE`]
 //!    must not depend on any package in [`SHELL_ONLY`], even indirectly.
-//! 4. The simulator depends on no workspace crate except the crates in [`PURE`].
-//! 5. Each package is built in one version, except those in [`DUPLICATES`].
-//! 6. The tests enable the same package features as the program does, so that no package is compiled twice.
-//! 7. The program has `ndarray`, without the features that add threads or a C library.
+//! 2. The simulator depends on none of those packages either, and the test kit on neither RocksDB nor libp2p.
+//! 3. The tests enable the same package features as the program does, so that no package is compiled twice.
 
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
     process::Command,
 };
-
-const LICENCES: [&str; 15] = [
-    "MIT",
-    "Apache-2.0",
-    "Apache-2.0 WITH LLVM-exception",
-    "BSD-1-Clause",
-    "BSD-2-Clause",
-    "BSD-3-Clause",
-    "ISC",
-    "Zlib",
-    "Unicode-3.0",
-    "Unlicense",
-    "CC0-1.0",
-    "MPL-2.0",
-    "0BSD",
-    "BSL-1.0",
-    // This data licence covers the list of root certificates for TLS.
-    "CDLA-Permissive-2.0",
-];
-
-const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf-src"];
 
 /// Heavy dependencies and sources of randomness, with the crates that may declare them.
 const USERS: [(&str, &[&str]); 19] = [
@@ -117,29 +91,6 @@ impl Metadata {
 }
 
 #[test]
-fn every_licence_is_one_we_accept() {
-    let metadata = metadata();
-    let acceptable = |expression: &str| {
-        let any = expression.replace('/', " OR ").replace(['(', ')'], "");
-        any.split(" OR ").any(|all| all.split(" AND ").all(|one| LICENCES.contains(&one.trim())))
-            || any.split(" AND ").all(|all| all.split(" OR ").any(|one| LICENCES.contains(&one.trim())))
-    };
-    let built = metadata.reached(|name| name.starts_with("taonet-"));
-    for id in built {
-        let licence = metadata.packages[id]["license"].as_str().unwrap_or("none stated");
-        assert!(acceptable(licence), "{id}: licence {licence} is not in the list");
-    }
-}
-
-#[test]
-fn nothing_banned_is_built() {
-    let metadata = metadata();
-    for id in metadata.reached(|name| name.starts_with("taonet-")) {
-        assert!(!BANNED.contains(&metadata.name(id)), "{id} is banned");
-    }
-}
-
-#[test]
 fn heavy_dependencies_are_used_by_the_listed_crates_only() {
     let metadata = metadata();
     for (heavy, users) in USERS {
@@ -174,13 +125,6 @@ fn the_tests_compile_no_package_of_the_program_again() {
     assert!(again.is_empty(), "tests add features to {again:?}; enable the features for the program too");
 }
 
-#[test]
-fn the_program_has_ndarray_without_threads() {
-    let tree = tree(&["--package", "taonet-testnet", "--edges", "normal"]);
-    let ndarray = tree.iter().find(|line| line.starts_with("ndarray ")).expect("the reference epoch uses it");
-    assert_eq!(ndarray.rsplit(' ').next(), Some("std"), "{ndarray}");
-}
-
 /// Subnet authors add the simulator to their `[dev-dependencies]`, so it must stay quick to build.
 #[test]
 fn the_simulator_reaches_only_pure_crates() {
@@ -199,34 +143,3 @@ fn neither_a_neuron_nor_its_tests_compile_a_node() {
     assert!(tree.iter().any(|line| line.starts_with("taonet-neuron ")));
     assert!(!tree.iter().any(|line| line.contains("rocksdb") || line.contains("libp2p")), "{tree:#?}");
 }
-
-#[test]
-fn packages_are_built_in_one_version() {
-    let metadata = metadata();
-    let mut versions = BTreeMap::<&str, BTreeSet<&str>>::new();
-    for id in metadata.reached(|name| name.starts_with("taonet-")) {
-        let version = metadata.packages[id]["version"].as_str().expect("a version");
-        versions.entry(metadata.name(id)).or_default().insert(version);
-    }
-    let double: Vec<&str> = versions.iter().filter(|(_, all)| all.len() > 1).map(|(name, _)| *name).collect();
-    assert_eq!(double, DUPLICATES, "the list of packages in several versions has changed");
-}
-
-/// Packages that are built in several versions because our dependencies require different versions.
-const DUPLICATES: [&str; 15] = [
-    "base64",
-    "block-buffer",
-    "chacha20",
-    "cpufeatures",
-    "crypto-common",
-    "curve25519-dalek",
-    "digest",
-    "getrandom",
-    "rand_core",
-    "sha2",
-    "syn",
-    "thiserror",
-    "thiserror-impl",
-    "uint",
-    "yasna",
-];

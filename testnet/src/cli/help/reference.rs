@@ -84,10 +84,7 @@ fn assert_is_current(page: &str, text: &str) {
     }
 
     let is_same = fs::read_to_string(&path).is_ok_and(|old| old == text);
-    assert!(
-        is_same,
-        "{page} is out of date: TAONET_WRITE_PAGES=1 cargo test --workspace --lib reference"
-    );
+    assert!(is_same, "{page} is out of date: TAONET_WRITE_PAGES=1 cargo test --workspace --lib reference");
 }
 
 /// A help text as Markdown on one line.
