@@ -11,7 +11,6 @@ from __future__ import annotations
 import argparse
 import json
 import os
-import socket
 import subprocess
 import sys
 import tempfile
@@ -29,7 +28,6 @@ TIMES = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "test-times.json"
 CARGO = [os.environ.get("CARGO", "cargo"), "test", "--locked", "--workspace"]
 # The seconds that a test may take. The slowest ones compile a crate, on a computer that is busy with other tests.
 SECONDS = 900
-SDK_PORT = 9944
 MAIN = "main"
 OTHER_SUITES = ["alone", "exhaustive"]
 # What Python's version managers, Git and package managers look for in the user's home.
@@ -147,15 +145,9 @@ def main() -> None:
     with suppress(FileNotFoundError, ValueError):
         times = json.loads(TIMES.read_text("utf-8"))
     tests.sort(key=lambda test: -times.get(test.name, 1 if test.name.startswith(("testnet/it", "doc")) else 0))
-    with socket.socket() as sdk:
-        # While this port is taken, no network gets it. So none can lose it to another while its node restarts.
-        with suppress(OSError):
-            sdk.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            sdk.bind(("127.0.0.1", SDK_PORT))
-            sdk.listen()
-        # Tests of whole networks mostly wait for blocks, so more of them run than there are cores.
-        side_by_side = int(os.environ.get("RUST_TEST_THREADS") or cores() + 3)
-        failed = run_all(tests, 1 if options.suite == "alone" else side_by_side, times)
+    # Tests of whole networks mostly wait for blocks, so more of them run than there are cores.
+    side_by_side = int(os.environ.get("RUST_TEST_THREADS") or cores() + 3)
+    failed = run_all(tests, 1 if options.suite == "alone" else side_by_side, times)
     TIMES.write_text(json.dumps(times), "utf-8")
     slowest = sorted(((times[test.name], test.name) for test in tests), reverse=True)[:10]
     print("the slowest tests:", *(f"{seconds:6.1f} s  {name}" for seconds, name in slowest), sep="\n")

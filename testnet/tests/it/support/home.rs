@@ -1,10 +1,11 @@
 //! A home folder for the networks of one test, and helpers that parse the output of the binary.
 
 use serde_json::Value;
+use socket2::{Domain, Socket, Type};
 use std::{
     fmt::Display,
     fs, io,
-    net::TcpListener,
+    net::SocketAddr,
     process::{Child, Command, Output, Stdio},
     sync::LazyLock,
     thread,
@@ -23,8 +24,15 @@ pub(crate) struct Home(pub(crate) TempDir);
 
 /// Occupies the SDK's default port, so that every test network picks a port of its own. Tests run in parallel. Without
 /// this listener, one network could take the default port while a node of another network restarts. That node would
-/// then fail to start. Where each test has a process of its own, `scripts/test/rust_tests.py` holds the port.
-static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
+/// then fail to start. Where each test has a process of its own, they all hold the port together.
+static SDK_PORT: LazyLock<io::Result<Socket>> = LazyLock::new(|| {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.set_reuse_address(true)?;
+    socket.set_reuse_port(true)?;
+    socket.bind(&SocketAddr::from(([127, 0, 0, 1], 9944)).into())?;
+    socket.listen(128)?;
+    Ok(socket)
+});
 
 impl Home {
     pub(crate) fn new() -> Home {
