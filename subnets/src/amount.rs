@@ -209,4 +209,10 @@ mod tests {
             prop_assert_eq!(borsh::from_slice::<Alpha>(&bytes).expect("the bytes decode"), amount);
         }
     }
+
+    #[test]
+    fn whole_units_saturate() {
+        assert_eq!(Tao::whole(18_446_744_073), Tao::new(18_446_744_073_000_000_000));
+        assert_eq!(Tao::whole(18_446_744_074), Tao::MAX);
+    }
 }

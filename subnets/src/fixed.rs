@@ -512,4 +512,39 @@ mod tests {
         assert_eq!(U64F64::from_ratio(1, 0), U64F64::ZERO);
         assert_eq!(I32F32::MIN.checked_div(I32F32::from_int(-1)), None);
     }
+
+    #[test]
+    fn sums_and_differences_saturate() {
+        assert_eq!(I32F32::MAX.add(I32F32::from_bits(1)), I32F32::MAX);
+        assert_eq!(I32F32::MIN.add(I32F32::from_bits(-1)), I32F32::MIN);
+        assert_eq!(I32F32::MIN.sub(I32F32::from_bits(1)), I32F32::MIN);
+        assert_eq!(U64F64::ZERO.sub(U64F64::from_bits(1)), U64F64::ZERO);
+    }
+
+    #[test]
+    fn the_integer_part_is_clamped_to_the_range_of_its_type() {
+        let table = [(-1, 0), (0, 0), (1, 1), ((1i128 << 64) - 2, u64::MAX - 1), (1 << 64, u64::MAX)];
+        for (integer, expected) in table {
+            assert_eq!(I96F32::from_int(integer).to_u64(), expected, "{integer}");
+        }
+        for (integer, expected) in [(65_534, 65_534), (65_535, 65_535), (65_536, 65_535)] {
+            assert_eq!(I96F32::from_int(integer).to_u16(), expected, "{integer}");
+        }
+    }
+
+    #[test]
+    fn a_product_saturates_if_only_its_rounding_needs_129_bits() {
+        // The raw product is -(2^160 - 1), which is floored to -2^128.
+        let negative = I96F32::from_bits(1 - (1 << 80));
+        let positive = I96F32::from_bits(1 + (1 << 80));
+        assert_eq!(negative.mul(positive), I96F32::MIN);
+    }
+
+    #[test]
+    fn a_quotient_just_below_one_has_all_fraction_bits_set() {
+        for divisor in [u128::MAX, (1 << 127) + (1 << 64) - 1, (1 << 127) + 1] {
+            let quotient = U64F64::from_bits(divisor - 1).div(U64F64::from_bits(divisor));
+            assert_eq!(quotient.to_bits(), (1 << 64) - 1, "{divisor}");
+        }
+    }
 }

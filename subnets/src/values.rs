@@ -376,3 +376,203 @@ pub fn boolean(text: &str) -> Result<bool, Error> {
 pub fn list(text: &str) -> impl Iterator<Item = &str> {
     text.split(',').map(str::trim)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Checks that each text is refused with a message that contains the given words.
+    #[track_caller]
+    fn assert_refused<T: std::fmt::Debug>(read: impl Fn(&str) -> Result<T, Error>, table: &[(&str, &str)]) {
+        for (text, words) in table {
+            let error = read(text).expect_err(text).to_string();
+            assert!(error.contains(words), "{text}: {error}");
+        }
+    }
+
+    fn number(text: &str) -> Number<'_> {
+        Number::split(text, "a number").expect(text).0
+    }
+
+    #[test]
+    fn a_count_may_have_any_spelling_with_one_meaning() {
+        for text in ["1000", "+1000", " 1_000 ", "1,000", "1e3", "1E+3", "1.000e3", "1000.0", "10000e-1"] {
+            assert_eq!(count(text), Ok(1_000), "{text}");
+        }
+        for (text, expected) in [("123,456,789", 123_456_789), ("-7", -7), ("−7", -7), ("0e-5", 0)] {
+            assert_eq!(count(text), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_count_is_a_whole_number_without_a_unit() {
+        let no_number = ["", "-", "_", ".", "1.2.3", "1.2,3", "1e", "5x"];
+        assert_refused(count::<u64>, &no_number.map(|text| (text, "expected a whole number, such as 1000")));
+        assert_eq!(count::<u64>("1.5"), Err(Error::expected("a whole number")));
+    }
+
+    #[test]
+    fn a_separator_with_two_meanings_is_refused_with_a_spelling_for_each() {
+        let table = [
+            ("1.000", "`1.000` is ambiguous; use `1000` or `1`"),
+            ("1,5", "`1,5` has a comma; use `1.5` for a fraction, or `15` for an integer"),
+            ("1 000", "a space between digits is ambiguous"),
+        ];
+        assert_refused(count::<u64>, &table);
+        assert_eq!(count::<u64>("0,500"), Err(Error::Parse("`0,500` has a comma; use `0.5`".into())));
+    }
+
+    #[test]
+    fn commas_divide_digits_into_groups_of_three() {
+        let table = [
+            (",000", "has a comma"),
+            ("1000,000", "has a comma"),
+            ("01,000", "has a comma"),
+            ("1,00", "has a comma"),
+            ("1,0000", "has a comma"),
+            ("1,000,00", "expected a whole number"),
+            ("1,00.0", "expected a whole number"),
+        ];
+        assert_refused(count::<u64>, &table);
+    }
+
+    #[test]
+    fn a_count_must_fit_into_its_type() {
+        assert_eq!(count("0"), Ok(0u8));
+        assert_eq!(count("255"), Ok(255u8));
+        assert_refused(count::<u8>, &[("-1", "non-negative"), ("256", "too large"), ("1e100", "too large")]);
+
+        assert_eq!(count(&i128::MAX.to_string()), Ok(i128::MAX));
+        let above = (1u128 << 127).to_string();
+        assert_refused(count::<i128>, &[(&above, "too large"), (&"1".repeat(40), "too many digits")]);
+    }
+
+    #[test]
+    fn a_plain_number_has_neither_a_point_nor_an_exponent() {
+        assert_eq!(["10", "10.", "1e1"].map(|text| number(text).is_plain()), [true, false, false]);
+    }
+
+    #[test]
+    fn a_product_is_rounded_and_must_fit() {
+        assert_eq!(number("0.19").times(10), Some(1));
+        assert_eq!(number("1e-100").times(u128::MAX), Some(0));
+        assert_eq!(number("1e100").times(0), Some(0));
+        assert_eq!(number("1").times(u128::MAX), Some(u128::MAX));
+        assert_eq!(number("2").times(1 << 127), None);
+        assert_eq!(number("10").shifted(i64::MAX).times(1), None);
+
+        assert_eq!(["0.49", "0.5"].map(|text| number(text).times_rounded(1)), [Some(0), Some(1)]);
+        assert_eq!(number("1").times_rounded(1 << 127), None);
+    }
+
+    #[test]
+    fn an_amount_may_have_a_prefix_and_a_unit() {
+        let table =
+            ["1500", "1500 TAO", "1500τ", "τ1500", "1500 τ/α", "1.5k", "1.5K tao", "0.0015M", "1500e9 RAO"];
+        for text in table {
+            assert_eq!(amount(text, Currency::Tao), Ok(1_500 * RAO_PER_TAO), "{text}");
+        }
+        for text in ["5", "5 α", "α5", "5 Alpha", "5e9 rao"] {
+            assert_eq!(amount(text, Currency::Alpha), Ok(5 * RAO_PER_TAO), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_amount_has_at_most_one_unit_of_its_own_currency() {
+        let table = [
+            ("5 α", "must be in TAO, not in alpha"),
+            ("α5", "must be in TAO, not in alpha"),
+            ("τ5 TAO", "expected an amount"),
+            ("5 euro", "expected an amount"),
+            ("0.5 RAO", "too many decimals"),
+        ];
+        assert_refused(|text| amount(text, Currency::Tao), &table);
+        assert_refused(|text| amount(text, Currency::Alpha), &[("5 TAO", "must be in alpha, not in TAO")]);
+    }
+
+    #[test]
+    fn a_single_comma_is_refused_where_it_could_begin_a_fraction() {
+        let tao = |text: &str| amount(text, Currency::Tao);
+        assert_refused(tao, &[("1,500", "ambiguous"), ("1,500 TAO", "ambiguous")]);
+        assert_refused(|text| ratio(text, 100), &[("1,500%", "ambiguous")]);
+        assert_refused(|text| millis(text, None), &[("1,500s", "ambiguous")]);
+
+        for (text, whole) in
+            [("1,000", 1_000), ("1,500.0", 1_500), ("1,500,001", 1_500_001), ("1,500 τ", 1_500)]
+        {
+            assert_eq!(tao(text), Ok(whole * RAO_PER_TAO), "{text}");
+        }
+        assert_eq!(tao("1,500 RAO"), Ok(1_500));
+        assert_eq!(millis("1,500ms", None), Ok(1_500));
+    }
+
+    #[test]
+    fn a_ratio_is_from_0_to_1() {
+        for (text, part) in [("0", 0), ("0.9999", 999), ("1", 1_000), ("50.00 %", 500), ("100%", 1_000)] {
+            assert_eq!(ratio(text, 1_000), Ok(part), "{text}");
+        }
+
+        let table = [
+            ("-0.1", "expected a number such as 0.5"),
+            ("-1%", "expected a number such as 0.5"),
+            ("0.5x", "expected a number such as 0.5"),
+            ("1.0001", "from 0 to 1"),
+            ("2", "from 0 to 1"),
+            ("100.01%", "from 0% to 100%"),
+        ];
+        assert_refused(|text| ratio(text, 1_000), &table);
+    }
+
+    #[test]
+    fn a_ratio_up_to_100_is_refused_with_its_spelling_as_a_percentage() {
+        let table = [("18", "use `18%` or `0.18`"), ("100", "use `100%` or `1`"), ("101", "from 0% to 100%")];
+        assert_refused(|text| ratio(text, 1_000), &table);
+    }
+
+    #[test]
+    fn a_percentage_has_the_fewest_decimals_that_read_back() {
+        for (part, whole, text) in [(32_767, 65_535, "50 %"), (1, 1_000, "0.1 %"), (0, 0, "0 %")] {
+            assert_eq!(show_percent(part, whole), text);
+        }
+        assert_eq!(ratio(&show_percent(1, u64::MAX), u64::MAX), Ok(1));
+    }
+
+    #[test]
+    fn a_duration_is_the_sum_of_its_parts() {
+        let table =
+            [("250ms", 250), ("+1.5s", 1_500), ("2 min", 120_000), ("1h 30m", 5_400_000), ("1d", 86_400_000)];
+        for (text, expected) in table {
+            assert_eq!(millis(text, None), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_a_duration_of_one_number_may_lack_its_unit() {
+        assert_eq!(millis("5", Some(1_000)), Ok(5_000));
+        assert_refused(|text| millis(text, None), &[("5", "`5` has no unit; use `5ms` or `5s`")]);
+        assert_refused(
+            |text| millis(text, Some(1)),
+            &["1h30", "5x"].map(|text| (text, "expected a duration")),
+        );
+    }
+
+    #[test]
+    fn a_duration_is_neither_negative_nor_a_calculation() {
+        let table = ["-5", "-5s", "1h-30m", "1h+30m"].map(|text| (text, "expected a duration"));
+        assert_refused(|text| millis(text, Some(1)), &table);
+    }
+
+    #[test]
+    fn a_duration_must_fit_into_64_bits() {
+        assert_eq!(millis("18446744073709551614ms 1ms", None), Ok(u64::MAX));
+        let table = [("18446744073709551615ms 1ms", "too large"), ("18446744073709551616ms", "too large")];
+        assert_refused(|text| millis(text, None), &table);
+    }
+
+    #[test]
+    fn a_boolean_is_one_of_eight_words() {
+        assert_eq!(["true", "ON", " yes ", "1"].map(boolean).to_vec(), vec![Ok(true); 4]);
+        assert_eq!(["False", "off", "no", "0"].map(boolean).to_vec(), vec![Ok(false); 4]);
+        assert_refused(boolean, &["", "2", "y"].map(|text| (text, "expected true or false")));
+    }
+}
