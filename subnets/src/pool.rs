@@ -506,4 +506,208 @@ mod tests {
         let bytes = borsh::to_vec(&(QuoteWeight::MAX.quote() + 1)).expect("the value serializes");
         assert!(borsh::from_slice::<QuoteWeight>(&bytes).is_err());
     }
+
+    /// A pool with a thousand TAO, a thousand alpha and equal weights. Its price is 1.
+    fn even() -> Pool {
+        Pool::new(Tao::whole(1_000), Alpha::whole(1_000))
+    }
+
+    /// The reserves of [`even`] with this weight of TAO, in percent.
+    fn uneven(percent: u64) -> Pool {
+        Pool { quote_weight: weight(percent), initialised: true, ..even() }
+    }
+
+    fn weight(percent: u64) -> QuoteWeight {
+        QuoteWeight(WEIGHT_SCALE / 100 * percent)
+    }
+
+    fn reserves(tao: u64, alpha: u64) -> Pool {
+        Pool::new(Tao::new(tao), Alpha::new(alpha))
+    }
+
+    #[test]
+    fn a_weight_is_between_1_and_99_percent() {
+        let table = [
+            (9_999_999_999_999_999, false),
+            (10_000_000_000_000_000, true),
+            (990_000_000_000_000_000, true),
+            (990_000_000_000_000_001, false),
+        ];
+        for (units, is_valid) in table {
+            assert_eq!(QuoteWeight::new(units).map(QuoteWeight::quote), is_valid.then_some(units));
+        }
+    }
+
+    #[test]
+    fn an_initial_price_sets_the_weights_if_they_are_in_range() {
+        // The weight of TAO is its part of the value of both reserves.
+        let table = [
+            (reserves(100, 100), U64F64::from_ratio(3, 2), Some(40)),
+            (reserves(100, 100), U64F64::from_int(99), Some(1)),
+            (reserves(100, 100), U64F64::from_int(100), None),
+            (reserves(9_900, 100), U64F64::ONE, Some(99)),
+            (reserves(9_901, 100), U64F64::ONE, None),
+            (reserves(0, 0), U64F64::ONE, None),
+        ];
+        for (before, price, percent) in table {
+            let mut pool = before;
+            assert_eq!(pool.init_with_price(price), percent.is_some(), "{before:?} at {price:?}");
+
+            let initialised = |percent| Pool { quote_weight: weight(percent), initialised: true, ..before };
+            assert_eq!(pool, percent.map_or(before, initialised));
+        }
+    }
+
+    #[test]
+    fn an_initialized_pool_keeps_its_price() {
+        let mut pool = uneven(40);
+        assert!(!pool.init_with_price(U64F64::ONE));
+        assert_eq!(pool, uneven(40));
+    }
+
+    #[test]
+    fn an_injection_gives_an_empty_pool_equal_weights_but_is_refused_if_one_reserve_is_empty() {
+        for (tao, alpha, is_accepted) in [(0, 0, true), (0, 100, false), (100, 0, false)] {
+            let mut pool = Pool { quote_weight: weight(40), ..reserves(tao, alpha) };
+            assert_eq!(pool.reweigh(Tao::new(10), Alpha::new(10)), is_accepted, "{pool:?}");
+            assert_eq!(pool.quote_weight, weight(if is_accepted { 50 } else { 40 }));
+        }
+    }
+
+    #[test]
+    fn reserves_saturate() {
+        let full = reserves(u64::MAX, u64::MAX);
+        let mut pool = full;
+        pool.deposit(Tao::new(1), Alpha::new(1));
+        assert_eq!(pool, full);
+
+        assert_eq!(reserves(u64::MAX, 1).after(Side::Buy, 1, 2), reserves(u64::MAX, 0));
+        assert_eq!(reserves(1, u64::MAX).after(Side::Sell, 1, 2), reserves(0, u64::MAX));
+        assert_eq!(reserves(1 << 63, 1).remaining_factor(Side::Buy, u64::MAX), U64F64::from_ratio(1, 2));
+        assert_eq!(weighted(WEIGHT_SCALE, u64::MAX, u64::MAX, u64::MAX), u128::MAX);
+    }
+
+    #[test]
+    fn the_input_without_its_fee_is_at_most_1_000_times_the_reserve() {
+        let buy = |rao, fee| reserves(1_000, RAO_PER_TAO).quote_buy(Tao::new(rao), u64::MAX, fee).err();
+        assert_eq!(buy(1_000_000, 0), None);
+        assert_eq!(buy(1_000_001, 0), Some(PoolError::SwapInputTooLarge));
+        assert_eq!(buy(1_000_001, FEE), None);
+
+        let sell = |units| reserves(RAO_PER_TAO, 1_000).quote_sell(Alpha::new(units), 0, 0).err();
+        assert_eq!(sell(1_000_000), None);
+        assert_eq!(sell(1_000_001), Some(PoolError::SwapInputTooLarge));
+    }
+
+    #[test]
+    fn the_output_reserve_must_hold_a_million_units() {
+        for (reserve, error) in [(1_000_000, None), (999_999, Some(PoolError::ReservesTooLow))] {
+            assert_eq!(reserves(1_000, reserve).quote_buy(Tao::new(10), u64::MAX, 0).err(), error);
+            assert_eq!(reserves(reserve, 1_000).quote_sell(Alpha::new(10), 0, 0).err(), error);
+        }
+    }
+
+    #[test]
+    fn the_price_must_be_strictly_better_than_the_limit() {
+        let buy = |limit| even().quote_buy(Tao::whole(1), limit, 0).err();
+        assert_eq!(buy(RAO_PER_TAO + 1), None);
+        assert_eq!(buy(RAO_PER_TAO), Some(PoolError::PriceLimitExceeded));
+
+        let sell = |limit| even().quote_sell(Alpha::whole(1), limit, 0).err();
+        assert_eq!(sell(RAO_PER_TAO - 1), None);
+        assert_eq!(sell(RAO_PER_TAO), Some(PoolError::PriceLimitExceeded));
+    }
+
+    #[test]
+    fn the_default_limits_stop_trades_where_one_reserve_is_a_million_times_the_other() {
+        for (times, error) in [(999_999, None), (1_000_000, Some(PoolError::PriceLimitExceeded))] {
+            let dear = Pool::new(Tao::whole(times), Alpha::whole(1));
+            assert_eq!(dear.quote_buy(Tao::whole(1), DEFAULT_BUY_LIMIT, 0).err(), error);
+
+            let cheap = Pool::new(Tao::whole(1), Alpha::whole(times));
+            assert_eq!(cheap.quote_sell(Alpha::whole(1), DEFAULT_SELL_LIMIT, 0).err(), error);
+        }
+    }
+
+    #[test]
+    fn a_trade_of_nothing_may_pay_nothing() {
+        assert_eq!(even().quote_buy(Tao::ZERO, DEFAULT_BUY_LIMIT, FEE), Ok(Buy::default()));
+    }
+
+    #[test]
+    fn a_trade_may_pay_out_the_whole_reserve() {
+        // Doubling the alpha leaves 2^-99 of the TAO, which is rounded to nothing.
+        let sale = uneven(1).quote_sell(Alpha::whole(1_000), 0, 0);
+        assert_eq!(sale.map(|sale| sale.paid_out), Ok(Tao::whole(1_000)));
+    }
+
+    #[test]
+    fn the_largest_trade_reaches_the_limit_and_includes_the_fee() {
+        // Doubling a reserve changes the price by a factor of 4. A fee of 13,107 is a fifth of the payment.
+        for (fee, whole) in [(0, 1_000), (13_107, 1_250)] {
+            assert_eq!(even().max_buy(4 * RAO_PER_TAO, fee), Ok(Tao::whole(whole)));
+            assert_eq!(even().max_sell(RAO_PER_TAO / 4, fee), Ok(Alpha::whole(whole)));
+        }
+    }
+
+    #[test]
+    fn without_a_limit_the_largest_trade_is_1_000_times_the_reserve() {
+        for (reserve, largest) in [(1_000_000, 1_000_000_000), (1 << 63, u64::MAX)] {
+            assert_eq!(reserves(reserve, reserve).max_buy(u64::MAX, 0), Ok(Tao::new(largest)));
+            assert_eq!(reserves(reserve, reserve).max_sell(0, 0), Ok(Alpha::new(largest)));
+        }
+    }
+
+    #[test]
+    fn without_a_market_a_limit_allows_everything_or_nothing() {
+        let root = Pool::stable(Tao::ZERO, Alpha::ZERO);
+        assert_eq!(root.max_buy(RAO_PER_TAO, FEE), Ok(Tao::MAX));
+        assert_eq!(root.max_buy(RAO_PER_TAO - 1, FEE), Ok(Tao::ZERO));
+        assert_eq!(root.max_sell(RAO_PER_TAO, FEE), Ok(Alpha::MAX));
+        assert_eq!(root.max_sell(RAO_PER_TAO + 1, FEE), Ok(Alpha::ZERO));
+    }
+
+    #[test]
+    fn a_move_to_or_from_root_is_limited_like_a_single_trade() {
+        let root = Pool::stable(Tao::ZERO, Alpha::ZERO);
+        assert_eq!(max_move(&root, &even(), RAO_PER_TAO / 4, 0), Ok(Alpha::whole(1_000)));
+        assert_eq!(max_move(&even(), &root, RAO_PER_TAO / 4, 0), Ok(Alpha::whole(1_000)));
+    }
+
+    #[test]
+    fn a_move_between_pools_needs_a_limit_of_at_most_the_ratio_of_their_prices() {
+        // The origin's price is 1/4. For these reserves, the formula is `500 / limit - 500`.
+        let largest = |limit| max_move(&uneven(80), &even(), limit, 0);
+        assert_eq!(largest(0), Ok(Alpha::MAX));
+        assert_eq!(largest(RAO_PER_TAO / 4), Ok(Alpha::whole(1_500)));
+        assert_eq!(largest(RAO_PER_TAO / 4 + 1), Ok(Alpha::ZERO));
+    }
+
+    #[test]
+    fn nothing_moves_between_pools_if_a_reserve_is_empty() {
+        for empty in [reserves(0, 1_000), reserves(1_000, 0)] {
+            assert_eq!(max_move(&empty, &even(), 0, 0), Ok(Alpha::ZERO), "from {empty:?}");
+            assert_eq!(max_move(&even(), &empty, 0, 0), Ok(Alpha::ZERO), "to {empty:?}");
+        }
+    }
+
+    #[test]
+    fn a_price_above_1_enters_the_moving_price_as_1() {
+        let averaging = Averaging { alpha: I96F32::from_ratio(1, 2), halving_blocks: 0 };
+        for (spot_in_quarters, eighths) in [(3, 3), (4, 4), (5, 4)] {
+            let spot = U64F64::from_ratio(spot_in_quarters, 4);
+            assert_eq!(moving_price(I96F32::ZERO, spot, averaging, 1, None), I96F32::from_ratio(eighths, 8));
+        }
+    }
+
+    #[test]
+    fn the_moving_price_starts_to_move_in_the_first_block_with_emission() {
+        // With these settings, the spot price has the weight `age / (age + 1)`.
+        let averaging = Averaging { alpha: I96F32::ONE, halving_blocks: 1 };
+        let table = [(Some(10), 8, 0), (Some(10), 9, 0), (Some(10), 10, 2), (Some(10), 12, 3), (None, 1, 2)];
+        for (first, block, quarters) in table {
+            let price = moving_price(I96F32::ZERO, U64F64::ONE, averaging, block, first);
+            assert_eq!(price, I96F32::from_ratio(quarters, 4), "block {block}, emission from {first:?}");
+        }
+    }
 }

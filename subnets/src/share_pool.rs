@@ -599,4 +599,136 @@ mod tests {
             prop_assert_eq!(borsh::from_slice::<SafeFloat>(&bytes).expect("the encoding is valid"), a);
         }
     }
+
+    /// A pool with this value and denominator, whose only staker holds `share`.
+    fn pool_of(value: u64, denominator: u64, share: u64) -> SharePool {
+        SharePool::with_shares(
+            Alpha::new(value),
+            SafeFloat::from_u64(denominator),
+            &[SafeFloat::from_u64(share)],
+        )
+    }
+
+    fn float(mantissa: u128, exponent: i64) -> SafeFloat {
+        SafeFloat::new(mantissa, exponent).expect("mantissa within bounds")
+    }
+
+    #[test]
+    fn a_share_is_worth_at_most_the_whole_pool() {
+        for (share, value) in [(99, 99), (100, 100), (101, 100)] {
+            assert_eq!(pool_of(100, 100, share).value_of(SafeFloat::from_u64(share)), Alpha::new(value));
+        }
+    }
+
+    #[test]
+    fn an_excess_of_more_than_1_000_units_replaces_the_denominator() {
+        for (share, denominator) in [(1_001_000, 1_000_000), (1_001_001, 1_001_001)] {
+            let mut paid = pool_of(1_000_000, 1_000_000, share);
+            paid.distribute(Alpha::ZERO);
+            assert_eq!(paid.denominator, SafeFloat::from_u64(denominator), "after a dividend");
+
+            let mut staked = pool_of(1_000_000, 1_000_000, share);
+            let _ = staked.deposit(SafeFloat::ZERO, Alpha::ZERO);
+            assert_eq!(staked.denominator, SafeFloat::from_u64(denominator), "after a deposit");
+        }
+    }
+
+    #[test]
+    fn only_the_value_beyond_all_shares_is_unowned() {
+        for (share, unowned) in [(99, 1), (100, 0), (101, 0)] {
+            assert_eq!(pool_of(100, 100, share).unowned(), Alpha::new(unowned), "share {share}");
+        }
+    }
+
+    #[test]
+    fn the_rounding_tolerance_is_a_unit_for_each_staker_and_the_value_of_one_share_plus_1() {
+        assert_eq!(pool_of(100, 10, 10).rounding(3), Alpha::new(3 + 10 + 1));
+        assert_eq!(pool_of(u64::MAX, 1, 1).rounding(3), Alpha::MAX);
+    }
+
+    #[test]
+    fn the_value_of_a_pool_saturates() {
+        let mut pool = pool_of(u64::MAX, 100, 100);
+        pool.distribute(Alpha::new(1));
+        assert_eq!(pool.value, Alpha::MAX);
+
+        let _ = pool.deposit(SafeFloat::ZERO, Alpha::new(1));
+        assert_eq!(pool.value, Alpha::MAX);
+    }
+
+    #[test]
+    fn a_staker_loses_a_share_that_is_left_in_an_empty_pool() {
+        let left = SafeFloat::from_u64(5);
+        assert_eq!(SharePool::inflated(5).withdraw(left, Alpha::ZERO), Some(SafeFloat::ZERO));
+
+        let mut pool = SharePool::inflated(5);
+        let share = pool.deposit(left, Alpha::new(10));
+        assert_eq!(share, SafeFloat::from_u64(5 * 10), "the new share does not include the old one");
+    }
+
+    #[test]
+    fn zero_changes_no_digit_of_a_sum() {
+        let tiny = float(123, -100);
+        assert_eq!(tiny.plus(SafeFloat::ZERO), tiny);
+        assert_eq!(SafeFloat::ZERO.plus(tiny), tiny);
+
+        let mut sum = ShareSum::default();
+        sum.add(tiny);
+        sum.add(SafeFloat::ZERO);
+        assert_eq!(sum.to_float(), tiny);
+    }
+
+    #[test]
+    fn the_sum_of_shares_stops_at_zero() {
+        for subtracted in [float(5, 0), float(6, 0), float(5, 100)] {
+            let mut sum = ShareSum::of(float(5, 0));
+            sum.subtract(subtracted);
+            assert_eq!(sum, ShareSum::default(), "5 - {subtracted}");
+        }
+    }
+
+    #[test]
+    fn the_sum_of_shares_keeps_40_more_digits_than_a_share_and_then_rounds_up() {
+        let digits = 200_000_000_000_000_000_001;
+        for (exponent, kept) in [(40, digits), (41, digits + 9)] {
+            let mut sum = ShareSum::of(float(digits, 0));
+            sum.add(float(digits, exponent));
+            sum.subtract(float(digits, exponent));
+            assert_eq!(sum.to_float(), float(kept, 0), "exponent {exponent}");
+        }
+    }
+
+    #[test]
+    fn the_whole_part_is_from_0_to_the_largest_u64() {
+        let table = [
+            (float(1, -100), 0),
+            (float(1, -1), 0),
+            (float(1, 0), 1),
+            (float((1 << 64) - 2, 0), u64::MAX - 1),
+            (float(1 << 64, 0), u64::MAX),
+            (float(1, 100), u64::MAX),
+        ];
+        for (number, whole) in table {
+            assert_eq!(number.to_u64(), whole, "{number}");
+        }
+    }
+
+    #[test]
+    fn exponents_saturate() {
+        let huge = float(MAX_MANTISSA, i64::MAX);
+        let tiny = float(2, i64::MIN);
+        let one = float(1, 0);
+        assert_eq!(tiny.exponent(), i64::MIN);
+        assert_eq!(huge.plus(huge).exponent(), i64::MAX);
+
+        assert_eq!(huge.divided_by(tiny).map(SafeFloat::to_u64), Some(u64::MAX));
+        assert_eq!(tiny.divided_by(huge).map(SafeFloat::exponent), Some(i64::MIN));
+        assert_eq!(huge.scaled(huge, one).map(SafeFloat::exponent), Some(i64::MAX));
+
+        for share in [huge, tiny] {
+            let mut sum = ShareSum::of(share);
+            sum.add(share);
+            assert_eq!(sum.to_float().exponent(), share.exponent());
+        }
+    }
 }

@@ -265,6 +265,7 @@ mod tests {
         let table = [
             ((0, 0, 1, 1), Some(0)),
             ((1, 0, 1, 1), None),
+            ((1, 2, 1, 0), None),
             ((7, 7, 3, 5), Some(SCALE)),
             ((7, 8, 0, 5), Some(SCALE)),
             ((1, 3, 5, 5), Some(SCALE / 3)),
@@ -342,5 +343,51 @@ mod tests {
         assert!(power.is_exactly(SCALE / 4 * 9));
         assert!(!power.is_exactly(SCALE / 4 * 9 - 1));
         assert!(!Power::reduced(28, 8, 2, 3).is_exactly(SCALE / 4 * 9));
+    }
+
+    #[test]
+    fn an_exact_result_needs_the_right_roots_of_both_numerator_and_denominator() {
+        // (27 / 8)^(2 / 3) is 9 / 4. Each of these bases differs from 27 / 8 in one number.
+        for (a, b) in [(125, 8), (25, 8), (27, 64), (27, 7)] {
+            assert!(!Power::reduced(a, b, 2, 3).is_exactly(SCALE / 4 * 9), "{a} / {b}");
+        }
+    }
+
+    #[test]
+    fn the_error_bound_proves_the_floor_of_an_irrational_result() {
+        assert_eq!(Power::reduced(2, 1, 1, 2).evaluate::<448, 7>(), Ok(1_414_213_562_373_095_048));
+    }
+
+    #[test]
+    fn results_are_exact_up_to_both_ends_of_their_range() {
+        assert_eq!(scaled_power(1, 999_999_999, 2, 1), Some(1));
+        assert_eq!(scaled_power(1, 1_000_000_001, 2, 1), Some(0));
+
+        // 2^64 lies between 18 and 19 times 10^18.
+        assert_eq!(scaled_power(18 * 18, 1, 1, 2), Some(18 * SCALE));
+        assert_eq!(scaled_power(19 * 19, 1, 1, 2), Some(u64::MAX));
+        assert_eq!(scaled_power(19, 1, 1, 1), Some(u64::MAX));
+    }
+
+    #[test]
+    fn a_fractional_power_is_at_most_1_and_its_exponent_at_most_2() {
+        let power = |part: u64, whole: u64, exponent: u64| {
+            fractional_power(U64F64::from_int(part), U64F64::from_int(whole), U64F64::from_int(exponent))
+        };
+        for exponent in [2, 3, 4] {
+            assert_eq!(power(1, 2, exponent), U64F64::from_ratio(1, 4), "exponent {exponent}");
+        }
+        assert_eq!(power(3, 2, 1), U64F64::ONE);
+        assert_eq!(power(1, 0, 1), U64F64::ZERO);
+    }
+
+    #[test]
+    fn a_result_too_near_to_an_integer_for_the_first_evaluation_is_floored_by_the_second() {
+        // `a / b` is less than `(integer / 10^18)^2`, but only by `1 / (b * 10^36)`.
+        let integer = SCALE / 2 + 1;
+        let a = 25_187_500_000_000_000_100_500_000_000_000_000_100;
+        let b = 100_749_999_999_999_999_999_000_000_000_000_000_001;
+        assert_eq!(Power::reduced(a, b, 1, 2).evaluate::<448, 7>(), Err(integer));
+        assert_eq!(scaled_power(a, b, 1, 2), Some(integer - 1));
     }
 }

@@ -48,6 +48,7 @@ impl Reservoir {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::pool::{QuoteWeight, WEIGHT_SCALE};
 
     /// Injects each pair of TAO and alpha. Returns what entered the pool the last time, and what waits then.
     fn after(reserves: u64, waiting: (u64, u64), injections: &[(u64, u64)]) -> [(u64, u64); 2] {
@@ -71,5 +72,22 @@ mod tests {
     fn what_waits_enters_with_a_later_injection() {
         assert_eq!(after(1_000, (0, 0), &[(200_000, 1_000), (1_000, 200_000)]), [(201_000, 200_000), (0, 0)]);
         assert_eq!(after(1_000_000, (10_000, 20_000), &[(300, 400)]), [(10_300, 20_400), (0, 0)]);
+    }
+
+    #[test]
+    fn what_waits_saturates() {
+        assert_eq!(after(1_000, (u64::MAX, u64::MAX), &[(1, 1)]), [(u64::MAX, u64::MAX), (0, 0)]);
+    }
+
+    #[test]
+    fn the_weights_are_computed_without_liquidity_but_not_if_nothing_fits() {
+        // With reserves of ten units, computing the weights rounds them to hundredths.
+        let third = WEIGHT_SCALE / 3;
+        for (tao, expected) in [(0, WEIGHT_SCALE / 100 * 33), (200_000, third)] {
+            let quote_weight = QuoteWeight::new(third).expect("weight in range");
+            let mut pool = Pool { quote_weight, ..Pool::new(Tao::new(10), Alpha::new(10)) };
+            Reservoir::default().inject(&mut pool, Tao::new(tao), Alpha::ZERO);
+            assert_eq!(pool.quote_weight.quote(), expected, "{tao} RAO");
+        }
     }
 }
