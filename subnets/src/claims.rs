@@ -165,4 +165,35 @@ mod tests {
             prop_assert!(indices.len() as u64 <= k && indices.iter().all(|&index| index < n));
         }
     }
+
+    #[test]
+    fn the_smallest_claim_is_500_000_units_by_default_and_one_without_a_threshold() {
+        let threshold = I96F32::from_int(DEFAULT_CLAIM_THRESHOLD);
+        assert_eq!(claimable(I96F32::from_int(500_000), threshold), Some(Alpha::new(500_000)));
+        assert_eq!(claimable(I96F32::from_int(499_999), threshold), None);
+        assert_eq!(claimable(I96F32::ONE, I96F32::ZERO), Some(Alpha::new(1)));
+    }
+
+    #[test]
+    fn a_coldkey_is_never_owed_less_than_nothing() {
+        for (claimed, expected) in [(99, 1), (100, 0), (101, 0)] {
+            assert_eq!(owed(I96F32::ONE, Tao::new(100), claimed), I96F32::from_int(expected), "{claimed}");
+        }
+    }
+
+    #[test]
+    fn a_watermark_saturates() {
+        assert_eq!(watermark_after_stake(i128::MAX, I96F32::ONE, Tao::new(1)), i128::MAX);
+        assert_eq!(watermark_after_unstake(i128::MIN, I96F32::ONE, Tao::new(1), true), i128::MIN);
+    }
+
+    #[test]
+    fn each_automatic_claim_adds_the_next_word_of_the_hash() {
+        let mut hash = [0; 32];
+        for (position, word) in [(7, 1), (15, 2), (23, 3), (31, 4)] {
+            hash[position] = word;
+        }
+        assert_eq!(fair_claim_indices(&hash, 5, 100), BTreeSet::from([1, 3, 6, 10, 11]));
+        assert_eq!(auto_claim_indices(&hash, 5, 100), BTreeSet::from([2, 4, 7, 11, 12]));
+    }
 }

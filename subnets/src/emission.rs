@@ -568,4 +568,128 @@ mod tests {
             }
         }
     }
+
+    #[test]
+    fn shares_are_scaled_only_if_a_subnet_is_disabled() {
+        let quarters = vec![U64F64::from_ratio(1, 4); 2];
+        let emitted = |other| emissions_by(quarters.clone(), Tao::new(1_000), &[candidate(1), other])[0];
+        assert_eq!(emitted(candidate(1)), U96F32::from_int(250));
+        assert_eq!(emitted(Candidate { emission_enabled: false, ..candidate(1) }), U96F32::from_int(1_000));
+    }
+
+    #[test]
+    fn the_first_rule_of_injection_caps_only_below_the_subnets_share_of_the_block() {
+        // The share is a third, rounded down. At that price, slightly more alpha than the cap matches the TAO.
+        let share = U96F32::from_ratio(1, 3);
+        let cap = U96F32::from_int(300);
+        let at = |price: U96F32| {
+            let input = TermsInput {
+                emission: U96F32::from_int(100),
+                block_emission: Tao::new(300),
+                price: price.convert(),
+                ..TermsInput::default()
+            };
+            terms(InjectionRule::BlockEmission, &input)
+        };
+
+        assert_eq!(at(share.sub(U96F32::from_bits(1))).alpha_in, cap);
+        assert!(at(share).alpha_in > cap);
+        assert_eq!(at(share).excess, U96F32::ZERO, "without a cap, rounding leaves no excess");
+    }
+
+    #[test]
+    fn the_second_rule_of_injection_caps_at_the_smaller_emission() {
+        for (alpha_emission, cap) in [(499, 499), (500, 500), (501, 500)] {
+            let input = TermsInput {
+                emission: U96F32::from_int(1_000),
+                block_emission: Tao::new(500),
+                alpha_emission: Alpha::new(alpha_emission),
+                price: U64F64::ONE,
+                ..TermsInput::default()
+            };
+            assert_eq!(terms(InjectionRule::AlphaEmission, &input).alpha_in, U96F32::from_int(cap));
+        }
+    }
+
+    /// The shares in percent of three subnets with these flows from users and from the protocol.
+    fn flow_percentages(rule: FlowRule, users: [i64; 3], protocol: [i64; 3]) -> Vec<i128> {
+        let averages = |(user, protocol)| FlowAverages {
+            user: I64F64::from_int(user),
+            protocol: I64F64::from_int(protocol),
+        };
+        let averages = Vec::from_iter(users.into_iter().zip(protocol).map(averages));
+        flow_shares(rule, &averages).iter().map(|share| share.mul(U64F64::from_int(100)).round()).collect()
+    }
+
+    #[test]
+    fn only_the_net_rule_subtracts_the_protocols_flow() {
+        for (net, expected) in [(true, [50, 50, 0]), (false, [75, 25, 0])] {
+            let rule = FlowRule { net, ..FlowRule::default() };
+            assert_eq!(flow_percentages(rule, [3, 1, 0], [2, 0, 0]), expected, "net: {net}");
+        }
+    }
+
+    #[test]
+    fn positive_protocol_flows_are_scaled_down_to_the_positive_user_flows() {
+        // Users bring 6 and the protocol 12, so its positive flows count half. The net flows are 3, -4 and 1.
+        assert_eq!(flow_percentages(FlowRule::default(), [6, -1, 0], [6, 6, -1]), [75, 0, 25]);
+    }
+
+    #[test]
+    fn claims_count_from_the_cutoff_or_from_a_higher_lowest_flow_that_is_at_most_zero() {
+        let table = [
+            (1, [4, 2, 0], [75, 25, 0]),
+            (-1, [2, 0, -2], [75, 25, 0]),
+            (-9, [1, -1, -2], [75, 25, 0]),
+            (-9, [2, 1, 1], [50, 25, 25]),
+        ];
+        for (cutoff, users, expected) in table {
+            let rule = FlowRule { cutoff: I64F64::from_int(cutoff), ..FlowRule::default() };
+            assert_eq!(flow_percentages(rule, users, [0; 3]), expected, "{users:?}, cutoff {cutoff}");
+        }
+    }
+
+    #[test]
+    fn only_members_of_root_get_root_dividends_and_a_hotkey_without_stake_gets_alpha() {
+        let staked = Earned { dividend: 100, stake: HotkeyStake { alpha: Alpha::new(1), root: Tao::new(1) } };
+        let unstaked = Earned { dividend: 100, ..Earned::default() };
+        let hotkeys = [(staked, true), (staked, false), (unstaked, true)];
+
+        // The alpha parts are 50, 50 and 100. Only the first hotkey has a root part that counts.
+        let paid = split_among_members(Alpha::new(400), Alpha::new(80), U96F32::ONE, &hotkeys);
+        let amounts = Vec::from_iter(paid.iter().map(|paid| (paid.alpha.to_u64(), paid.root.to_u64())));
+        assert_eq!(amounts, [(100, 80), (100, 0), (200, 0)]);
+    }
+
+    #[test]
+    fn only_a_parent_with_another_owner_has_deductions() {
+        let taking = ChildTerms { take: u16::MAX, ..ChildTerms::default() };
+        let recycling = ChildTerms { burn: u64::MAX, ..ChildTerms::default() };
+        // Parent and child contribute equally. The amounts are the parent's, the child's, and the recycled alpha.
+        let table = [
+            (true, taking, [500, 500, 0]),
+            (true, recycling, [500, 500, 0]),
+            (false, taking, [0, 1_000, 0]),
+            (false, recycling, [0, 500, 500]),
+        ];
+        for (same_owner, terms, expected) in table {
+            let stake = HotkeyStake { alpha: Alpha::new(100), root: Tao::ZERO };
+            let parent = Parent { stake, proportion: u64::MAX, same_owner };
+            let paid = share_with_parents(1_000, 100, &[parent], &terms);
+            assert_eq!([paid.parents[0], paid.own, paid.recycled].map(Alpha::units), expected, "{terms:?}");
+        }
+    }
+
+    #[test]
+    fn a_childkey_take_is_at_most_the_whole_payment() {
+        for (quarters, take) in [(3, 75), (4, 100), (5, 100)] {
+            let parts = split_childkey_take(U96F32::from_int(100), U96F32::from_ratio(quarters, 4));
+            assert_eq!(parts, (Alpha::new(take), U96F32::from_int(100 - take)));
+        }
+    }
+
+    #[test]
+    fn the_alpha_of_validators_saturates() {
+        assert_eq!(validator_alpha(Alpha::new(1), Alpha::MAX, []), Alpha::MAX);
+    }
 }

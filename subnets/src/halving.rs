@@ -68,4 +68,9 @@ mod tests {
             assert_eq!(halvings(threshold - 1), j - 1);
         }
     }
+
+    #[test]
+    fn there_are_only_30_halvings() {
+        assert_eq!(halvings(MAX_SUPPLY), 30);
+    }
 }

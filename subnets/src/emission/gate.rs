@@ -265,4 +265,65 @@ mod tests {
             prop_assert!(pairs.is_sorted_by_key(|(_, share)| *share));
         }
     }
+
+    fn one_in(count: u64) -> U64F64 {
+        U64F64::from_ratio(1, count)
+    }
+
+    #[test]
+    fn the_bar_is_chosen_in_every_360th_block() {
+        for (block, is_chosen) in [(180, false), (359, false), (360, true), (361, false), (720, true)] {
+            let bar = gate(1).bar(one_in(4), block, &[U64F64::ONE]);
+            assert_eq!(bar, if is_chosen { U64F64::ONE } else { one_in(4) }, "block {block}");
+        }
+    }
+
+    #[test]
+    fn a_rank_without_a_share_gives_the_smallest_share_above_zero() {
+        assert_eq!(gate(3).bar(NONE, 1, &[one_in(2), one_in(4), U64F64::ZERO]), one_in(4));
+    }
+
+    #[test]
+    fn the_bar_is_the_first_share_that_reaches_the_quantile_or_else_the_last() {
+        let above_half = one_in(2).add(U64F64::from_bits(1));
+        for (quantile, bar) in [(one_in(2), one_in(2)), (above_half, one_in(4)), (U64F64::ONE, one_in(8))] {
+            let shares = [one_in(2), one_in(4), one_in(8)];
+            assert_eq!(Gate { quantile, ..gate(0) }.bar(NONE, 1, &shares), bar, "{quantile:?}");
+        }
+    }
+
+    #[test]
+    fn the_bar_is_raised_only_until_no_power_overflows() {
+        // The power overflows from about 1,060 times the bar with the exponent 3, and from 13 times with 8.
+        for (exponent, bar, raised) in [(3, 1_000, 1_000), (3, 1_100, 5), (8, 12, 12), (8, 14, 5)] {
+            let gate = Gate { exponent: U64F64::from_int(exponent), ..gate(1) };
+            let shares = [1, 2, 5, bar, 2 * bar].map(one_in);
+            assert_eq!(gate.bar_without_overflow(one_in(bar), &shares), one_in(raised), "1/{bar}");
+        }
+    }
+
+    #[test]
+    fn without_a_bar_the_shares_stay_as_they_are() {
+        let shares = [one_in(4), one_in(8)];
+        assert_eq!(gate(1).pass(NONE, &shares), shares);
+    }
+
+    #[test]
+    fn the_binary_logarithms_of_2_and_of_its_root_are_exact() {
+        assert_eq!(log2(I32F32::from_int(2)), 1 << 32);
+        // The square root of 2, rounded up.
+        assert_eq!(log2(I32F32::from_bits((2u128 << 64).isqrt() as i64 + 1)), 1 << 31);
+    }
+
+    #[test]
+    fn the_exponential_of_1_is_the_constant_of_liquid_alpha() {
+        assert_eq!(exp(I32F32::ONE), Some(crate::yuma::exp::exp(I32F32::ONE)));
+    }
+
+    #[test]
+    fn the_exponential_has_no_result_if_a_step_overflows() {
+        for x in [I32F32::MIN, I32F32::MAX, I32F32::from_int(22), I32F32::from_int(-22)] {
+            assert_eq!(exp(x), None, "{x:?}");
+        }
+    }
 }

@@ -237,10 +237,13 @@ mod tests {
             (destroying(percent(33) - 5, 5), Ok(())),
             (destroying(percent(33) - 5, 6), Err(TooMuchDestroyed)),
             (Split { burn: WHOLE, recycle: WHOLE, ..usual }, Err(TooMuchDestroyed)),
+            (Split { burn: WHOLE, recycle: 1, ..usual }, Err(TooMuchDestroyed)),
             (split(percent(33), percent(34)), Ok(())),
             (split(percent(33) + 1, percent(34)), Err(TooMuchForOwner)),
             (split(0, percent(50)), Ok(())),
             (split(0, percent(50) + 1), Err(TooMuchForValidators)),
+            (split(percent(33), WHOLE - 2 * percent(33)), Ok(())),
+            (split(percent(33), WHOLE - 2 * percent(33) + 1), Err(TooLittleForMiners)),
             (split(percent(33), percent(34) + percent(1)), Err(TooLittleForMiners)),
             (Split { miner: usual.miner - 1, ..usual }, Err(NotWhole)),
             (Split { miner: usual.miner + 1, ..usual }, Err(NotWhole)),
@@ -307,5 +310,14 @@ mod tests {
             prop_assert_eq!(amounts.iter().sum::<u64>(), expected);
             prop_assert!(shares.iter().zip(amounts).all(|(share, amount)| *share > 0 || amount == 0));
         }
+    }
+
+    #[test]
+    fn a_copy_may_burn_any_part_but_recycles_at_most_33_percent() {
+        let copy =
+            |recycle| Split::from_parts([WHOLE - percent(33) - 1 - recycle, recycle, 0, 1, percent(33)]);
+        assert_eq!(copy(0).check_copy(), Ok(()));
+        assert_eq!(copy(percent(33)).check_copy(), Ok(()));
+        assert_eq!(copy(percent(33) + 1).check_copy(), Err(TooMuchDestroyed));
     }
 }
