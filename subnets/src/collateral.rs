@@ -159,4 +159,38 @@ mod tests {
             prop_assert!(held <= own);
         }
     }
+
+    #[test]
+    fn an_entry_is_empty_only_without_a_lock_and_without_a_floor() {
+        assert!(entry(0, 0).is_empty());
+        assert!(!entry(1, 0).is_empty());
+        assert!(!entry(0, 1).is_empty());
+    }
+
+    #[test]
+    fn merged_entries_add_their_amounts_and_drain_at_the_slower_ratio() {
+        let slow = Collateral { earned: Alpha::new(3), ..entry(1, 2) };
+        let fast = Collateral { earned: Alpha::new(30), drain_ratio: U64F64::ONE, ..entry(10, 20) };
+        let both = Collateral { earned: Alpha::new(33), ..entry(11, 22) };
+        assert_eq!(slow.merged(fast), both);
+        assert_eq!(fast.merged(slow), both);
+    }
+
+    #[test]
+    fn amounts_saturate() {
+        let full = Collateral { earned: Alpha::MAX, ..entry(u64::MAX, u64::MAX) };
+        assert_eq!(full.merged(full), full);
+
+        let mut paid = full;
+        paid.settle(Alpha::new(1), Alpha::new(1));
+        assert_eq!(paid, full);
+
+        assert_eq!(Charge { burned: Tao::MAX, top_up: Tao::new(1) }.total(), Tao::MAX);
+    }
+
+    #[test]
+    fn a_free_registration_locks_nothing() {
+        let free = Charge { burned: Tao::ZERO, top_up: Tao::ZERO };
+        assert_eq!(free.locked_part(Alpha::new(5)), Alpha::ZERO);
+    }
 }

@@ -170,4 +170,37 @@ mod tests {
             prop_assert!(rolled.mass <= lock.mass);
         }
     }
+
+    #[test]
+    fn a_lock_is_dust_only_if_both_mass_and_conviction_are_below_100() {
+        for (mass, conviction, is_dust) in [(99, 99, true), (100, 99, false), (99, 100, false)] {
+            let lock =
+                Lock { mass: Alpha::new(mass), conviction: U64F64::from_int(conviction), last_update: 0 };
+            assert_eq!(lock.settled(false), if is_dust { Lock::default() } else { lock });
+        }
+    }
+
+    #[test]
+    fn a_lock_does_not_decay_before_its_last_update() {
+        let lock = Lock { mass: Alpha::new(1_000), conviction: U64F64::from_int(500), last_update: 10 };
+        for now in [9, 10] {
+            assert_eq!(lock.rolled(now, &TERMS), Lock { last_update: now, ..lock });
+        }
+    }
+
+    #[test]
+    fn a_time_constant_of_zero_leaves_nothing_after_one_block() {
+        assert_eq!(decay(0, 0), U64F64::ONE);
+        assert_eq!(decay(1, 0), U64F64::ZERO);
+
+        let lock = Lock { mass: Alpha::new(1_000), conviction: U64F64::from_int(500), last_update: 0 };
+        assert_eq!(lock.rolled(1, &LockTerms { maturity: 0, ..TERMS }).conviction, U64F64::ZERO);
+        assert_eq!(lock.rolled(1, &LockTerms { unlock: 0, ..TERMS }).mass, Alpha::ZERO);
+    }
+
+    #[test]
+    fn the_decay_stops_after_40_time_constants() {
+        assert!(decay(39, 1) > decay(40, 1));
+        assert_eq!(decay(41, 1), decay(40, 1));
+    }
 }

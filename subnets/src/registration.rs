@@ -426,4 +426,69 @@ mod tests {
             }
         }
     }
+
+    #[test]
+    fn by_default_a_burn_price_stays_between_500_000_rao_and_100_tao() {
+        let table = [
+            (499_999, 500_000),
+            (500_001, 500_001),
+            (99_999_999_999, 99_999_999_999),
+            (100_000_000_001, 100_000_000_000),
+        ];
+        for (burn, expected) in table {
+            assert_eq!(BurnRule::default().decayed(Tao::new(burn), 1), Tao::new(expected));
+        }
+    }
+
+    #[test]
+    fn the_maximum_burn_price_wins_over_the_minimum_and_over_an_overflow() {
+        let rule = BurnRule { min: Tao::new(9), max: Tao::new(5), ..BurnRule::default() };
+        assert_eq!(rule.bumped(Tao::new(1)), Tao::new(5));
+        assert_eq!(BurnRule::default().decayed_by(Tao::new(1 << 63), 2 * ONE_Q32), Tao::whole(100));
+    }
+
+    #[test]
+    fn a_registration_never_lowers_the_burn_price() {
+        let rule = BurnRule { increase: U64F64::from_ratio(1, 2), ..BurnRule::default() };
+        assert_eq!(rule.bumped(Tao::whole(1)), Tao::whole(1));
+    }
+
+    #[test]
+    fn by_default_a_neuron_is_immune_for_4_096_blocks() {
+        // Only the immunity of UID 0 decides, because it has the lower emission.
+        let slots = [slot(0, 0, 10_000), slot(1, 1, 0)];
+        let rule = PruneRule { min_non_immune: 0, ..PruneRule::default() };
+        for (now, pruned) in [(9_999, 1), (14_095, 1), (14_096, 0)] {
+            assert_eq!(neuron_to_prune(&slots, &[], now, rule), Some(pruned), "block {now}");
+        }
+    }
+
+    #[test]
+    fn by_default_ten_neurons_without_immunity_are_spared() {
+        for (count, pruned) in [(10, None), (11, Some(0))] {
+            let slots = Vec::from_iter((0..count).map(|uid| slot(uid, 0, 0)));
+            assert_eq!(neuron_to_prune(&slots, &[], 10_000, PruneRule::default()), pruned, "{count} neurons");
+        }
+    }
+
+    #[test]
+    fn a_subnet_is_immune_until_it_has_the_age_of_the_immunity() {
+        let subnets = [SubnetSlot { netuid: 1, moving_price: I96F32::ONE, registered: 10 }];
+        assert_eq!(subnet_to_prune(&subnets, 59, 50), None);
+        assert_eq!(subnet_to_prune(&subnets, 60, 50), Some(1));
+        assert_eq!(subnet_to_prune(&subnets, 60, u64::MAX), None);
+    }
+
+    #[test]
+    fn the_lock_cost_saturates() {
+        let price = LockPrice { min: Tao::new(1), last: Tao::new(1 << 63), last_block: 10, interval: 1 };
+        assert_eq!(price.at(9), Tao::MAX, "the cost does not fall before the last lock");
+        assert_eq!(price.at(10), Tao::MAX);
+        assert_eq!(price.at(12), price.min, "the cost has fallen by 2^64");
+    }
+
+    #[test]
+    fn the_median_of_one_price_is_that_price_however_large() {
+        assert_eq!(median_price([U64F64::MAX]), U64F64::MAX);
+    }
 }

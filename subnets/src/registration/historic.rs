@@ -186,4 +186,41 @@ mod tests {
         seal.reverse();
         assert!(meets(&seal, u64::MAX));
     }
+
+    #[test]
+    fn prices_stop_at_their_lower_bounds() {
+        // Without registrations, both prices are halved.
+        for (price, expected) in [(22, 11), (20, 10), (18, 10)] {
+            let next = rule().adjusted(Prices { burn: price, difficulty: price }, 0, 0);
+            assert_eq!(next, Prices { burn: expected, difficulty: expected });
+        }
+    }
+
+    #[test]
+    fn a_price_saturates() {
+        let unbounded = IntervalRule { burn: 0..=u64::MAX, ..rule() };
+        assert_eq!(unbounded.adjusted(Prices { burn: u64::MAX, difficulty: 10 }, 3, 0).burn, u64::MAX);
+    }
+
+    #[test]
+    fn exactly_the_target_is_not_too_many_registrations() {
+        // At the target, an adjustment only moves a price into its bounds. That shows which price was adjusted.
+        let too_low = Prices { burn: 1, difficulty: 1 };
+        assert_eq!(rule().adjusted(too_low, 2, 0), Prices { burn: 1, difficulty: 10 });
+        assert_eq!(rule().adjusted(too_low, 3, 0), Prices { burn: 10, difficulty: 1 });
+    }
+
+    #[test]
+    fn a_seal_hashes_the_nonce_with_the_hash_of_block_and_hotkey() {
+        let work = Keccak256::digest([[1; 32], [2; 32]].concat());
+        let inner = Sha256::digest([&[3, 0, 0, 0, 0, 0, 0, 0], &work[..]].concat());
+        assert_eq!(Work::new(&[1; 32], &[2; 32]).seal(3)[..], Keccak256::digest(inner)[..]);
+    }
+
+    #[test]
+    fn the_largest_sufficient_seal_is_just_below_2_to_the_256_over_the_difficulty() {
+        let largest = U256::MAX / U256::from(1_000);
+        assert!(meets(&largest.to_le_bytes(), 1_000));
+        assert!(!meets(&(largest + U256::ONE).to_le_bytes(), 1_000));
+    }
 }
