@@ -176,3 +176,79 @@ proptest! {
         prop_assert_eq!(both, Vec::from_iter(a.iter().zip(b).map(|(a, b)| a + b)));
     }
 }
+
+#[test]
+fn a_subnet_without_mechanisms_has_the_limit_of_one() {
+    assert_eq!(max_weights(0), 2_500);
+}
+
+/// The results of the epoch in block 10,000, after a check that the literal implementation agrees.
+#[track_caller]
+fn run_both(subnet: &Subnet, ballots: &[Ballot]) -> Output {
+    let output = run(subnet, ballots.to_vec(), MILLION);
+    assert_eq!(output, Output { incentive: Vec::new(), ..oracle::epoch(subnet, ballots, 10_000, MILLION) });
+    output
+}
+
+#[test]
+fn a_weight_must_be_newer_than_the_registration_and_an_open_commit_not_older() {
+    // The target has registered in block 5.
+    let table = [
+        (6, None, true, true),
+        (5, None, true, false),
+        (6, Some(5), true, true),
+        (6, Some(4), true, false),
+        (6, Some(4), false, true),
+    ];
+    for (last_update, oldest_commit, commit_reveal, counts) in table {
+        let mut subnet = four(THREE_TO_ONE);
+        subnet.params.commit_reveal = commit_reveal;
+        subnet.neurons[2].registered_at = 5;
+        let mut ballots = vec![Ballot::default(); 4];
+        ballots[0] = Ballot { last_update, oldest_commit, weights: vec![(2, 1), (3, 1)], bonds: Row::new() };
+
+        let mined = run_both(&subnet, &ballots).server_emission[2];
+        assert_eq!(mined > 0, counts, "{:?}, commit-reveal: {commit_reveal}", ballots[0]);
+    }
+}
+
+#[test]
+fn a_neuron_is_active_for_the_cutoff_and_at_least_one_block() {
+    for (tempo, cutoff) in [(360, 5_000), (0, 1)] {
+        let mut subnet = four(THREE_TO_ONE);
+        subnet.params.tempo = tempo;
+        let updates = [10_000, 10_000 - cutoff, 9_999 - cutoff, 0];
+        let ballots = updates.map(|last_update| Ballot { last_update, ..Ballot::default() });
+        assert_eq!(run_both(&subnet, &ballots).active, [true, true, false, false], "tempo {tempo}");
+    }
+}
+
+#[test]
+fn stake_below_the_threshold_is_shown_only_for_the_owner() {
+    for (stake, owner_uid, is_shown) in [(100, None, true), (99, None, false), (99, Some(1), true)] {
+        let mut subnet = Subnet { owner_uid, ..four([300, stake]) };
+        subnet.params.stake_threshold = 100;
+        let output = run_both(&subnet, &vec![Ballot::default(); 4]);
+        assert_eq!(output.stake_weight[1] > 0, is_shown, "stake {stake}, owner {owner_uid:?}");
+    }
+}
+
+#[test]
+fn without_a_budget_only_the_first_mechanism_counts() {
+    let total = epochs(&four([1, 1]), &[Vec::new(), Vec::new()], None, 1, Budgets::default()).total;
+    assert_eq!(total.dividends, [32_767, 32_767, 0, 0]);
+}
+
+#[test]
+fn budgets_and_blocks_saturate() {
+    let alone = |alpha_stake| {
+        let subnet =
+            Subnet { neurons: vec![Neuron { alpha_stake, ..Neuron::default() }], ..Subnet::default() };
+        let ballot = Ballot { last_update: u64::MAX, ..Ballot::default() };
+        run(&subnet, vec![ballot], Budgets { miners: u64::MAX, validators: u64::MAX, root: u64::MAX })
+    };
+    assert_eq!(alone(0).server_emission, [u64::MAX]);
+    assert_eq!(alone(1).validator_emission, [u64::MAX]);
+    assert_eq!(alone(1).emission, [u64::MAX]);
+    assert_eq!(alone(1).active, [true]);
+}

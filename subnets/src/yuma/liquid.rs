@@ -152,6 +152,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::yuma::oracle::liquid_rate;
 
     fn sigmoid(steepness: i16) -> LiquidAlpha {
         LiquidAlpha::new(&Params { alpha_sigmoid_steepness: steepness, ..Params::default() })
@@ -193,5 +194,29 @@ mod tests {
         let ordered: Vec<bool> =
             ascending(pairs.into_iter()).map(|(_, ordered)| ordered == I32F32::ONE).collect();
         assert_eq!(ordered, [true, false, true, false, false, true]);
+    }
+
+    #[test]
+    fn the_distance_is_from_0_to_1_in_both_versions() {
+        // Consensus, weight, bond and distance, in quarters.
+        let table = [[2, 1, 0, 0], [0, 3, 0, 3], [0, 5, 0, 4], [0, 0, 5, 4], [1, 3, 3, 2]];
+        for quarters in table {
+            let [consensus, weight, bond, distance] = quarters.map(|count| I32F32::from_ratio(count, 4));
+            assert_eq!(LiquidAlpha::distance(consensus, weight, bond), distance, "{quarters:?}");
+
+            let params = Params::default();
+            assert_eq!(
+                liquid_rate(&params, consensus, weight, bond),
+                LiquidAlpha::new(&params).rate(distance)
+            );
+        }
+    }
+
+    #[test]
+    fn the_lowest_rate_wins_over_a_lower_highest_rate() {
+        let params = Params { alpha_low: 40_000, alpha_high: 39_999, ..Params::default() };
+        let low = proportion_from_u16(40_000);
+        assert_eq!(LiquidAlpha::new(&params).rate(HALF), low);
+        assert_eq!(liquid_rate(&params, I32F32::ZERO, HALF, I32F32::ZERO), low);
     }
 }

@@ -227,6 +227,7 @@ mod tests {
         assert_eq!(storage_index(15, 4_095), Some(u16::MAX));
         assert_eq!(storage_index(16, 0), None);
         assert_eq!(storage_index(0, 4_096), None);
+        assert_eq!([4_095, 4_096].map(netuid_of), [4_095, 0]);
     }
 
     #[test]
@@ -277,5 +278,52 @@ mod tests {
     fn without_mechanisms_nothing_is_split() {
         assert!(split_emission(100, 0, None).is_empty());
         assert_eq!(epochs(&Subnet::default(), &mut [], None, 1, 100), Combined::default());
+    }
+
+    #[test]
+    fn a_split_may_be_neither_one_unit_short_nor_one_unit_over() {
+        assert_eq!([0, 1, 2].map(|last| is_valid_split(&[65_534, last], 2)), [false, true, false]);
+    }
+
+    #[test]
+    fn a_split_of_more_than_the_whole_leaves_no_remainder() {
+        for emission in [100, 1 << 63] {
+            assert_eq!(split_emission(emission, 2, Some(&[WHOLE, WHOLE])), [emission; 2]);
+        }
+    }
+
+    #[test]
+    fn mechanisms_after_the_16th_are_ignored() {
+        for (count, expected) in [(15, 15), (16, 16), (17, 16), (256, 16)] {
+            assert_eq!(epochs_with(count, None, 100, |_, _| Output::default()).parts.len(), expected);
+        }
+    }
+
+    #[test]
+    fn only_exact_rounding_pays_the_whole_budget() {
+        let shares: [&[u64]; 2] = [&[1 << 30, 1 << 30], &[1 << 31, 0]];
+        assert_eq!(paid(10, 5, Rounding::Exact, shares), [2, 3]);
+        assert_eq!(paid(10, 5, Rounding::Down, shares), [2, 2]);
+    }
+
+    #[test]
+    fn validators_get_what_the_miners_leave() {
+        let halves =
+            Output { server_emission: vec![1 << 31], validator_emission: vec![1 << 31], ..Output::default() };
+        for (miners, left) in [(99, 1), (100, 0), (101, 0)] {
+            let combined = funded_epochs_with(1, None, 100, Some(miners), |_, _| halves.clone());
+            assert_eq!(combined.total.validator_emission, [left], "{miners} for miners");
+        }
+    }
+
+    #[test]
+    fn totals_saturate() {
+        let full = Output {
+            stake: vec![u64::MAX],
+            server_emission: vec![u64::MAX],
+            validator_emission: vec![u64::MAX],
+            ..Output::default()
+        };
+        assert_eq!(epochs_with(2, None, 100, |_, _| full.clone()).total, full);
     }
 }

@@ -260,8 +260,8 @@ mod tests {
     #[test]
     fn an_epoch_is_due_after_too_many_blocks_without_one() {
         let far = Counters { last_epoch_block: 2_000, ..clock() };
-        assert!(!Counters { blocks_since_last_step: MAX_BLOCKS_WITHOUT_STEP, ..far }.due(1_500));
-        assert!(Counters { blocks_since_last_step: MAX_BLOCKS_WITHOUT_STEP + 1, ..far }.due(1_500));
+        assert!(!Counters { blocks_since_last_step: 50_400, ..far }.due(1_500));
+        assert!(Counters { blocks_since_last_step: 50_401, ..far }.due(1_500));
     }
 
     #[test]
@@ -411,5 +411,42 @@ mod tests {
                 load += MULTIPLE / u128::from(tempos[rank]);
             }
         }
+    }
+
+    #[test]
+    fn an_epoch_is_overdue_after_more_than_a_tempo_unless_epochs_are_disabled() {
+        for (tempo, blocks_since_last_step, pending_epoch_at) in [(100, 100, 0), (100, 101, 1_050), (0, 1, 0)]
+        {
+            let mut clock = Counters { tempo, blocks_since_last_step, ..clock() };
+            clock.demand_if_overdue(1_050);
+            assert_eq!(clock.pending_epoch_at, pending_epoch_at, "{clock:?}");
+        }
+    }
+
+    #[test]
+    fn a_triggered_epoch_is_due_from_its_block_on() {
+        let triggered = Counters { pending_epoch_at: 1_060, ..clock() };
+        assert_eq!([1_059, 1_060, 1_061].map(|block| triggered.due(block)), [false, true, true]);
+        assert!(Counters { pending_epoch_at: 1, ..clock() }.due(1));
+    }
+
+    #[test]
+    fn a_late_epoch_is_zero_blocks_away() {
+        let blocks = [1_099, 1_100, 1_101].map(|block| clock().blocks_until_epoch(block));
+        assert_eq!(blocks, [Some(1), Some(0), Some(0)]);
+    }
+
+    #[test]
+    fn counters_saturate() {
+        let last = u64::MAX;
+        let mut full = Counters { blocks_since_last_step: last, epoch_index: last, ..clock() };
+        assert_eq!(full.enter_block(last, &mut 1, 1, true), EpochDecision::Deferred);
+        assert_eq!(full.blocks_since_last_step, last);
+        assert_eq!(full.pending_epoch_at, last);
+        assert_eq!(full.epoch_of_transactions(last), last);
+
+        assert_eq!(full.enter_block(last, &mut 0, 1, true), EpochDecision::Run);
+        assert_eq!(full.epoch_index, last);
+        assert_eq!(full.blocks_until_epoch(last - 1), Some(1));
     }
 }

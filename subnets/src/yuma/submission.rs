@@ -335,4 +335,89 @@ mod tests {
             let _ = WeightsPayload::decode(&bytes);
         }
     }
+
+    #[test]
+    fn exactly_half_of_the_maximum_is_rounded_up_only_if_the_maximum_is_at_most_32_768() {
+        // Half of 65,535 is a tie. Dividing first loses a little, so the result falls below the tie.
+        assert_eq!(max_upscale(&[32_766, 16_383]), [65_535, 32_768]);
+        assert_eq!(max_upscale(&[32_770, 16_385]), [65_535, 32_767]);
+    }
+
+    fn hex(hash: [u8; 32]) -> String {
+        hash.map(|byte| format!("{byte:02x}")).concat()
+    }
+
+    /// The hash is that of Python's `hashlib.blake2b(preimage, digest_size=32)`.
+    #[test]
+    fn a_commit_is_the_hash_of_all_its_fields_in_scale() {
+        let commitment = Commitment {
+            hotkey: &[9; 32],
+            storage_index: 258,
+            uids: &[3],
+            values: &[4],
+            salt: &[5, 6],
+            version_key: 7,
+        };
+        let fields: [&[u8]; 6] = [
+            &[9; 32],
+            &[2, 1],
+            &[1 << 2, 3, 0],
+            &[1 << 2, 4, 0],
+            &[2 << 2, 5, 0, 6, 0],
+            &[7, 0, 0, 0, 0, 0, 0, 0],
+        ];
+        assert_eq!(commitment.preimage(), fields.concat());
+        assert_eq!(
+            hex(commitment.hash()),
+            "c15b337f6733605bd0ac2b8c89f0b8f743e81368cfc1aa7f3658159379c12cfc"
+        );
+    }
+
+    /// The hash is that of Python's `hashlib.blake2b(bytes([3 << 2, 1, 2, 3]), digest_size=32)`.
+    #[test]
+    fn the_hash_of_a_timelocked_commit_includes_its_length() {
+        assert_eq!(
+            hex(sealed_hash(&[1, 2, 3])),
+            "cafaf4adaf3920beca6db486d8ee24759066fcc25bd7953e2a4bd4f71c36f9cd"
+        );
+    }
+
+    #[test]
+    fn a_length_must_have_its_shortest_encoding_of_at_most_four_bytes() {
+        let table: [(&[u8], Option<usize>); 8] = [
+            (&[0xfc], Some(63)),
+            (&[0xfd, 0x00], None),
+            (&[0x01, 0x01], Some(64)),
+            (&[0xfe, 0xff, 0x00, 0x00], None),
+            (&[0x02, 0x00, 0x01, 0x00], Some(0x4000)),
+            (&[0x03, 0x00, 0x00, 0x00, 0x40], None),
+            (&[0x01], None),
+            (&[0x02, 0x00, 0x01], None),
+        ];
+        for (bytes, length) in table {
+            assert_eq!(take_compact(&mut &bytes[..]), length, "{bytes:?}");
+        }
+    }
+
+    #[test]
+    fn a_payload_may_have_surplus_bytes_but_must_not_lack_any() {
+        let payload =
+            WeightsPayload { hotkey: Some([9; 32]), uids: vec![1], values: vec![2], version_key: 3 };
+        let mut bytes = payload.encode();
+        for length in 0..bytes.len() {
+            assert_eq!(WeightsPayload::decode(&bytes[..length]), None, "{length} bytes");
+        }
+
+        bytes.push(0);
+        assert_eq!(WeightsPayload::decode(&bytes), Some(payload));
+    }
+
+    #[test]
+    fn the_hotkey_of_a_payload_needs_32_bytes() {
+        for (length, is_read) in [(31, false), (32, true)] {
+            // The length and the key are followed by two empty lists and a version key.
+            let bytes = [vec![length << 2], vec![9; length.into()], vec![0; 10]].concat();
+            assert_eq!(WeightsPayload::decode(&bytes).is_some(), is_read, "{length} bytes");
+        }
+    }
 }

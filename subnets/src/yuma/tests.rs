@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ndarray::{arr1, aview1};
 use proptest::{
     collection::vec,
     prelude::*,
@@ -377,14 +378,21 @@ fn subnet(stakes: &[u64], miners: usize) -> (Subnet, Vec<Ballot>) {
     (Subnet { params, owner_uid: None, last_step_block: 9_640, neurons }, ballots)
 }
 
+/// The output of an epoch in block 10,000 and the ballots that it leaves, after a check that the reference agrees.
+fn run_both(subnet: &Subnet, ballots: &[Ballot], emission: u64) -> (Output, Vec<Ballot>) {
+    let case = Case { subnet: subnet.clone(), ballots: ballots.to_vec(), block: 10_000, emission };
+    let results = case.run(epoch);
+    assert_eq!(results, case.run(oracle::epoch));
+    results
+}
+
 fn run(subnet: &Subnet, ballots: &[Ballot]) -> Output {
-    epoch(subnet, &mut ballots.to_vec(), 10_000, 1_000_000)
+    run_both(subnet, ballots, 1_000_000).0
 }
 
 /// The bonds after the epoch of [`run`].
 fn new_bonds(subnet: &Subnet, ballots: &[Ballot]) -> Vec<Row> {
-    let mut ballots = ballots.to_vec();
-    epoch(subnet, &mut ballots, 10_000, 1_000_000);
+    let (_, ballots) = run_both(subnet, ballots, 1_000_000);
     ballots.into_iter().map(|ballot| ballot.bonds).collect()
 }
 
@@ -626,4 +634,138 @@ fn a_tiny_bond_is_stored_as_an_explicit_zero() {
 fn the_largest_emission_fits() {
     let (subnet, mut ballots) = subnet(&[1_000], 0);
     assert_eq!(epoch(&subnet, &mut ballots, 10_000, u64::MAX).emission, [u64::MAX]);
+}
+
+#[test]
+fn a_validator_stays_active_for_at_least_one_block() {
+    let (mut subnet, mut ballots) = subnet(&[1_000, 1_000], 0);
+    subnet.params.tempo = 0;
+    ballots[0].last_update = 9_999;
+    ballots[1].last_update = 9_998;
+    assert_eq!(run(&subnet, &ballots).active, [true, false]);
+}
+
+#[test]
+fn an_owner_outside_the_subnet_gets_no_permit() {
+    let (mut subnet, ballots) = subnet(&[], 2);
+    for (owner, permits) in [(1, [false, true]), (2, [false, false])] {
+        subnet.owner_uid = Some(owner);
+        assert_eq!(run(&subnet, &ballots).validator_permit, permits);
+    }
+}
+
+#[test]
+fn new_bonds_are_sorted_even_if_weights_and_old_bonds_have_the_same_wrong_order() {
+    let (subnet, mut ballots) = subnet(&[1_000], 2);
+    ballots[0].weights = vec![(2, 100), (1, 100)];
+    ballots[0].bonds = vec![(2, 100), (1, 100)];
+    assert_eq!(new_bonds(&subnet, &ballots)[0], [(1, 65_535), (2, 65_535)]);
+}
+
+#[test]
+fn bonds_above_1_are_divided_exactly() {
+    // A moving average of 1,000 lifts the bonds far above 1. The large emission shows every bit of the dividends.
+    let (mut subnet, mut ballots) = subnet(&[1_000, 1_000], 2);
+    subnet.params.yuma3 = true;
+    subnet.params.bonds_moving_average = 1_000_000_000;
+    for bond in (40_000..65_000).step_by(5_000) {
+        for (ballot, bond) in ballots.iter_mut().zip([65_535, bond]) {
+            ballot.weights = vec![(2, 100), (3, 100)];
+            ballot.bonds = vec![(2, bond), (3, bond)];
+        }
+        let (output, _) = run_both(&subnet, &ballots, u64::MAX);
+        assert!(output.validator_emission[0] > output.validator_emission[1]);
+    }
+}
+
+/// The median of two votes with equal stakes in both versions. The votes are the raw weights 1 and 2.
+fn medians(kappa: I32F32) -> [i64; 2] {
+    let scores = [1, 2].map(I32F32::from_bits);
+    let stakes = [I32F32::ONE; 2];
+    let mut weights = Rows::default();
+    for score in scores {
+        weights.push([(0, score)]);
+    }
+
+    let fast = consensus::consensus(&weights, &stakes, 1, kappa)[0];
+    let reference = oracle::median(aview1(&scores), &arr1(&stakes), kappa);
+    [fast, reference].map(I32F32::to_bits)
+}
+
+#[test]
+fn a_weight_needs_exactly_kappa_of_the_stake_in_both_versions() {
+    assert_eq!(medians(I32F32::from_bits(1 << 31)), [2, 2]);
+    assert_eq!(medians(I32F32::from_bits((1 << 31) + 1)), [1, 1]);
+}
+
+#[test]
+fn a_kappa_out_of_range_gives_the_highest_or_the_lowest_weight() {
+    assert_eq!(medians(I32F32::from_int(-1)), [2, 2]);
+    assert_eq!(medians(I32F32::from_int(256)), [1, 1]);
+}
+
+#[test]
+fn a_negative_stake_counts_as_none_in_the_reference() {
+    let scores = [1, 2, 3].map(I32F32::from_bits);
+    let stakes = [1, 1, -1].map(I32F32::from_int);
+    assert_eq!(oracle::median(aview1(&scores), &arr1(&stakes), I32F32::from_ratio(1, 4)), scores[1]);
+}
+
+#[test]
+fn values_that_sum_to_zero_are_not_normalized() {
+    let values = [1, -1].map(I32F32::from_int);
+    let mut normalized = values;
+    normalize(&mut normalized);
+    assert_eq!(normalized, values);
+    assert_eq!(oracle::normalized(&arr1(&values)), arr1(&values));
+}
+
+#[test]
+fn a_sum_saturates() {
+    assert_eq!(sum(&[I32F32::MAX, I32F32::from_bits(1)]), I32F32::MAX);
+    assert_eq!(sum(&[I32F32::MIN, I32F32::from_bits(-1)]), I32F32::MIN);
+}
+
+#[test]
+fn a_stored_proportion_is_clamped() {
+    for (raw, stored) in [(-1, 0), (0, 0), ((1 << 32) - 1, 65_534), (1 << 32, 65_535), (2 << 32, 65_535)] {
+        assert_eq!(proportion_to_u16(I32F32::from_bits(raw)), stored, "{raw}");
+    }
+}
+
+#[test]
+fn a_payment_is_clamped() {
+    assert_eq!(pay(I32F32::from_bits(-1), u64::MAX), 0);
+    assert_eq!(pay(I32F32::from_bits((1 << 32) + 1), u64::MAX), u64::MAX);
+}
+
+#[test]
+fn a_row_keeps_both_entries_of_a_repeated_uid() {
+    let mut rows = Rows::default();
+    rows.push([(4, I32F32::ONE), (4, I32F32::ZERO)]);
+    assert_eq!(Vec::from_iter(rows.pairs(0)), [(4, I32F32::ONE), (4, I32F32::ZERO)]);
+}
+
+#[test]
+fn a_traced_epoch_is_never_cut_into_parts() {
+    struct CountedWeights(usize);
+
+    impl Trace for CountedWeights {
+        fn rows(&mut self, step: Step, rows: &Rows) {
+            if step == Step::WeightsNorm {
+                self.0 = (0..rows.len()).flat_map(|i| rows.pairs(i)).count();
+            }
+        }
+    }
+
+    // Each validator weights 256 miners, which makes one row more than fits into a part.
+    let validators = WEIGHTS_PER_PART / 256 + 1;
+    let (subnet, mut ballots) = subnet(&vec![1_000; validators], 256);
+    for ballot in &mut ballots[..validators] {
+        ballot.weights = (validators as u16..).take(256).map(|uid| (uid, 1)).collect();
+    }
+
+    let mut weights = CountedWeights(0);
+    epoch_after(&[], &subnet, &mut ballots, 10_000, 1_000_000, &mut weights);
+    assert_eq!(weights.0, validators * 256);
 }
