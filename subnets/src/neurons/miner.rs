@@ -110,6 +110,7 @@ mod tests {
         let table = [
             ("the miner is not registered yet", 1, false, None, false),
             ("the miner publishes once it is registered", 2, true, None, true),
+            ("the same block again is not a revert", 2, true, None, false),
             ("the miner waits for its pending address", 3, true, None, false),
             ("the address is on the chain", 4, true, Some(here()), false),
             ("the address is still on the chain", 30, true, Some(here()), false),
@@ -119,6 +120,8 @@ mod tests {
             ("the miner publishes at once after a revert", 7, true, None, true),
             ("the miner waits again after the revert", 16, true, None, false),
             ("the miner retries ten blocks after the revert", 17, true, None, true),
+            ("the miner publishes near the last possible block", u64::MAX - 2, true, None, true),
+            ("the end of its wait saturates", u64::MAX - 1, true, None, false),
         ];
         let mut role = MinerRole::new(here());
         for (what, height, registered, published, publish) in table {
@@ -142,7 +145,7 @@ mod tests {
         let block = |height| MinerView { height, registered: true, published: Some(here()) };
         role.committed(&block(5));
         let caller = |uid| Some(Caller { uid, permit: true });
-        for _ in 0..MAX_REQUESTS_PER_BLOCK {
+        for _ in 0..4 {
             assert_eq!(role.admit(caller(1)), Ok(()));
         }
         assert_eq!(role.admit(caller(1)), Err(Error::TooManyRequests));

@@ -570,4 +570,87 @@ mod tests {
         assert_eq!(acts, [(5, TraderAction::Buy(2_000_000_000)), (8, TraderAction::Sell(8))]);
         assert_eq!(whale.committed(8, 0), None, "the trader has no alpha to sell");
     }
+
+    fn miner(text: &str) -> MinerPolicy {
+        text.parse().unwrap_or_else(|error| panic!("{text}: {error}"))
+    }
+
+    #[test]
+    fn a_range_has_at_least_one_block_and_excludes_its_end() {
+        assert_eq!(
+            ["5..6", "5..5", "..1", "5", "x..6", "5..x"].map(read_range),
+            [Some(5..6), None, Some(0..1), None, None, None]
+        );
+        for (height, is_offline) in [(4, false), (5, true), (6, false)] {
+            assert_eq!(policy("offline:5..6").is_offline(height), is_offline, "block {height}");
+            assert_eq!(miner("offline:5..6").is_offline(height), is_offline, "block {height}");
+        }
+    }
+
+    #[test]
+    fn a_validator_pays_in_every_nth_round() {
+        assert_eq!([1, 2, 3, 4].map(|round| policy("pays:2").pays_in(round)), [false, true, false, true]);
+        assert!(policy("pays:1").pays_in(1));
+    }
+
+    #[test]
+    fn by_default_no_round_is_paid_and_no_question_is_skipped() {
+        for number in [0, 1] {
+            assert!(!policy("honest").pays_in(number));
+            assert!(miner("honest").answers(number, 0));
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_method_has_1_to_64_plain_characters() {
+        let table = [
+            ("", false),
+            ("a", true),
+            ("A-1_.", true),
+            ("a/b", false),
+            (&"a".repeat(64), true),
+            (&"a".repeat(65), false),
+        ];
+        for (name, is_valid) in table {
+            for text in [name.to_owned(), format!("customers:{name}"), format!("drift:1={name}")] {
+                assert_eq!(text.parse::<MinerPolicy>().is_ok(), is_valid, "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_case_counts_only_in_the_name_of_a_method() {
+        assert_eq!(miner("Sweep+SLOW:5"), MinerPolicy { slow_ms: 5, ..MinerPolicy::by("Sweep") });
+    }
+
+    #[test]
+    fn honest_names_no_method_and_takes_no_value() {
+        assert_eq!(miner("honest"), MinerPolicy::default());
+        assert!("honest:1".parse::<MinerPolicy>().is_err());
+    }
+
+    #[test]
+    fn a_price_is_at_least_one_rao() {
+        assert_eq!(miner("price:1 RAO").price, Some(Tao::new(1)));
+        assert_eq!("price:0".parse::<MinerPolicy>(), Err(invalid("price:0", "price:0.002")));
+    }
+
+    #[test]
+    fn no_part_except_drift_may_occur_twice() {
+        for part in ["slow:1", "skips:1", "price:1", "customers:a", "offline"] {
+            assert_ne!(miner(part), MinerPolicy::default());
+            assert!(format!("{part}+{part}").parse::<MinerPolicy>().is_err(), "{part}");
+        }
+        for part in ["lazy:1", "pays:1", "withhold:1", "cabal:a", "offline"] {
+            assert_ne!(policy(part), Policy::default());
+            assert!(format!("{part}+{part}").parse::<Policy<String>>().is_err(), "{part}");
+        }
+    }
+
+    #[test]
+    fn a_whale_without_a_last_block_never_sells() {
+        for text in ["whale:1@5", "whale:1@5.."] {
+            assert_eq!(text.parse(), Ok(TraderPolicy { rao: 1_000_000_000, buys_at: 5, sells_at: None }));
+        }
+    }
 }

@@ -266,7 +266,7 @@ impl AnyTask {
 
 #[cfg(test)]
 mod tests {
-    use super::AnyTask;
+    use super::*;
 
     #[test]
     fn an_invalid_challenge_is_not_blamed_on_the_miners() {
@@ -274,5 +274,32 @@ mod tests {
         let named =
             verdicts.iter().filter(|one| one.why.starts_with("the validator's own challenge is invalid"));
         assert_eq!(named.count(), 2, "{verdicts:?}");
+    }
+
+    /// The corners of a square. `two-opt` starts at point 0, and `sweep` at point 2.
+    const SQUARE: &str = "[[0,0],[9,0],[9,9],[0,9]]";
+
+    #[test]
+    fn an_empty_name_selects_the_first_method_and_an_unknown_name_none() {
+        let task = AnyTask::tour();
+        let answer = |method| task.miner(method).map(|mut miner| miner.answer(SQUARE, &[]));
+        assert_eq!(task.default_method(), "two-opt");
+        assert_eq!(answer(""), Some(Ok("[0,1,2,3]".into())));
+        assert_eq!(answer("sweep"), Some(Ok("[2,3,0,1]".into())));
+        assert_eq!(answer("unknown"), None);
+    }
+
+    #[test]
+    fn a_miner_refuses_an_invalid_challenge() {
+        let mut miner = AnyTask::tour().miner("").expect("the default method");
+        assert!(miner.orders("[]").is_err());
+        assert!(miner.answer("[]", &[]).is_err());
+    }
+
+    #[test]
+    fn an_unreadable_answer_scores_zero_and_gets_the_parse_error_as_its_reason() {
+        let verdicts = AnyTask::tour().judge("val").as_mut().score(&SQUARE.into(), &[Some("{".into())]);
+        assert_eq!(verdicts[0].score, Score::ZERO);
+        assert!(verdicts[0].why.starts_with("invalid answer: expected a JSON array"), "{verdicts:?}");
     }
 }

@@ -243,3 +243,48 @@ impl SplitMix64 {
         mixed ^ (mixed >> 31)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A task whose valid challenges are the numbers up to 9.
+    struct Digit;
+
+    impl SerdeTask for Digit {
+        type Challenge = u8;
+        type Answer = u8;
+        const NAME: &'static str = "digit";
+
+        fn is_valid(challenge: &u8) -> bool {
+            *challenge <= 9
+        }
+    }
+
+    #[test]
+    fn a_challenge_must_have_the_right_type_and_be_valid() {
+        assert_eq!(Digit::read_challenge("9"), Ok(9));
+        for json in ["10", "[]"] {
+            assert_eq!(Digit::read_challenge(json), Err(Error::expected("a valid challenge for this task")));
+        }
+    }
+
+    #[test]
+    fn an_answer_must_have_the_right_type() {
+        assert_eq!(Digit::read_answer("10"), Ok(10));
+        assert_eq!(Digit::read_answer("[]"), Err(Error::expected("a valid answer for this task")));
+    }
+
+    #[test]
+    fn reading_a_value_that_failed_to_serialize_gives_the_reason() {
+        let reason = to_json_or_reason(&std::collections::BTreeMap::from([((1, 2), 3)]));
+        assert!(reason.starts_with("failed to serialize"), "{reason}");
+        assert_eq!(Digit::read_challenge(&reason), Err(Error::Parse(reason.clone())));
+        assert_eq!(Digit::read_answer(&reason), Err(Error::Parse(reason)));
+    }
+
+    #[test]
+    fn a_random_number_of_an_empty_range_is_zero() {
+        assert_eq!(SplitMix64(7).below(0), 0);
+    }
+}

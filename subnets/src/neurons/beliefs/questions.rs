@@ -111,3 +111,51 @@ pub(super) fn examples(
 fn at_line(line: usize, error: &Error) -> Error {
     Error::Parse(format!("line {line}: {error}"))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_comment_begins_with_a_word_of_hashes_and_has_no_tab_between_its_words() {
+        for line in ["#", "## the test set", " # a\t"] {
+            assert_eq!(pairs(line), Ok(Vec::new()), "{line:?}");
+        }
+        for line in ["", "a b", "#tag input", "#\tinput"] {
+            assert!(!is_comment(line), "{line:?}");
+        }
+    }
+
+    #[test]
+    fn the_answer_is_the_first_cell_or_several_words_in_quotes_or_the_first_word() {
+        let table = [
+            ("New York \t a city\tof the USA", "New York", "a city\tof the USA"),
+            (r#""New York" a city"#, "New York", "a city"),
+            (r#""York" a city"#, r#""York""#, "a city"),
+            (r#""New"er York" a city"#, r#""New"er"#, r#"York" a city"#),
+            ("\tYork a city", "York", "a city"),
+        ];
+        for (line, answer, input) in table {
+            assert_eq!(pairs(line), Ok(vec![(1, answer, input)]));
+        }
+    }
+
+    #[test]
+    fn a_line_needs_both_an_answer_and_an_input() {
+        let error = "line 3: expected an answer and an input, separated by a tab or a space";
+        for line in ["York", "\ta city", "New York\t"] {
+            assert_eq!(
+                pairs(&format!("Paris\ta city\n\n{line}")),
+                Err(Error::Parse(error.into())),
+                "{line:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_line_has_at_most_900_bytes_without_the_spaces_around_it() {
+        let read = |bytes| lines(&format!(" {} ", "x".repeat(bytes))).map(|lines| lines.len());
+        assert_eq!(read(900), Ok(1));
+        assert_eq!(read(901), Err(Error::Parse("line 1: expected at most 900 bytes, not 901".into())));
+    }
+}

@@ -579,3 +579,127 @@ impl Miner<Beliefs> for Student {
         self.known.nearest().forward(questions)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn question(input: &str, options: &[&str]) -> Question {
+        Question { input: input.into(), options: options.iter().map(|&option| option.into()).collect() }
+    }
+
+    /// A sample whose possible labels are `a`, `b` and `c`.
+    fn sample(label: &str, input: &str) -> Example {
+        Example { question: question(input, &["a", "b", "c"]), truth: label.into() }
+    }
+
+    #[test]
+    fn an_input_has_exactly_one_hex_digit_for_each_feature() {
+        let digits = |count| "f".repeat(count);
+        let table = [
+            ("health", digits(29), false),
+            ("health", digits(30), true),
+            ("health", digits(31), false),
+            ("health", digits(29) + "g", false),
+            ("see-hear", format!("{} {}", digits(64), digits(104)), true),
+            ("see-hear", format!("{} {}", digits(63), digits(104)), false),
+            ("see-hear", format!("{} {}", digits(64), digits(103)), false),
+            ("see-hear", digits(64), false),
+            ("text", "any text".into(), true),
+        ];
+        for (name, input, is_valid) in table {
+            let subnet = BuiltIn::named(name).expect("a built-in subnet");
+            assert_eq!(subnet.check(&input).is_ok(), is_valid, "{name}: {input}");
+        }
+    }
+
+    #[test]
+    fn a_round_has_16_questions_of_text_or_64_samples() {
+        let table = [("text", None, 16), ("capitals", Some("Paris France"), 16), ("health", None, 64)];
+        for (name, questions, count) in table {
+            let challenge =
+                AnyTask::of_subnet(name, questions).expect("a task").judge("").as_mut().forward(0);
+            assert_eq!(Beliefs::read_challenge(&challenge).map(|round| round.len()), Ok(count), "{name}");
+        }
+    }
+
+    #[test]
+    fn every_picture_is_paired_with_a_recording_of_the_same_digit() {
+        let recordings: BTreeSet<&str> = HEAR.lines().collect();
+        for Example { question, truth } in pairs() {
+            assert!(recordings.contains(format!("{truth} {}", question.part(1, 2).input).as_str()));
+        }
+    }
+
+    #[test]
+    fn the_word_counts_leave_out_the_sentences_of_the_test_set() {
+        let in_test_set = TEXT.lines().step_by(5).flat_map(str::split_whitespace).count();
+        let counted: u64 = bigrams().words.values().sum();
+        assert_eq!(counted as usize, TEXT.split_whitespace().count() - in_test_set);
+    }
+
+    #[test]
+    fn a_gap_replaces_an_inner_word_that_occurs_3_times_and_offers_8_such_words() {
+        // Of these nine words, only `alice` occurs twice.
+        let common = "a and it of said she the to";
+        let counts = Bigrams::new([common, common, common, "alice alice"].into_iter());
+
+        let examples = gaps(["", "she said alice to"].into_iter(), &counts, 0);
+        let question = question("she ___ alice to", &Vec::from_iter(common.split(' ')));
+        assert_eq!(examples, [Example { question, truth: "said".into() }]);
+    }
+
+    #[test]
+    fn a_text_model_needs_a_gap_and_chooses_among_the_options_or_else_among_all_words() {
+        let model = Bigrams::new(["a a b"].into_iter()).model(|alone, _, _| alone);
+        assert_eq!(model.answer(&question("___", &["b"])), Belief::sure("b"));
+        assert_eq!(model.answer(&question("___", &[])), Belief::new([("a", 2), ("b", 1)]));
+        assert_eq!(model.answer(&question("a b", &[])), Belief::default());
+    }
+
+    #[test]
+    fn a_sample_with_an_unknown_label_or_an_unreadable_input_is_not_learned() {
+        let set =
+            TrainingSet::new(&[sample("b", "0f"), sample("x", "00"), sample("a", "0"), sample("a", "0g")]);
+        assert_eq!(set.samples, [(1, vec![0, 15])]);
+    }
+
+    #[test]
+    fn each_classifier_recognizes_its_samples_even_if_a_label_has_none() {
+        let samples = [sample("a", "f0"), sample("b", "0f")];
+        let set = TrainingSet::new(&samples);
+        for model in [set.centroid(), set.perceptron(), set.nearest()] {
+            for Example { question, truth } in &samples {
+                assert_eq!(model.answer(question).best(), Some(truth.as_str()));
+            }
+            assert_eq!(model.answer(&question("f", &[])), Belief::default(), "the input is too short");
+        }
+    }
+
+    #[test]
+    fn a_perceptron_without_a_mistake_to_learn_from_has_no_belief() {
+        let only = sample("a", "f");
+        let model = TrainingSet::new(std::slice::from_ref(&only)).perceptron();
+        assert_eq!(model.answer(&only.question), Belief::default());
+    }
+
+    #[test]
+    fn only_the_5_nearest_samples_vote() {
+        // All samples are equally near, so the first label wins the tie for a place.
+        for (count, expected) in [(4, Belief::new([("a", 4), ("b", 1)])), (5, Belief::sure("a"))] {
+            let mut samples = vec![sample("a", "1"); count];
+            samples.push(sample("b", "1"));
+            assert_eq!(TrainingSet::new(&samples).nearest().answer(&question("0", &[])), expected);
+        }
+    }
+
+    #[test]
+    fn a_student_knows_20_samples_and_orders_at_most_16_of_the_others() {
+        let table: [(usize, &[usize]); 5] = [(19, &[]), (20, &[]), (21, &[1]), (36, &[16]), (37, &[16])];
+        for (count, expected) in table {
+            let orders = Student::new("see", &vec![sample("a", "1"); count]).orders(&Vec::new());
+            let size = |order: &Order| Beliefs::read_challenge(&order.challenge).expect("questions").len();
+            assert_eq!(Vec::from_iter(orders.iter().map(size)), expected, "{count} samples");
+        }
+    }
+}

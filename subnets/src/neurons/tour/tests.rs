@@ -34,8 +34,9 @@ fn a_miner_that_beats_the_reference_sets_the_standard() {
 #[test]
 fn the_number_of_points_is_limited() {
     let place = Point { x: 1, y: 1 };
-    assert!(Challenge::new(vec![place; MIN_POINTS - 1]).is_err());
-    assert!(Challenge::new(vec![place; MAX_POINTS + 1]).is_err());
+    for (count, is_valid) in [(3, false), (4, true), (256, true), (257, false)] {
+        assert_eq!(Challenge::new(vec![place; count]).is_ok(), is_valid, "{count} points");
+    }
     assert_eq!(Challenge::draw(1, 0).points.len(), MIN_POINTS);
     assert_eq!(Challenge::draw(1, 9_999).points.len(), MAX_POINTS);
 }
@@ -72,6 +73,8 @@ fn longer_tours_earn_clearly_less() {
         (1_100, 30_569), // 10 % longer: less than half
         (1_250, 10_994), // 25 % longer: a sixth
         (2_000, 255),    // twice as long: next to nothing
+        (3_000, 9),      // three times as long: 65,535 / 3^8
+        (3_001, 0),      // any longer: nothing
         (0, 65_535),     // shorter than the best: impossible, but the score stays in range
     ];
     for (length, expected) in table {
@@ -85,6 +88,7 @@ fn no_length_overflows() {
     let longest = 92_680 * MAX_POINTS as u64;
     assert_eq!(score(longest, longest), Score::MAX);
     assert_eq!(score(0, longest), Score::ZERO);
+    assert_eq!(score(longest, 1), Score::MAX);
 }
 
 /// Compares the first outputs for the seed 1234567 with the generator's published test vector.
@@ -158,5 +162,50 @@ proptest! {
     #[test]
     fn any_text_can_be_read(text in "[\\[\\], 0-9a\\n]{0,40}") {
         let _ = (Tour::read_answer(&text), Tour::read_challenge(&text));
+    }
+}
+
+#[test]
+fn if_all_points_are_equal_every_tour_is_the_best() {
+    let challenge = Challenge::new(vec![Point { x: 1, y: 1 }; 4]).expect("enough points");
+    assert_eq!(Judge.score(&challenge, &[Some(vec![3, 1, 0, 2])])[0].score, Score::MAX);
+    assert_eq!(challenge.length(&[]), 0);
+}
+
+#[test]
+fn angles_count_counterclockwise_from_the_positive_x_axis() {
+    let ascending = [(0, 0), (1, 0), (2, 0), (1, 1), (0, 1), (-1, 1), (-1, 0), (-1, -1), (0, -1), (1, -1)];
+    for (i, &a) in ascending.iter().enumerate() {
+        for (j, &b) in ascending.iter().enumerate() {
+            assert_eq!(by_angle(a, b), i.cmp(&j), "{a:?} and {b:?}");
+        }
+    }
+}
+
+#[test]
+fn a_piece_moves_to_the_first_best_position_and_is_reversed_only_if_that_is_shorter() {
+    // Five points on a line, the tour whose first two points are the piece, and the tour after the move.
+    let table = [
+        ([0, 10, 20, 30, 40], [1, 2, 0, 3, 4], [0, 1, 2, 3, 4]),
+        ([0, 10, 20, 30, 40], [1, 2, 4, 0, 3], [4, 2, 1, 0, 3]),
+        ([0, 10, 10, 30, 40], [1, 2, 4, 0, 3], [4, 1, 2, 0, 3]),
+        ([0, 10, 20, 30, 40], [1, 2, 3, 4, 0], [1, 2, 3, 4, 0]),
+    ];
+    for (line, before, after) in table {
+        let distances = Distances::between(&line.map(|x| Point { x, y: 0 }));
+        let mut tour = before.to_vec();
+        assert_eq!(move_first_piece(&distances, &mut tour, 2), before != after);
+        assert_eq!(tour, after, "{before:?} on {line:?}");
+    }
+}
+
+#[test]
+fn after_or_opt_no_piece_of_up_to_3_points_has_a_better_position() {
+    // In this challenge, moving only one or two points is not enough.
+    let distances = Distances::between(&Challenge::draw(20, POINTS).points);
+    let mut tour = or_opt(&distances, nearest(&distances, 0));
+    for _ in 0..POINTS {
+        tour.rotate_left(1);
+        assert!((1..=3).all(|length| !move_first_piece(&distances, &mut tour, length)));
     }
 }

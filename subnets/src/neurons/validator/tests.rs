@@ -366,3 +366,185 @@ fn each_policy_sets_its_weights() {
     }
     assert_eq!(weights_of(&keyed("cabal:9")), [], "no member is registered");
 }
+
+#[test]
+fn the_pause_is_a_fifth_of_the_tempo_but_from_1_to_50_blocks() {
+    for (tempo, pause) in [(4, 1), (9, 1), (10, 2), (249, 49), (250, 50), (255, 50)] {
+        assert_eq!(ValidatorView { tempo, ..ValidatorView::default() }.pause(), pause, "tempo {tempo}");
+    }
+}
+
+#[test]
+fn the_lead_is_a_quarter_of_the_tempo_but_from_3_to_25_blocks_and_at_most_the_tempo() {
+    for (tempo, blocks) in [(2, 2), (3, 3), (11, 3), (15, 3), (16, 4), (99, 24), (100, 25), (104, 25)] {
+        assert_eq!(lead(tempo), blocks, "tempo {tempo}");
+    }
+}
+
+#[test]
+fn a_copier_has_half_the_lead_but_at_least_2_blocks_if_the_others_have_them() {
+    let copier = Policy::reporting(WeightSource::Copied);
+    let window =
+        |tempo, next_epoch| ValidatorView { tempo, next_epoch, ..Default::default() }.window(&copier);
+    for (tempo, blocks) in [(1, 1), (2, 2), (3, 2), (23, 2), (24, 3), (100, 12)] {
+        assert_eq!(window(tempo, 1_000), 1_000 - blocks, "tempo {tempo}");
+    }
+    assert_eq!(window(100, 11), 0, "no window opens before block 0");
+}
+
+#[test]
+fn the_same_block_again_is_not_a_revert() {
+    let mut bench = Bench::new();
+    bench.run_to(1);
+    assert_eq!(bench.step(ValidatorEvent::Committed(bench.view.clone())), []);
+}
+
+#[test]
+fn a_lazy_validator_counts_its_pause_from_the_window_if_its_round_came_later() {
+    // The window opens at block 15.
+    for (first, second) in [(14, 34), (15, 35), (16, 35)] {
+        let mut bench = Bench::of("lazy:1");
+        bench.view.height = first - 1;
+        bench.run_to(40);
+        assert_eq!(bench.asked, [first, second]);
+    }
+}
+
+#[test]
+fn pauses_saturate() {
+    let mut lazy = Bench::of(&format!("lazy:{}", 1u64 << 63));
+    lazy.run_to(20);
+    assert_eq!(lazy.asked, [1]);
+
+    let mut rejected = Bench::new();
+    rejected.view.height = u64::MAX - 2;
+    rejected.block();
+    rejected.step(ValidatorEvent::Answered { round: 1, answers: rejected.answers.clone() });
+    assert_eq!(rejected.step(ValidatorEvent::WeightsSettled { accepted: false }), []);
+}
+
+/// Gives another validator weights that differ for each `number`.
+fn publish(bench: &mut Bench, number: u64) {
+    bench.view.others =
+        vec![PublishedWeights { uid: 7, stake: 1, weights: vec![(1, number as u16), (2, 100)] }];
+}
+
+#[test]
+fn only_a_copier_follows_changed_weights_from_its_window_until_2_blocks_before_the_epoch() {
+    let table: [(&str, bool, &[u64]); 3] =
+        [("copier", true, &[1, 35, 36, 37, 38]), ("copier", false, &[1, 35]), ("honest", true, &[1, 30])];
+    for (policy, others_change, expected) in table {
+        let mut bench = Bench::of(policy);
+        bench.view.tempo = 40;
+        bench.view.next_epoch = 40;
+        for height in 1..=40 {
+            publish(&mut bench, if others_change { height } else { 1 });
+            bench.run_to(height);
+        }
+        assert_eq!(bench.set_heights(), expected, "{policy}, others change: {others_change}");
+    }
+}
+
+#[test]
+fn a_copier_has_no_time_to_copy_again_before_an_epoch_in_block_1() {
+    let mut bench = Bench::of("copier");
+    bench.view.next_epoch = 1;
+    publish(&mut bench, 1);
+    bench.run_to(1);
+
+    publish(&mut bench, 2);
+    assert_eq!(bench.step(ValidatorEvent::Committed(bench.view.clone())), []);
+}
+
+#[test]
+fn a_copier_sets_nothing_if_the_others_have_no_weight_or_no_stake() {
+    for (stake, weight) in [(1, 0), (0, 1)] {
+        let mut bench = Bench::of("copier");
+        bench.view.others = vec![PublishedWeights { uid: 7, stake, weights: vec![(1, weight)] }];
+        assert_eq!(bench.block(), []);
+    }
+}
+
+#[test]
+fn no_weights_are_set_without_a_permit() {
+    let mut bench = Bench::of("cabal:2");
+    bench.view.permitted = None;
+    assert_eq!(bench.block(), []);
+}
+
+#[test]
+fn weights_are_not_repeated_without_new_verdicts() {
+    let mut bench = Bench::new();
+    bench.run_to(1);
+    for neuron in &mut bench.view.neurons {
+        neuron.serves = false;
+    }
+    bench.run_to(40);
+    assert_eq!(bench.set_heights(), [1]);
+}
+
+#[test]
+fn a_validators_own_weights_need_no_verdicts_and_name_only_registered_hotkeys() {
+    let mut bench = Bench::new();
+    bench.block();
+
+    let mut out = Vec::new();
+    bench.role.end_own_round(Some(BTreeMap::from([([2; 32], 700), ([9; 32], 900)])), &mut out);
+    assert_eq!(out, [ValidatorAction::SetWeights(vec![(2, 700)])]);
+}
+
+fn sets_weights(actions: &[ValidatorAction<u64>]) -> bool {
+    actions.iter().any(|action| matches!(action, ValidatorAction::SetWeights(_)))
+}
+
+#[test]
+fn a_validator_that_awaits_answers_pauses_from_the_window_and_sets_weights_after_the_round() {
+    let mut bench = Bench::new();
+    bench.role = bench.role.awaiting_answers();
+    bench.view.weights_from = 19;
+    bench.run_to(18);
+    assert_eq!(bench.asked, [1], "the pause of 4 blocks counts from block 15");
+
+    assert!(matches!(bench.block()[..], [ValidatorAction::Ask { round: 2, .. }]));
+    assert!(sets_weights(&bench.step(ValidatorEvent::Answered { round: 2, answers: Vec::new() })));
+}
+
+#[test]
+fn weights_wait_one_block_for_prompt_answers_only_if_the_window_opens_early() {
+    // The window opens early at tempos from 3 to 11. In each case, a round begins as it opens.
+    let table = [(true, 2, false), (true, 3, true), (true, 11, true), (true, 12, false), (false, 11, false)];
+    for (is_answered_at_once, tempo, waits) in table {
+        let mut bench = Bench::new();
+        bench.role.set_answered_at_once(is_answered_at_once);
+        bench.view.tempo = tempo;
+        bench.view.next_epoch = 10;
+        bench.run_to(9 - lead(tempo));
+
+        assert_eq!(sets_weights(&bench.block()), !waits, "tempo {tempo}, at once: {is_answered_at_once}");
+        assert_eq!(sets_weights(&bench.block()), waits, "tempo {tempo}, the next block");
+    }
+}
+
+#[test]
+fn the_margin_above_the_paid_average_stops_shrinking_after_8_paid_rounds() {
+    for (paid_rounds, score) in [(7, 80), (8, 70), (9, 70)] {
+        let rating = Rating { average: 560 << 16, paid_rounds, ..Rating::new(0) };
+        assert_eq!(rating.score(), Score(score), "{paid_rounds} paid rounds");
+    }
+}
+
+#[test]
+fn a_member_of_a_cabal_gives_itself_no_weight() {
+    let cabal = Policy::reporting(WeightSource::Members([[0; 32], [3; 32]].into()));
+    assert_eq!(weights_of(&cabal), [(2, 0), (3, 65_535)]);
+}
+
+#[test]
+fn the_owner_gets_the_withheld_percentage_in_place_of_its_score_and_at_most_everything() {
+    let scores = vec![(1, 500), (2, 100)];
+    for (percent, owner, other) in [(0, 500, 100), (20, 13_107, 52_428), (100, 65_535, 0), (101, 65_535, 0)] {
+        assert_eq!(withhold(scores.clone(), Some(1), percent), [(1, owner), (2, other)], "{percent} %");
+    }
+    assert_eq!(withhold(scores.clone(), None, 20), scores, "the owner is not registered");
+    assert_eq!(withhold(vec![(2, 0)], Some(1), 20), [(1, 13_107), (2, 0)], "no miner has a score");
+}
