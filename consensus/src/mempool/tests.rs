@@ -1,6 +1,7 @@
 //! Admission to the mempool, eviction, and the selection for a block.
 
 mod failures;
+mod limits;
 
 use super::{
     queue::{MAX_PROTECTED_BYTES, MAX_PROTECTED_COST},

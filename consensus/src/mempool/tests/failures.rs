@@ -151,3 +151,53 @@ fn a_node_that_never_proposes_drops_a_free_call_that_has_become_invalid() {
         [Cause::Invalid(InvalidTransaction::Call(CallError::IncorrectWeightVersionKey))]
     );
 }
+
+#[test]
+fn a_free_call_that_will_fail_is_not_protected_and_only_free_calls_count_as_behind_it() {
+    let chain = chain();
+    let mut pool = Mempool::default();
+    let failing = weights(&chain, "//val-a", 0, 200);
+    let signer = failing.body.signer;
+    pool.insert(&chain.state, 1, failing).expect("the pool accepts it");
+    assert!(pool.get(&signer, 0).is_some_and(|entry| !entry.is_protected));
+
+    pool.insert(&chain.state, 1, weights(&chain, "//Alice", 0, 3)).expect("the pool accepts it");
+    pool.insert(&chain.state, 1, transfer(&ledger().0, 0, 1, 0)).expect("it is valid");
+    assert_eq!(pool.failing.len(), 2);
+}
+
+#[test]
+fn a_refused_transaction_is_dropped_only_if_it_is_both_free_and_an_extrinsic() {
+    let chain = chain();
+    let free = weights(&chain, "//val-a", 0, 3);
+    let cases = [
+        ("a free extrinsic", free.clone(), 1),
+        ("a free call", signed(&ledger().0, "//val-a", 0, free.body.call), 0),
+        ("a remark as an extrinsic", extrinsic(&chain, "//Alice", 0, [0u8; 3]), 0),
+    ];
+    for (name, transaction, dropped) in cases {
+        let mut pool = Mempool::default();
+        pool.insert(&chain.state, 1, transaction).expect("it is valid");
+
+        let mut offer = pool.offer(&chain.state, 1);
+        while offer.next(false, &|_| true).is_some() {}
+        assert_eq!(offer.into_stale().len(), dropped, "{name}");
+    }
+}
+
+#[test]
+fn a_commit_conflicts_neither_from_behind_a_gap_nor_with_the_one_that_it_replaces() {
+    let mut genesis = ledger().0.with_runtime(Runtime::LATEST);
+    genesis.subnets[0].params.insert("commit_reveal_enabled".into(), true.into());
+    genesis.subnets[0].params.insert("weights_set_rate_limit".into(), 100u64.into());
+    let chain = MemoryChain::new(&genesis).expect("a genesis");
+    let commit = |nonce| extrinsic(&chain, "//val-a", nonce, ([7u8, 96], 1u16, [1u8; 32]));
+
+    let mut pool = Mempool::default();
+    pool.insert(&chain.state, 1, commit(0)).expect("it is valid");
+    for (nonce, expected) in [(0, Ok(())), (1, Err(Error::Conflict)), (2, Ok(()))] {
+        let mut entry = Entry::new(commit(nonce));
+        entry.classify(&chain.state, 1);
+        assert_eq!(pool.check_tag(&chain.state, &entry), expected, "nonce {nonce}");
+    }
+}
