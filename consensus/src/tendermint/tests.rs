@@ -2,6 +2,9 @@
 //! authorities of equal power, and authority `r % 4` proposes in round `r`. Unless a test says otherwise, we are
 //! authority 3, so other authorities propose in rounds 0 to 2.
 
+mod joining;
+mod limits;
+
 use super::*;
 use taonet_chain::{AccountId, Signature};
 
