@@ -377,10 +377,10 @@ mod tests {
     }
 
     fn set_change(signatures: usize, authorities: usize) -> AuthoritySetChange {
-        let authorities = AuthoritySet::new(
-            (0..authorities)
-                .map(|index| Authority { id: AccountId([index as u8; 32]), power: 1 + index as u64 }),
-        );
+        let authority = |index| Authority { id: AccountId([index as u8; 32]), power: 1 + index as u64 };
+        // `AuthoritySet::new` would cut a list that is too long.
+        let encoded = to_borsh(&Vec::from_iter((0..authorities).map(authority)));
+        let authorities = AuthoritySet::try_from_slice(&encoded).expect("a set is encoded as a list");
         AuthoritySetChange { certified: (&committed(signatures, 0)).into(), authorities }
     }
 
@@ -481,6 +481,13 @@ mod tests {
                 Message::Waiting(vec![transaction(); MAX_RESENT]),
                 Message::Waiting(vec![transaction(); MAX_RESENT + 1]),
             ),
+            (
+                "evidence of a decided block",
+                Message::Blocks(vec![committed(1, MAX_EVIDENCE)]),
+                Message::Blocks(vec![committed(1, MAX_EVIDENCE + 1)]),
+            ),
+            ("authorities", offer(CHUNKS, 1, MAX_AUTHORITIES), offer(CHUNKS, 1, MAX_AUTHORITIES + 1)),
+            ("too few hashes of a manifest", offer(CHUNKS, 1, 1), offer(CHUNKS - 1, 1, 1)),
             ("key in a request", after_key(MAX_KEY_BYTES), after_key(MAX_KEY_BYTES + 1)),
         ];
         for (name, most, more) in cases {
@@ -495,6 +502,25 @@ mod tests {
         let blocks = fit_blocks(many.take(10 * MAX_BLOCKS_PER_RESPONSE), crate::snapshot::MAX_RESPONSE_BYTES);
         assert!(blocks.len() > 50);
         assert!(Message::Blocks(blocks).encode().len() <= MAX_MESSAGE_BYTES);
+    }
+
+    #[test]
+    fn a_message_may_have_exactly_the_maximum_length() {
+        let with_value = |length| chunks(vec![Chunk { index: 1, entries: vec![(vec![1], vec![0; length])] }]);
+        let longest = with_value(MAX_MESSAGE_BYTES - with_value(0).encode().len());
+
+        assert!(Message::decode(&longest.encode()).is_ok());
+    }
+
+    #[test]
+    fn a_response_has_the_first_block_and_at_most_512_that_fit() {
+        let block = committed(1, 0);
+        let size = borsh::object_length(&block).expect("it can be encoded");
+
+        for (bytes, expected) in [(1, 1), (2 * size - 1, 1), (2 * size, 2), (600 * size, 512)] {
+            let blocks = std::iter::repeat_n(block.clone(), 600);
+            assert_eq!(fit_blocks(blocks, bytes).len(), expected, "{bytes} bytes");
+        }
     }
 
     #[test]

@@ -597,4 +597,108 @@ mod tests {
         assert_eq!(all.take_postponed(&node(0)), Some(Message::Fetch(2)), "only the last request is kept");
         assert_eq!(all.take_postponed(&node(0)), None);
     }
+
+    /// How many requests peer 0 may make at this time.
+    fn allowed_requests(all: &mut Peers, now: Time) -> usize {
+        (0..10_000).take_while(|_| all.allows(&node(0), now)).count()
+    }
+
+    #[test]
+    fn a_peer_begins_with_1_mib_gets_8_kib_per_millisecond_and_saves_up_to_4_mib() {
+        let mut all = peers(&[1]);
+
+        assert_eq!([0, 1, 60_000].map(|now| allowed_requests(&mut all, now)), [1_024, 8, 4_096]);
+    }
+
+    #[test]
+    fn a_clock_that_is_set_back_stops_neither_the_refill_nor_the_timeout() {
+        let mut all = peers(&[1]);
+        allowed_requests(&mut all, 60_000);
+        all.request(node(0), Message::Fetch(1), 60_000);
+
+        all.set_clock_back(0);
+        assert_eq!(allowed_requests(&mut all, 1), 8);
+        assert!(!all.is_waiting(MAX_RESPONSE_MS));
+    }
+
+    #[test]
+    fn up_to_three_authorities_all_get_the_status_while_blocks_are_decided() {
+        for (count, expected) in [(3, 3), (4, 1)] {
+            let mut all = peers(&vec![1; usize::from(count)]);
+            let authorities = AuthoritySet::equal((0..count).map(node));
+            assert_eq!(all.status_receivers(node(9), &authorities, true).len(), expected);
+        }
+    }
+
+    #[test]
+    fn only_the_failure_or_departure_of_the_asked_peer_ends_a_request() {
+        for end in [Peers::failed, Peers::remove] {
+            let mut all = peers(&[9, 9]);
+            all.request(node(0), Message::Fetch(1), 0);
+
+            end(&mut all, &node(1));
+            assert!(all.is_waiting(0));
+            end(&mut all, &node(0));
+            assert!(!all.is_waiting(0));
+        }
+    }
+
+    #[test]
+    fn only_a_quick_response_with_blocks_or_chunks_shortens_the_timeout() {
+        let cases = [
+            (Message::Fetch(1), Message::Blocks(Vec::new()), 2_000),
+            (Message::FetchAuthoritySetChanges(1), Message::AuthoritySetChanges(Vec::new()), 4_000),
+        ];
+        for (request, response, expected) in cases {
+            let mut all = peers(&[9]);
+            all.request(node(0), request.clone(), 0);
+            assert!(!all.is_waiting(MAX_RESPONSE_MS));
+
+            for _ in 0..2 {
+                all.request(node(0), request.clone(), 0);
+                assert!(all.take_request(&node(0), &response, 0).is_some());
+            }
+            assert_eq!(all.all[&node(0)].timeout.ms, expected, "{response:?}");
+        }
+    }
+
+    #[test]
+    fn a_stranger_is_no_better_choice_than_an_authority() {
+        let mut all = peers(&[9, 9]);
+        all.lacks(&node(0), 4);
+
+        for (authorities, expected) in [(&[0][..], false), (&[0, 1], true), (&[], true)] {
+            let set = AuthoritySet::equal(authorities.iter().copied().map(node));
+            assert_eq!(all.has_better(&node(0), 4, &set), expected, "{authorities:?}");
+        }
+        assert!(!all.has_better(&node(0), 5, &AuthoritySet::default()), "peer 0 may have block 5");
+    }
+
+    #[test]
+    fn a_stranger_waits_for_an_authority_that_may_have_the_block_and_has_failed_at_most_twice() {
+        let authorities = AuthoritySet::equal([node(0), node(1)]);
+        let mut all = peers(&[9, 1, 9]);
+        all.lacks(&node(0), 3);
+        all.failed(&node(0));
+        all.failed(&node(0));
+
+        assert!(all.prefers_authority(&node(2), 4, &authorities));
+        assert!(!all.prefers_authority(&node(2), 3, &authorities), "the authority lacks block 3");
+        assert!(!all.prefers_authority(&node(1), 4, &authorities), "peer 1 is no stranger");
+
+        all.failed(&node(0));
+        assert!(!all.prefers_authority(&node(2), 4, &authorities));
+    }
+
+    #[test]
+    fn a_peer_that_has_not_decided_a_block_is_no_alternative_for_it() {
+        let authorities = AuthoritySet::equal([node(0)]);
+
+        for (height, expected) in [(4, false), (5, true)] {
+            let mut all = peers(&[height, 9]);
+            all.lacks(&node(1), 4);
+            assert_eq!(all.has_better(&node(1), 4, &authorities), expected);
+            assert_eq!(all.prefers_authority(&node(1), 4, &authorities), expected);
+        }
+    }
 }

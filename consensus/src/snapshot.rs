@@ -309,4 +309,32 @@ mod tests {
         );
         assert!(!pieces.add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES])], MAX_CHUNK_BYTES), "too long");
     }
+
+    #[test]
+    fn a_chunk_may_take_exactly_its_limit() {
+        let entries = || vec![(vec![1], vec![0; 11])];
+
+        assert!(Pieces::default().add(entries(), 100));
+        assert!(!Pieces::default().add(entries(), 99));
+    }
+
+    #[test]
+    fn a_response_holds_exactly_1_mib() {
+        let longest = 1024 * 1024 - size(&[1], &[]);
+
+        for (length, is_split) in [(longest, false), (longest + 1, true)] {
+            let all = [Chunk { index: 1, entries: vec![(vec![1], vec![0; length])] }];
+            let (chunks, unfinished) = fit(&all, 1, &Position::default());
+            assert_eq!((chunks[0].entries[0].1.len(), unfinished), (longest, is_split));
+        }
+    }
+
+    #[test]
+    fn a_piece_has_no_entry_of_which_nothing_is_sent() {
+        let entry = |key| (vec![key], vec![0; 5]);
+        let after_first = Position { key: vec![1], bytes: 5 };
+
+        let fitted = fit_entries([1, 2, 3].map(entry).into_iter(), &after_first, 20);
+        assert_eq!(fitted, (vec![entry(2)], None));
+    }
 }

@@ -490,4 +490,34 @@ mod tests {
         assert_ne!(store.head().authorities, AuthoritySet::default());
         assert_ne!(roots[2], Hash::ZERO);
     }
+
+    #[test]
+    fn a_revert_and_a_new_branch_leave_no_log() {
+        let (network, mut store) = store(2);
+        grow(&network, &mut store, &[WalEntry::Start]);
+        let mut reverted = store.clone();
+        assert!(reverted.revert());
+        assert_eq!(reverted.read_wal(), []);
+
+        store.clear_wal();
+        assert_eq!((store.read_wal(), store.at_risk()), (Vec::new(), 0));
+    }
+
+    #[test]
+    fn what_survives_a_power_failure_is_durable() {
+        let (_, mut store) = store(2);
+        store.append_to_wal(&WalEntry::Start);
+        store.lose_power(1);
+
+        assert_eq!((store.read_wal(), store.at_risk()), (vec![WalEntry::Start], 0));
+    }
+
+    #[test]
+    fn of_blocks_that_change_no_authorities_only_the_first_is_kept_as_a_change() {
+        let (network, mut store) = store(2);
+        grow(&network, &mut store, &[]);
+        grow(&network, &mut store, &[]);
+
+        assert!(store.authority_set_changes(0, 9).iter().map(AuthoritySetChange::height).eq([1]));
+    }
 }

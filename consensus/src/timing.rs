@@ -223,4 +223,9 @@ mod tests {
         assert_eq!(timeout(&TIMING, 2, Step::Precommit), 2_000);
         assert_eq!(timeout(&TIMING, u32::MAX, Step::Precommit), 10_000);
     }
+
+    #[test]
+    fn the_heartbeat_is_twice_the_vote_timeout_but_at_least_50_ms() {
+        assert_eq!([24, 25, 26].map(|vote_ms| heartbeat(&Timing { vote_ms, ..TIMING })), [50, 50, 52]);
+    }
 }

@@ -80,3 +80,48 @@ impl ResponseSize {
         self.last = Some(Sent { first, bytes, at: now });
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_timeout_doubles_up_to_ten_seconds() {
+        let mut timeout = ResponseTimeout::default();
+
+        for expected in [4_000, 8_000, 10_000, 10_000] {
+            timeout.on_timeout();
+            assert_eq!(timeout.ms, expected);
+        }
+    }
+
+    #[test]
+    fn a_response_within_a_quarter_of_the_timeout_halves_it_except_right_after_a_timeout() {
+        let mut timeout = ResponseTimeout::default();
+        timeout.on_timeout();
+
+        for (spare_ms, expected) in [(4_000, 4_000), (3_000, 4_000), (3_001, 2_000), (2_000, 2_000)] {
+            timeout.on_response(spare_ms);
+            assert_eq!(timeout.ms, expected, "with {spare_ms} ms to spare");
+        }
+    }
+
+    #[test]
+    fn a_repeated_request_gets_a_quarter_but_at_least_16_kib() {
+        for (sent, expected) in [(400_000, 100_000), (1_000, 16 * 1024)] {
+            let mut size = ResponseSize::default();
+            size.on_sent(1, sent, 0);
+            assert_eq!(size.room(1, 0), expected);
+        }
+    }
+
+    #[test]
+    fn a_request_for_other_blocks_within_a_second_doubles_the_room_up_to_1_mib() {
+        let mut size = ResponseSize::default();
+        size.on_sent(1, 400_000, 0);
+        assert_eq!(size.room(2, 0), 1024 * 1024);
+
+        size.on_sent(1, 100_000, 0);
+        assert_eq!([999, 1_000].map(|now| size.room(2, now)), [200_000, 100_000]);
+    }
+}
