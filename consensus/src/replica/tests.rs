@@ -1,13 +1,18 @@
 //! Helpers for testing a single replica. The tests hold the keys of all other authorities and play their parts.
 
 mod agreement;
+mod attendance;
 mod duplicate;
+mod evidence;
 mod fuzz;
+mod messages;
 mod rejoin;
 mod restricted;
+mod setup;
 mod slow_link;
 mod snapshots;
 mod sync;
+mod timers;
 
 use super::*;
 use crate::{
@@ -16,6 +21,7 @@ use crate::{
     store::MemoryStore,
     tendermint::Validity,
 };
+use setup::{FOLLOWER, Setup};
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Authority, AuthoritySet, Block, Body, Call, Certificate, CommittedBlock, DevOptions, Draft,

@@ -414,7 +414,16 @@ fn a_damaged_log_is_not_opened() {
     let validity = Validity::Valid;
     let mut other = block.clone();
     other.header.height = 7;
+    let elsewhere = Proposal::sign(&node.keys[1], &node.network, (9, 0), block.id(), None);
     let damaged = [
+        (
+            "a signed vote of another height",
+            WalEntry::Vote(Vote::sign(&node.keys[0], &node.network, (9, 0, VoteKind::Prevote), None)),
+        ),
+        (
+            "a signed proposal of another height",
+            WalEntry::Proposal { proposal: elsewhere, block: block.clone(), validity },
+        ),
         ("a vote of another height", WalEntry::Vote(Vote { height: 9, ..vote.clone() })),
         ("a vote whose bytes changed", WalEntry::Vote(Vote { value: None, ..vote })),
         ("a block of another height", WalEntry::Value { round: 0, block: other.clone() }),

@@ -3,9 +3,6 @@
 use super::*;
 use crate::{LogPosition, message::Recollection};
 
-/// The peer that is no authority.
-const FOLLOWER: usize = 4;
-
 /// The first of four authorities, without its log, and connected to the others and to a follower.
 fn wiped(surroundings: Surroundings) -> TestReplica {
     let mut node = TestReplica::new(4, 0);
