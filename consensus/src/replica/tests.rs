@@ -2,13 +2,16 @@
 
 mod agreement;
 mod attendance;
+mod branches;
 mod duplicate;
 mod evidence;
 mod fuzz;
 mod messages;
+mod recall;
 mod rejoin;
 mod restricted;
 mod setup;
+mod signing;
 mod slow_link;
 mod snapshots;
 mod sync;

@@ -1,5 +1,7 @@
 //! A key that runs twice, and a node that only meets its own past. The replica is the first of four authorities.
 
+mod conditions;
+
 use super::*;
 use crate::{
     message::Recollection,
