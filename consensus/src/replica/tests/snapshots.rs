@@ -1,5 +1,8 @@
 //! Snapshots: from honest peers, and from Byzantine ones.
 
+mod limits;
+mod stores;
+
 use super::*;
 use crate::{
     peers::MAX_RESPONSE_MS,
