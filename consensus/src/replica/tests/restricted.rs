@@ -50,7 +50,9 @@ fn neither_a_command_nor_an_authority_controls_the_time() {
 fn the_clock_follows_a_chain_that_is_ahead_but_not_a_hasty_proposer() {
     let mut node = closed();
 
-    for (ahead, followed) in [(node.genesis.timing().max_drift_ms, 0), (DAY_MS, DAY_MS)] {
+    for (ahead, followed) in
+        [(node.genesis.timing().max_drift_ms, 0), (DAY_MS, DAY_MS), (DAY_MS + 250, DAY_MS)]
+    {
         let block = node.block(1, NOW + ahead);
         decide(&mut node, block);
         assert_eq!(node.replica.control().clock(NOW), NOW + followed);
@@ -86,5 +88,29 @@ fn an_old_block_does_not_set_the_clock_behind_the_system_time() {
 
     let block = node.block(1, NOW + node.genesis.timing().slot_ms);
     decide(&mut node, block);
+    assert_eq!(node.replica.control(), Control::default());
+}
+
+#[test]
+fn an_old_block_does_not_renew_the_timeout_of_a_request() {
+    let mut node = closed();
+    node.now += DAY_MS;
+    node.report(1, 9);
+    node.wait(crate::peers::MAX_RESPONSE_MS - 1);
+
+    let block = node.block(1, NOW + node.genesis.timing().slot_ms);
+    decide(&mut node, block);
+    assert!(node.replica.peers.is_waiting(node.now));
+    assert!(!node.replica.peers.is_waiting(node.now + 1));
+}
+
+#[test]
+fn a_stored_offset_does_not_keep_the_clock_ahead_of_the_chain() {
+    let mut node = closed();
+    let ahead = Control { offset_ms: 60_000, ..Control::default() };
+    node.replica.chain.store.keep_control(&ahead);
+    node.replica.set_offset(ahead.offset_ms);
+
+    node.replica.end_controls_if_restricted();
     assert_eq!(node.replica.control(), Control::default());
 }
