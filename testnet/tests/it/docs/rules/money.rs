@@ -16,12 +16,14 @@ use taonet_subnets::{
         dividends::{ChildTerms, HotkeyStake, Parent, self_contribution, share_with_parents, split_take},
         emissions,
         gate::Gate,
-        root_proportion, root_sells, tao_weight, terms,
+        root_proportion, root_sells,
+        split::{Split, root_baseline},
+        tao_weight, terms,
     },
     fixed::{I96F32, U64F64, U96F32},
     halving::{alpha_emission, block_emission, halvings},
     locks::{DEFAULT_TIME_CONSTANT, Lock, LockTerms},
-    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, PoolError},
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, PoolError, Reservoir},
     share_pool::{SafeFloat, SharePool},
     yuma::stake::inherited,
 };
@@ -111,15 +113,14 @@ fn the_gate_moves_tao_to_the_subnets_above_the_bar() {
 fn an_older_subnet_gets_less_liquidity_and_more_chain_buys() -> Result<(), PoolError> {
     // The block creates half a TAO; the subnet has a share of 5 %. Root holds 5.9 million TAO.
     let mut pool = Pool::new(Tao::whole(20_000), Alpha::whole(500_000));
-    let offered = |issuance: Alpha| {
-        let weight = tao_weight(NetworkParams::DEFAULT.tao_weight);
-        TermsInput {
-            emission: U96F32::from_int(25_000_000),
-            block_emission: Tao::new(500_000_000),
-            alpha_emission: alpha_emission(issuance),
-            price: pool.price(),
-            root_proportion: root_proportion(Tao::whole(5_900_000), weight, issuance),
-        }
+    let weight = tao_weight(NetworkParams::DEFAULT.tao_weight);
+    let proportion = |issuance: Alpha| root_proportion(Tao::whole(5_900_000), weight, issuance);
+    let offered = |issuance: Alpha| TermsInput {
+        emission: U96F32::from_int(25_000_000),
+        block_emission: Tao::new(500_000_000),
+        alpha_emission: alpha_emission(issuance),
+        price: pool.price(),
+        root_proportion: proportion(issuance),
     };
     let amounts = |input: TermsInput| {
         let terms = terms(InjectionRule::RootProportion, &input);
@@ -132,13 +133,20 @@ fn an_older_subnet_gets_less_liquidity_and_more_chain_buys() -> Result<(), PoolE
     // An old one with 9.5 million: 5 % and 95 %.
     assert_eq!(amounts(offered(Alpha::whole(9_500_000))), [31_678_796, 1_267_151, 23_732_848]);
 
-    // The first one, applied: the weight barely moves, the chain buys, the reserves grow.
-    pool.initialised = true;
-    assert!(pool.reweigh(Tao::new(6_865_366), Alpha::new(171_634_168)));
-    assert_eq!(pool.quote_weight.quote(), 499_999_999_999_991_000);
+    // The first one, under runtime 495: the chain buys, and then the liquidity enters. The weight barely moves.
     let bought = pool.buy(Tao::new(18_134_633), DEFAULT_BUY_LIMIT, 0)?.paid_out;
     assert_eq!(bought, Alpha::new(453_365_413));
-    pool.deposit(Tao::new(6_865_366), Alpha::new(171_634_168));
+
+    let tao_in = Tao::new(6_865_366);
+    let alpha_in = Alpha::new(171_634_168);
+    assert_eq!(Reservoir::default().inject(&mut pool, tao_in, alpha_in), (tao_in, alpha_in));
+    assert_eq!(pool.quote_weight.quote(), 499_999_999_999_835_374);
+
+    // The block's alpha is divided by the root proportion of the grown issuance.
+    let grown = Alpha::whole(1_500_001).saturating_add(alpha_in);
+    let parts = Split::DEFAULT.divide(Alpha::whole(1), root_baseline(proportion(grown)), true).accrual;
+    let parts = [parts.owner, parts.server, parts.validator, parts.root].map(Alpha::units);
+    assert_eq!(parts, [179_995_422, 410_002_288, 339_631_932, 70_370_356]);
     Ok(())
 }
 
