@@ -26,24 +26,40 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
         "",
         "a subnet at the bar keeps half of its share; those above it keep more, and those below it less",
     );
-    page.formula(&format!(
-        "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",
-        gate.exponent
-    ));
+    page.formula(&format!("kept = 1 / (1 + (bar / before)^{})", gate.exponent));
 
     let row = |(subnet, gated): (_, &Gated)| {
         let sign = if gated.gain < 0 { '−' } else { '+' };
         let gain = format!("{sign}{}", tokens(gated.gain.unsigned_abs()));
-        [title(subnet), percent(gated.before), percent(gated.kept), percent(gated.after), gain]
+        let [before, kept, left, share] = [gated.before, gated.kept, left(gated), gated.after].map(percent);
+        [title(subnet), before, kept, left, share, gain]
     };
     let rows: Vec<_> = emission.subnets.iter().zip(&gate.subnets).map(row).collect();
-    page.table(2, ["SUBNET", "BEFORE", "KEPT", "SHARE", "GAIN(τ)"], &rows);
+    page.table(2, ["SUBNET", "BEFORE", "KEPT", "LEFT", "SHARE", "GAIN(τ)"], &rows);
+    rescaling(page, gate);
 
     if gate.subnets.iter().any(|subnet| subnet.before > gate.bar && subnet.kept < 0.25) {
         let why = "← if a share is far above the bar, the calculation overflows and the subnet keeps \
                    nothing, as in subtensor. To raise the bar: taonet dev set-param emission_bar_rank 1";
         page.step("", why);
     }
+}
+
+/// The part of the block's TAO that a subnet has left after the gate, before the shares are scaled back to 100 %.
+fn left(gated: &Gated) -> f64 {
+    gated.before * gated.kept
+}
+
+/// Says how the column `SHARE` follows from the columns before it.
+fn rescaling(page: &mut Page, gate: &GateEffect) {
+    let total: f64 = gate.subnets.iter().map(left).sum();
+    if total == 0.0 {
+        return page.step("", "no subnet would have anything left, so the shares stay as they were");
+    }
+
+    let total = percent(total);
+    step!(page, "", "LEFT = BEFORE × KEPT, which adds up to {total}");
+    step!(page, "", "that is scaled back to 100 %: SHARE = LEFT / {total}");
 }
 
 /// The parts that the owner chose, and what root takes of them.

@@ -222,7 +222,8 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     step!(page, " root", "the moving prices sum to {}, {verdict}", page.prices()(emission.price_sum));
 
     page.line("");
-    page.line(&format!("1 Shares of the TAO: by {}", emission.share_rule));
+    let gated = if rules.gate.is_some() { ", and then adjusted by the gate" } else { "" };
+    page.line(&format!("1 Shares of the TAO: by {}{gated}", emission.share_rule));
     let share_rule = emission.share();
     if share_rule == Some(Share::PriceAndMiners) {
         page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");

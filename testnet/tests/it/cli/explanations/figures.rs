@@ -33,6 +33,21 @@ fn number_after(screen: &str, label: &str) -> f64 {
     number.unwrap_or_else(|| panic!("no number follows `{label}` in: {screen}"))
 }
 
+/// The first `N` numbers after `label` on a screen.
+#[track_caller]
+fn numbers_after<const N: usize>(screen: &str, label: &str) -> [f64; N] {
+    let (_, rest) = screen.split_once(label).unwrap_or_else(|| panic!("`{label}` is missing in: {screen}"));
+    let numbers = rest.split_whitespace().filter_map(|word| word.replace(',', "").parse().ok());
+    let numbers = Vec::from_iter(numbers.take(N));
+    numbers.try_into().unwrap_or_else(|_| panic!("too few numbers follow `{label}` in: {screen}"))
+}
+
+/// The rest of a screen, from `heading` on.
+#[track_caller]
+fn from<'s>(screen: &'s str, heading: &str) -> &'s str {
+    &screen[screen.find(heading).unwrap_or_else(|| panic!("`{heading}` is missing in: {screen}"))..]
+}
+
 impl Ledger {
     fn start(runtime: &str) -> Ledger {
         let home = Home::new();
@@ -230,4 +245,22 @@ fn derived_numbers_follow_from_the_inputs_beside_them() {
     let last_row = Vec::from_iter(screen.rsplit(' ').take(4).map(|cell| number_after(cell, "")));
     let [blocks, threshold, issued, growth] = last_row[..] else { panic!("{screen}") };
     assert!(((threshold - issued) / blocks - growth).abs() < 0.0001, "{screen}");
+}
+
+#[test]
+fn the_shares_after_the_gate_follow_from_the_screen() {
+    let net = Net::with(&["--preset", "demo"]);
+    let screen = net.says("explain emission -q", &[]);
+    let gate = from(&screen, "BEFORE KEPT");
+    let rows = ["1 text", "2 hear", "3 see"].map(|subnet| numbers_after::<4>(gate, subnet));
+
+    for [before, kept, left, _] in rows {
+        assert!((before * kept / 100.0 - left).abs() < 0.01, "{gate}");
+    }
+
+    let total = number_after(gate, "SHARE = LEFT /");
+    assert!((rows.iter().map(|[_, _, left, _]| left).sum::<f64>() - total).abs() < 0.02, "{gate}");
+    for [_, _, left, share] in rows {
+        assert!((100.0 * left / total - share).abs() < 0.02, "{gate}");
+    }
 }
