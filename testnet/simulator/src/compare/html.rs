@@ -1,6 +1,6 @@
 //! A comparison as one HTML file, without scripts. Names may be hostile, and are escaped.
 
-use super::{Comparison, Row};
+use super::{Comparison, outcome::Section};
 use crate::{
     explain::grouped,
     scenario::report::{escaped, styled},
@@ -11,7 +11,7 @@ const STYLE: &str = include_str!("../../page/compare.css");
 
 /// The page. With `has_reports`, it links to `before/report.html` and `after/report.html`.
 pub fn html(comparison: &Comparison, has_reports: bool) -> String {
-    let Comparison { name, before, after, blocks, coldkeys, subnets, assertions, notes } = comparison;
+    let Comparison { name, before, after, blocks, assertions, notes, .. } = comparison;
 
     // Reuse the start of the scenario report, up to the logo, and add this page's style and heading.
     let head = styled().replace("</head>", &format!("<style>{STYLE}</style>\n</head>"));
@@ -43,28 +43,18 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
     }
     page += "</section>\n";
 
-    // One table of coldkeys, and two for each subnet.
-    let hint = "What each coldkey gained during a run, in τ. Alpha is valued at its final price; \
-                selling it would yield less.";
-    page += &table("Who gains, who loses", hint, "Coldkey", coldkeys);
-    for subnet in subnets {
-        let title = subnet.title();
-        page += &table(&title, "The subnet's TAO emissions and the alpha it paid out.", "", &subnet.totals());
-        let hint = "What each neuron earned, in α. A validator shares this with its stakers.";
-        page += &table(&format!("{title}: neurons"), hint, "UID and name", &subnet.neurons);
-    }
-
+    page.extend(comparison.sections().iter().map(table));
     page + "</main></body></html>\n"
 }
 
-/// A section with a table. `whose` is the heading of the first column. It is empty if the rows have different units;
-/// otherwise each row gets a bar that shows its change.
-fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
+/// A section with a table. Unless the rows have different units, each gets a bar that shows its change.
+fn table(Section { title, hint, whose, rows }: &Section) -> String {
     let mut html = format!(
         r#"<section><h2>{}</h2><p class="hint">{hint}</p><div class="scroll" tabindex="0"><table><thead><tr>"#,
         escaped(title)
     );
-    let _ = writeln!(html, "<th>{whose}<th>Before<th>After<th>Change<th>Percent<td></thead>");
+    let heading = whose.unwrap_or_default();
+    let _ = writeln!(html, "<th>{heading}<th>Before<th>After<th>Change<th>Percent<td></thead>");
 
     let largest = rows.iter().map(|row| row.change.unsigned_abs()).max().unwrap_or_default();
     for row in rows {
@@ -88,7 +78,7 @@ fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
             write!(html, r#"<td class="{class}">{change}<td class="{class}">{percent}<td class="{class}">"#);
 
         // A bar starts in the middle of its cell, and extends right for a gain and left for a loss.
-        if row.has_changed() && !whose.is_empty() {
+        if row.has_changed() && whose.is_some() {
             let width = 50.0 * row.change.unsigned_abs() as f64 / largest as f64;
             let left = if row.change > 0 { 50.0 } else { 50.0 - width };
             let _ = write!(html, r#"<i style="margin-left: {left:.1}%; width: {width:.1}%"></i>"#);

@@ -52,6 +52,26 @@ pub struct SubnetOutcome {
     pub payments: Vec<Row>,
     /// The alpha that each neuron earned. The largest rise is first.
     pub neurons: Vec<Row>,
+    /// The price of its alpha before the first block.
+    #[serde(skip)]
+    first_price: Row,
+    /// The TAO that the change of the price added to each coldkey's initial stake. The largest rise is first.
+    #[serde(skip)]
+    from_price: Vec<Row>,
+}
+
+/// A table of a comparison, as both the terminal and the HTML page show it.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Section {
+    /// What the table shows.
+    pub title: String,
+    /// What its amounts include.
+    pub hint: &'static str,
+    /// The heading of the first column; `None` if the rows are totals with different units.
+    pub whose: Option<&'static str>,
+    /// The rows. Except for totals, the largest rise is first.
+    pub rows: Vec<Row>,
 }
 
 /// An amount in both runs.
@@ -210,6 +230,19 @@ impl Comparison {
         }
     }
 
+    /// All tables. Earnings come first, and the coldkeys' wealth comes last, because it follows from the others.
+    #[doc(hidden)]
+    pub fn sections(&self) -> Vec<Section> {
+        let wealth = Section {
+            title: "Who gains, who loses: the growth of each coldkey's wealth, in τ".to_owned(),
+            hint: "The growth includes rewards at the last price, what the price added to stake, and any \
+                   trades, transfers and fees. Selling the alpha would yield less.",
+            whose: Some("Coldkey"),
+            rows: self.coldkeys.clone(),
+        };
+        self.subnets.iter().flat_map(SubnetOutcome::sections).chain([wealth]).collect()
+    }
+
     /// The assertions that hold in only one of the runs, each as a sentence without its expression, and the expression.
     pub fn flipped(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let flipped = self.assertions.iter().filter(|verdicts| verdicts.before != verdicts.after);
@@ -249,6 +282,13 @@ impl SubnetOutcome {
             })
         };
 
+        let first_prices = runs.map(|run| run.first_prices.get(&netuid).copied().unwrap_or_default().into());
+        let from_price = runs[0].coldkeys.iter().filter_map(|(key, coldkey)| {
+            let name = format!("{}: {} α", coldkey.name, amount(*coldkey.first_stakes.get(&netuid)?));
+            let gains = runs.map(|run| run.gain_from_price(key, netuid).unwrap_or_default());
+            Some(Row { address: Some(key.to_string()), ..Row::new(&name, gains) })
+        });
+
         SubnetOutcome {
             netuid,
             name: subnets[0].or(subnets[1]).map(|subnet| subnet.name.clone()).unwrap_or_default(),
@@ -256,7 +296,38 @@ impl SubnetOutcome {
             price: row("Last price of α, τ", &|subnet| subnet.price),
             payments: payments.filter(|row| row.before != 0 || row.after != 0).collect(),
             neurons: ranked(keys.into_iter().filter_map(neuron_row)),
+            first_price: Row::new("First price of α, τ", first_prices),
+            from_price: ranked(from_price),
         }
+    }
+
+    /// The subnet's tables. Those without rows are left out.
+    fn sections(&self) -> Vec<Section> {
+        let subnet = self.title();
+        let earned = Section {
+            title: format!("{subnet}: what each neuron earned, in α"),
+            hint: "A validator shares this with its stakers.",
+            whose: Some("UID, neuron"),
+            rows: self.neurons.clone(),
+        };
+
+        // The first price goes between the emission and the last price.
+        let mut rows = self.totals();
+        rows.insert(1, self.first_price.clone());
+        let totals = Section {
+            title: format!("{subnet}: totals"),
+            hint: "The TAO that the subnet received, its price, and the alpha that it paid out.",
+            whose: None,
+            rows,
+        };
+
+        let from_price = Section {
+            title: format!("{subnet}: what the price added to stake, in τ"),
+            hint: "This is the stake at the start × (last price − first price).",
+            whose: Some("Coldkey, stake"),
+            rows: self.from_price.clone(),
+        };
+        [earned, totals, from_price].into_iter().filter(|section| !section.rows.is_empty()).collect()
     }
 
     /// `Subnet 1, tour`.

@@ -12,10 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
     ledger::{baskets, neurons, stakes, subnets},
-    query::{self, SubnetInfo},
+    query::{self, Price, SubnetInfo},
     state::StateRead,
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// What a run has paid. Amounts are in base units.
 #[derive(Debug, Default)]
@@ -25,6 +25,8 @@ pub(super) struct Tally {
     /// By netuid and the address of the hotkey.
     pub(super) neurons: BTreeMap<(u16, String), Neuron>,
     pub(super) subnets: BTreeMap<u16, Subnet>,
+    /// The price of each subnet's alpha before the first block.
+    pub(super) first_prices: BTreeMap<u16, u64>,
     /// Whether the scenario lists a neuron as a validator, by netuid and the address of the hotkey.
     listed: BTreeMap<(u16, String), bool>,
     /// The neurons that were validators when they were last seen.
@@ -43,6 +45,8 @@ pub(super) struct Coldkey {
     pub(super) has_stake: bool,
     /// The neurons that it has owned, by netuid and the address of the hotkey.
     pub(super) neurons: BTreeSet<(u16, String)>,
+    /// The alpha that it had staked before the first block, by netuid.
+    pub(super) first_stakes: BTreeMap<u16, u64>,
     /// Its wealth at the end minus its wealth at the start. Until [`Tally::finish`], only the second term is in it.
     pub(super) gain: i128,
 }
@@ -79,9 +83,16 @@ impl Tally {
         names: BTreeMap<AccountId, String>,
         listed: BTreeMap<(u16, String), bool>,
     ) -> Tally {
-        let start = |(key, name)| (key, Coldkey { name, gain: -wealth(state, &key), ..Coldkey::default() });
-        let mut tally =
-            Tally { coldkeys: names.into_iter().map(start).collect(), listed, ..Tally::default() };
+        let start = |(key, name)| {
+            let first_stakes = stakes_by_subnet(state, &key);
+            (key, Coldkey { name, first_stakes, gain: -wealth(state, &key), ..Coldkey::default() })
+        };
+        let coldkeys = names.into_iter().map(start).collect();
+
+        let price = |netuid| Some((netuid, Price::from(subnets::state_of(state, netuid)?.pool.price()).rao));
+        let first_prices = subnets::netuids(state).into_iter().filter_map(price).collect();
+
+        let mut tally = Tally { coldkeys, first_prices, listed, ..Tally::default() };
         tally.add_roles(state);
         tally
     }
@@ -169,6 +180,16 @@ impl Tally {
         }
     }
 
+    /// What the change of a subnet's price has added to the stake that a coldkey had there at the start, in RAO.
+    pub(super) fn gain_from_price(&self, coldkey: &AccountId, netuid: u16) -> Option<i128> {
+        let alpha = *self.coldkeys.get(coldkey)?.first_stakes.get(&netuid)?;
+        let rise =
+            i128::from(self.subnets.get(&netuid)?.price) - i128::from(*self.first_prices.get(&netuid)?);
+
+        // A price is the RAO for one whole alpha.
+        Some(rise.saturating_mul(alpha.into()) / i128::from(Alpha::whole(1).units()))
+    }
+
     /// Ends the count after the last block.
     pub(super) fn finish(&mut self, state: &dyn StateRead, blocks: u64) {
         self.blocks = blocks;
@@ -181,6 +202,16 @@ impl Tally {
             coldkey.has_stake = !stakes::staking_hotkeys(state, key).is_empty();
         }
     }
+}
+
+/// The alpha that a coldkey has staked with all hotkeys together, by netuid.
+fn stakes_by_subnet(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u16, u64> {
+    let mut totals = BTreeMap::<u16, u64>::new();
+    for stake in query::account(state, coldkey).stakes.iter().filter(|stake| !stake.alpha.is_zero()) {
+        let total = totals.entry(stake.netuid).or_default();
+        *total = total.saturating_add(stake.alpha.units());
+    }
+    totals
 }
 
 /// What a coldkey owns, in RAO.

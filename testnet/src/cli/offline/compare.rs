@@ -13,13 +13,13 @@ use crate::cli::output::{
     CliError, CommandResult, Output, block_on, grouped, legend, printable, remark, table::Table, wrap,
 };
 use clap::Args;
-use std::{fmt::Write, fs, path::PathBuf, process::ExitCode};
+use std::{fs, path::PathBuf, process::ExitCode};
 use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
 use taonet_node::files;
 use taonet_orchestrator::{network::backend, screen::Screen};
 use taonet_simulator::{
     HarnessError,
-    compare::{self, Comparison, Row, Setting, Variant, html::html},
+    compare::{self, Comparison, Row, Setting, Variant, html::html, outcome::Section},
     scenario::{BackendKind, Checked, Report, file::Until, read::read},
 };
 
@@ -211,22 +211,20 @@ fn progress(variants: &[Variant; 2], screen: &mut Screen) -> impl FnMut(usize, u
 }
 
 fn text(comparison: &Comparison) -> String {
-    let Comparison { name, before, after, blocks, coldkeys, subnets, notes, .. } = comparison;
+    let Comparison { name, before, after, blocks, notes, .. } = comparison;
     let mut text = format!("{name}, {} blocks\n  before: {before}\n  after:  {after}\n\n", grouped(*blocks));
     text += &wrap("", 0, &comparison.summary());
     for (verdict, expr) in comparison.flipped() {
         text += &wrap("", 2, &format!("An assertion {verdict}: {expr}"));
     }
 
-    text += "\nWhat each coldkey gained per run, in τ (alpha valued at its final price)\n";
-    text += &largest_changes("COLDKEY", coldkeys);
-    for subnet in subnets {
-        let _ = write!(text, "\n{}\n{}", printable(&subnet.title()), table("TOTAL", &subnet.totals()));
-        let _ = write!(
-            text,
-            "\nWhat each neuron earned, in α\n{}",
-            largest_changes("UID, NEURON", &subnet.neurons)
-        );
+    for Section { title, hint, whose, rows } in comparison.sections() {
+        text.push('\n');
+        text += &wrap("", 0, &printable(&title));
+        text += &match whose {
+            Some(whose) => largest_changes(&whose.to_uppercase(), &rows) + &legend(wrap("", 0, hint)),
+            None => table("TOTAL", &rows),
+        };
     }
 
     if !notes.is_empty() {

@@ -264,3 +264,28 @@ fn the_shares_after_the_gate_follow_from_the_screen() {
         assert!((100.0 * left / total - share).abs() < 0.02, "{gate}");
     }
 }
+
+#[test]
+fn a_comparison_begins_with_earnings_and_its_gains_follow_from_the_screen() {
+    let screen = Net(Home::new()).says("compare cabal-above-kappa --set kappa=70%", &[]);
+    let first_table = screen.split_once("BEFORE").expect("a table").0;
+    assert!(first_table.contains("each neuron earned"), "{screen}");
+
+    let first_prices = numbers_after::<2>(&screen, "First price of α");
+    let last_prices = numbers_after::<2>(&screen, "Last price of α");
+    for name in ["val-a", "cabal-a"] {
+        let earned = numbers_after::<2>(from(&screen, "UID, NEURON"), name);
+        let [stake, from_price @ ..] = numbers_after::<3>(from(&screen, "COLDKEY, STAKE"), name);
+        let growth = numbers_after::<2>(from(&screen, "COLDKEY ROLE"), name);
+
+        // A price is rounded to four decimals.
+        for run in 0..2 {
+            let rise = last_prices[run] - first_prices[run];
+            assert!((stake * rise - from_price[run]).abs() < stake * 0.0001, "{screen}");
+            assert!(
+                (earned[run] * last_prices[run] + from_price[run] - growth[run]).abs() < 0.005,
+                "{screen}"
+            );
+        }
+    }
+}
