@@ -390,7 +390,7 @@ impl Session {
         }
         for sale in StakeRemoved::all_in(events)? {
             let received = sale.tao_out.units() as f64 / 1e9;
-            let given = worth(sale.netuid, sale.alpha_in).await?;
+            let given = worth(sale.netuid, sale.alpha_in.saturating_add(sale.fee)).await?;
             lost += (received - given).abs();
             sold += given;
         }

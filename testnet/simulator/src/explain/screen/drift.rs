@@ -42,7 +42,8 @@ pub fn drift(drift: &Drift) -> String {
     };
     match drift.accounts {
         Some(accounts) => {
-            step!(page, " 2 accounts", "{} (net); registrations count as purchases", net(accounts));
+            let counted = "registrations count as purchases, and pool fees as sales";
+            step!(page, " 2 accounts", "{} (net); {counted}", net(accounts));
             step!(page, " 3 root", "the chain {} for the stakers on root", net(drift.root_dividends));
         }
         None => step!(page, " 2 trades", "accounts and root stakers {}", net(drift.root_dividends)),

@@ -30,11 +30,13 @@ const SENTENCES: [(EventKind, &str); 22] = [
     (EventKind::Transfer, "{from} sent {amount} to {to}"),
     (
         EventKind::StakeAdded,
-        "{coldkey} bought {alpha_out} for {tao_in}, at {price}, with {hotkey} on subnet {netuid}; pool fee {fee}",
+        "{coldkey} bought {alpha_out} for {tao_in}, at {price}, with {hotkey} on subnet {netuid}, including a \
+         pool fee of {fee}",
     ),
     (
         EventKind::StakeRemoved,
-        "{coldkey} sold {alpha_in} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}; pool fee {fee}",
+        "{coldkey} sold {sold} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}, including a pool fee \
+         of {fee}",
     ),
     (
         EventKind::StakeMoved,
@@ -80,10 +82,15 @@ pub(crate) fn fields(event: &proto::Event) -> Map<String, Value> {
     serde_json::from_str(&event.fields_json).unwrap_or_default()
 }
 
-/// Returns the amounts of TAO and alpha in a purchase or a sale.
+/// Returns the amounts of TAO and alpha in a purchase or a sale. What the trader gave includes the pool's fee.
 fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
-    let amount = |names: [&str; 2]| names.iter().find_map(|name| fields.get(*name)?.as_u64());
-    amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
+    let amount = |name: &str| fields.get(name)?.as_u64();
+    if let Some(tao_in) = amount("tao_in") {
+        return Some((tao_in, amount("alpha_out")?));
+    }
+
+    // Unlike `tao_in`, the field `alpha_in` leaves out the fee.
+    Some((amount("tao_out")?, amount("alpha_in")?.saturating_add(amount("fee")?)))
 }
 
 /// Whether an event is a claim of root dividends whose amounts are all 0. Most blocks have such events.
@@ -340,7 +347,7 @@ fn fill_template(template: &str, event: &str, fields: &Map<String, Value>, names
     Some(sentence)
 }
 
-/// The text for one placeholder of a template. Most are fields of the event, and four are computed from the fields.
+/// The text for one placeholder of a template. Most are fields of the event, and five are computed from the fields.
 fn placeholder(name: &str, event: &str, fields: &Map<String, Value>, names: &Names) -> Option<String> {
     match (name, traded(fields)) {
         ("log", _) => token_transfer(fields),
@@ -348,6 +355,7 @@ fn placeholder(name: &str, event: &str, fields: &Map<String, Value>, names: &Nam
             Some(fields.get("error")?.as_str().map_or(String::new(), |name| format!(", and failed: {name}")))
         }
         ("earnings", _) => earnings(fields, names),
+        ("sold", Some((_, alpha))) => Some(text(event, fields, "alpha_in", &json!(alpha), names)),
         ("price", Some((tao, alpha))) => {
             Some(format!("{}{JOINER}τ", figures::price_of_whole(figures::ratio(tao, alpha))))
         }

@@ -289,3 +289,27 @@ fn a_comparison_begins_with_earnings_and_its_gains_follow_from_the_screen() {
         }
     }
 }
+
+#[test]
+fn a_sale_has_the_same_amount_on_every_screen_and_it_includes_the_fee() {
+    let net = Net::with(&["--preset", "demo"]);
+    let quote = net.says("explain price -u text --sell 1000", &[]);
+    let price = number_after(&quote, "3 price");
+
+    let receipt = net.says("stake remove -u text -k //Alice -H val-a --amount 1000", &[]);
+    let height = net.0.height();
+    let events = net.says(&format!("query events --from {height} --to {height}"), &[]);
+    let position = net.says("explain stake //Alice", &[]);
+
+    let sale = numbers_after::<3>(&receipt, "//Alice sold");
+    let [alpha, tao, average] = sale;
+    assert_eq!(alpha, 1000.0, "{receipt}");
+    assert!((tao / alpha - average).abs() < 0.0001, "{receipt}");
+    assert_eq!(number_after(&receipt, "including a pool fee of"), number_after(&quote, "4 fee"));
+    assert_eq!(numbers_after(&events, "//Alice sold"), sale, "{events}");
+    assert_eq!(numbers_after(&position, "//Alice sold"), sale, "{position}");
+
+    // The warning says that its loss includes the fee, which is 0.05 % of the sale.
+    let lost = number_after(&receipt, "this trade loses") / 100.0;
+    assert!((1.0 - tao / (alpha * price) - lost).abs() < 0.0002, "{quote} {receipt}");
+}
