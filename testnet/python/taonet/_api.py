@@ -286,7 +286,10 @@ class AnyNetwork(ABC):
         return [EpochRow(**row) for row in self._past("get.history", netuid=netuid, epochs=epochs, mechanism=mechanism)]
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
-        """The rewards of the last epochs, oldest first. Those marked `received` add up to the growth in total stake."""
+        """The rewards of the last epochs, oldest first. Those marked `received` became stake at once.
+
+        Under runtime 495, the total stake grows by more than these, because `root_dividends` become a basket's stake.
+        """
         return [Payment(**row) for row in self._past("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:

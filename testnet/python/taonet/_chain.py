@@ -42,6 +42,8 @@ NO_SUCH_UID = {ErrorName.UID_VEC_CONTAIN_INVALID_ONE, ErrorName.UIDS_LENGTH_EXCE
 class Neuron:
     """A row of the metagraph. Shares are from 0 to 1; `stake` and `emission` are in whole alpha.
 
+    `stake` is the stake weight, which also counts a part of the hotkey's TAO on root. `stakes` lists the alpha itself.
+
     `withheld` is the part of `emission` that was not paid out because the subnet's owner mined it. `collateral` is
     alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn` more. With several mechanisms,
     `emission` is less than the neuron's reward, so use `received` in `history` instead.
