@@ -255,6 +255,10 @@ class AnyNetwork(ABC):
         """The stored bonds by name, as in `bonds()["judge"]["smart"]`. They range from 0 to 1; zeros are left out."""
         return self._matrix("bonds", netuid, mechanism)
 
+    def issuance(self) -> float:
+        """All TAO that exists, in accounts and in pools. It decides when the block emission halves."""
+        return float(self._pipe.ask("get.state.issuance"))
+
     def balance(self, who: str) -> float:
         """The free TAO of a coldkey."""
         return float(self._pipe.ask("get.state.balance", account=self._coldkey(who)))

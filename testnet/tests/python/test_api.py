@@ -88,6 +88,18 @@ def test_money_moves_in_tao(net):
     assert failed.value.name == "InsufficientBalance"
 
 
+def test_the_issuance_counts_new_tao(net):
+    before = net.issuance()
+    net.blocks(1)
+    assert net.issuance() - before == pytest.approx(1, abs=0.001)
+
+    # This takes another block.
+    net.fund("whale", 500)
+    assert net.issuance() - before == pytest.approx(502, abs=0.001)
+    if isinstance(net, Network):
+        assert net.issuance() == net.run("query", "economy")["issuance"] / 1e9
+
+
 def test_parameters_registration_and_weights_by_hand(net):
     assert net.params()["kappa"] == pytest.approx(0.6, abs=1e-4) and net.params()["tempo"] == 10
     net.set_param("min_burn", 0.25)

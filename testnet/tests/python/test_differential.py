@@ -27,6 +27,7 @@ DIFFERENCES = {
     "a warp at the start": "the test sets all weights",
     "`weights_set_rate_limit` above the tempo": "the limit is below the tempo",
     "addresses": "all neurons have `sdk = false`, and axons are compared only for their presence",
+    "`issuance`": "the TAO of the SDK's accounts is subtracted",
     "`add_miner`, `add_validator`": "the coldkey gets its TAO beforehand",
     "`revert`": "the same neurons run at a checkpoint and at its revert",
     "`set_weights` with commit-reveal": "the Sim skips what the network refuses",
@@ -58,6 +59,7 @@ PARAMS = {
     "min_burn": [0.01, 0.25],
 }
 SLEEP = "exec sleep 3600"
+TAO_OF_SDK_ACCOUNTS = 1_900_000
 
 
 def seeds():
@@ -257,6 +259,8 @@ class Pair:
         for method in "weights", "bonds":
             self.read(method, self.netuid, self.mechanism())
         self.read("params", None)
+        issuance = self.call(self.net, "issuance").value - TAO_OF_SDK_ACCOUNTS
+        assert issuance == pytest.approx(self.sim.issuance(), abs=1e-6)
         self.read("history", self.netuid, 3, self.mechanism())
         self.read("payments", self.netuid, 3)
         self.read("result", self.neuron(), self.netuid)

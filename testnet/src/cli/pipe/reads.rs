@@ -26,7 +26,7 @@ use taonet_chain::{
     ledger::{
         accounts, collateral,
         epochs::{self, Mechanism},
-        neurons, stakes, subnets,
+        issuance, neurons, stakes, subnets,
     },
     params::{Param, Unit},
     query::{self, NeuronInfo, SubnetInfo},
@@ -80,6 +80,7 @@ pub(super) enum Get {
 #[serde(rename_all = "snake_case")]
 pub(super) enum OfState {
     Height {},
+    Issuance {},
     Subnet {
         netuid: u16,
     },
@@ -205,6 +206,7 @@ impl OfState {
 
         Ok(match self {
             OfState::Height {} => encode(height),
+            OfState::Issuance {} => encode(whole(issuance::issuance(state).total.units())),
             OfState::Subnet { netuid } => {
                 let SubnetInfo { name, pool, epochs, burn, neurons, max_neurons, .. } = subnet(netuid)?;
                 encode(json!({
