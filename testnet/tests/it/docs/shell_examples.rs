@@ -489,6 +489,11 @@ fn the_page_on_neurons_and_subnets_has_its_numbers() {
     Reader::exact().reads("docs/book/subnets.md");
 }
 
+#[test]
+fn the_page_on_governance_has_its_numbers() {
+    Reader::exact().reads("docs/book/governance.md");
+}
+
 /// This also covers the pages whose commands no test runs.
 #[test]
 fn a_page_whose_commands_need_a_clone_says_so() {

@@ -10,7 +10,7 @@ use std::{env, fs, process::Command};
 
 /// These pages cannot run here as they are written: they need the SDK, fixed ports or other computers, or have
 /// placeholders.
-const NOT_RUN: [&str; 13] = [
+const NOT_RUN: [&str; 14] = [
     "drill.md",
     "install.md",
     "lesson-network.md",
@@ -20,6 +20,7 @@ const NOT_RUN: [&str; 13] = [
     "public-network.md",
     "python-recipes.md",
     "real-model.md",
+    "recovery.md",
     "speed.md",
     "troubleshooting.md",
     "tutorial-python.md",
