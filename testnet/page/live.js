@@ -209,7 +209,7 @@ function buttons() {
   while (checkpoints.includes(`c${free}`)) free++;
   return {
     pause: production === 'interval' ? ['Pause', 'dev blocks manual'] : ['Resume', 'dev blocks interval'],
-    mine: ['Mine a block', 'dev mine 1'],
+    mine: ['Add a block', 'dev mine 1'],
     warp: ['Next epoch', shownSubnet() && `dev warp --epochs 1 -u ${netuid}`],
     partition: ['Partition', half && `net partition ${half}`],
     heal: ['Heal links', 'net heal'],

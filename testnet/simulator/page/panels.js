@@ -104,8 +104,10 @@ const explain = (epoch, topic, title, neurons = []) => epoch && showAnswer(title
   source.explain(epoch, topic), [...neurons.map(toNeuron), toSubnet(), toBlock(epoch.block)]);
 const explainNeuron = (epoch, neuron) =>
   neuron && explain(epoch, `neuron ${neuron.uid}`, `Why ${neuron.name} earns this`, [neuron]);
-const explainEmission = block =>
-  showAnswer(`Emissions of block ${block}`, `explain emission --block ${block}`, undefined, [toBlock(block)]);
+function explainEmission(block) {
+  const rules = state.network.runtime ? `, under runtime ${state.network.runtime}` : '';
+  showAnswer(`Emissions of block ${block}${rules}`, `explain emission --block ${block}`, undefined, [toBlock(block)]);
+}
 const explainSubnet = (title, topic) =>
   showAnswer(title, `explain ${topic} --netuid ${state.netuid}`, undefined, [toSubnet()]);
 
@@ -234,9 +236,10 @@ const PANELS = {
   },
   subnets: {
     title: 'Emission by subnet', plot: bars,
-    hint: 'New TAO per block, by default split by moving price. Under runtime 495, the emission gate then shifts '
-      + 'TAO from cheaper subnets to more expensive ones.',
-    remark: () => source.run ? aboutShares() : '',
+    hint: 'New TAO per block, by default split by moving price.',
+    // A report has no “Why?” that could explain the gate.
+    remark: () => source.run ? aboutShares()
+      : 'Under runtime 495, the emission gate then shifts TAO from cheaper subnets to more expensive ones.',
     needs: () => [state.network, state.netuid],
     data() {
       const total = sum(state.network.subnets.map(subnet => subnet.emission));
@@ -310,7 +313,6 @@ function showHeader() {
   setText($('title'), [state.view, id, 'taonet'].filter(Boolean).join(' · '));
   setText($('#title'), id ?? '');
   setText($('#height'), id || height ? number(height) : '–');
-  setText($('#runtime'), String(state.network.runtime ?? '–'));
   setText($('#price'), subnet ? alphaPrice(subnet.price) : '–');
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
   if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;

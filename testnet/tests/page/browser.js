@@ -286,7 +286,7 @@ describe('the page', () => {
       /^gridcell: Miner rewards. Latest: m1 \d/, /^button: Link n0 to n1: open. Runs: taonet net link n0 n1 --cut$/,
     ]) assert.ok(tree.some(node => line.test(node.line)), `${line}`);
     assert.ok(!tree.some(node => node.line.startsWith('progressbar')), 'its every change would be spoken');
-    assert.equal(tree.find(node => node.line === 'button: Mine a block').description, 'taonet dev mine 1');
+    assert.equal(tree.find(node => node.line === 'button: Add a block').description, 'taonet dev mine 1');
     const announced = tree.filter(node => node.live).map(node => node.content()).filter(Boolean);
     assert.deepEqual(announced, ['val-c gives m5 0.5000, of which 0.0000 counts']);
     await button(/^m2/).press('Enter');
@@ -341,7 +341,7 @@ describe('the page', () => {
     const { height } = json('query status');
     await press('Save');
     await shows('#mine code', 'taonet dev mine 1');
-    await press('Mine a block');
+    await press('Add a block');
     assert.equal(json('query status').height, height + 1);
     await paints('alpha_price', 'good', false);
     await Promise.all([paints('alpha_price', 'good'), trade('Buy with τ', 'bought')]);

@@ -236,7 +236,7 @@ describe('the explorer', () => {
 
   it('does not leave the result of a button over the next view', async () => {
     await open();
-    await page.getByRole('button', { name: 'Mine a block' }).click();
+    await page.getByRole('button', { name: 'Add a block' }).click();
     await shows('#result', 'dev mine 1');
     await follow(link('Blocks', page), 'Blocks');
     assert.ok(await page.isHidden('#result'));
