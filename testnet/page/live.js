@@ -5,8 +5,8 @@
 //    only for the network.
 // 2. Every list is bounded.
 // 3. The token begins the fragment of the address, which a browser never sends by itself.
-// 4. The page asks for the network also while it reads the past. It says "Live" only if the network answers, and the
-//    plots have every block that the last poll but one announced.
+// 4. The page asks for the network also while it reads the past. It says "Live" only if the network answers, no
+//    fault has stopped the chain, and the plots have every block that the last poll but one announced.
 
 const POLL_MS = 500;
 /** After so long without an answer, the page says that it waits. */
@@ -48,7 +48,7 @@ async function run(command) {
   return text;
 }
 
-/** Runs the command of a button, and shows what it prints. */
+/** Runs the command of a button, and shows what it prints. The notice and the nodes show what a fault has done. */
 async function act(command) {
   const text = element('span', {}, '…');
   $('#result').hidden = false;
@@ -59,6 +59,7 @@ async function act(command) {
     [text.className, $('#result').hidden] = ['failed', false];
     return error.message;
   });
+  if (command.startsWith('net ') && text.isConnected && !text.className) $('#result').hidden = true;
   $('#result pre').scrollTop = $('#result pre').scrollHeight;
   wake();
 }
@@ -117,8 +118,9 @@ async function poll() {
   if (answers && !isWarping && state.cursor === undefined && !state.view) reading ??= catchUp(loaded, height);
   else loaded.problem = undefined;
   const until = network.safe_mode_until;
-  const safeMode = until && `safe mode: funds are frozen until block ${until.toLocaleString('en')}`;
-  return verdict(network) ?? network.problem ?? loaded.problem ?? safeMode;
+  const safeMode = until && `Safe mode: funds are frozen until block ${until.toLocaleString('en')}.`;
+  const text = loaded.problem ?? safeMode;
+  return network.notice ?? (text && { text: capitalized(text) });
 }
 
 async function catchUp(wanted, height) {
@@ -284,17 +286,15 @@ function showStatus() {
 function showLag() {
   const follows = state.cursor === undefined;
   const blocks = state.isLoading || loaded.height < dueHeight ? state.network.height - loaded.height : 0;
-  const lag = isWaiting ? 'Waiting for the network' : blocks > 0 && `${inBlocks(blocks)} behind`;
+  const lag = isWaiting ? 'Waiting for the network'
+    : state.network.notice?.stopped ? 'Chain stopped' : blocks > 0 && `${inBlocks(blocks)} behind`;
   setAttributes($('#follow'), { 'aria-pressed': follows }).classList.toggle('behind', follows && !!lag);
   setText($('#follow'), follows && lag || 'Live');
 }
 
 async function watch() {
   for (;;) {
-    if (!document.hidden) {
-      const problem = await poll().catch(error => error.message) ?? '';
-      setText($('#problem'), problem.replace(/^./, letter => letter.toUpperCase()));
-    }
+    if (!document.hidden) showNotice(await poll().catch(error => ({ text: capitalized(error.message) })));
     await new Promise(resolve => {
       wake = resolve;
       if (!document.hidden) setTimeout(resolve, POLL_MS);

@@ -5,7 +5,7 @@
 // 2. Every word is kept, in its order, and becomes a text node.
 
 /* global element */
-/* exported formatAnswer */
+/* exported formatAnswer, withCode */
 
 /** The column at which the program wraps its output for a pipe. */
 const OUTPUT_WIDTH = 100;

@@ -428,13 +428,13 @@ describe('the page', () => {
     const lit = await stroke(button('n0 to n1: open'));
     await button('n0 to n1: open').press('Enter');
     assert.notEqual(await stroke(button('n0 to n1: cut')), lit);
-    await shows('#problem', '1 of 2 authorities reachable');
-    await shows('#result', 'no quorum');
-    await press('Heal links');
+    await shows('#problem', 'Some links between the nodes are cut');
+    await page.click('#heal button');
+    await shows('#nodes .open');
     const fill = node => node.evaluate(group => getComputedStyle(group.firstChild).fill);
     const running = await fill(button('n1: running'));
     await button('n1: running').click();
-    await shows('#result', /net kill n1.*no quorum/s);
+    await shows('#problem', 'Node n1 is not running');
     assert.notEqual(await fill(button('n1: stopped')), running);
     await button('n1: stopped').click();
     await shows('#nodes .open');

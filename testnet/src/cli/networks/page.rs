@@ -11,6 +11,7 @@
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
 //! the page in a terminal. [`explorer`] makes the views of blocks, transactions, accounts, neurons and subnets.
+//! [`notice`] says in plain words what is wrong with a network.
 //!
 //! `taonet page` and `taonet up` call `address`. If no server runs, it binds a port and starts `taonet page --serve` in
 //! the background, which ends in `serve`. `taonet_node::page::serve` does the HTTP, and gets the token that clients
@@ -20,6 +21,7 @@ mod commands;
 mod controls;
 mod explorer;
 mod frame;
+mod notice;
 mod question;
 mod read;
 mod top;
@@ -32,7 +34,7 @@ use crate::cli::{
     output::{CommandResult, Output, Signals, block_on, system},
 };
 use clap::Args;
-use read::Live;
+use read::{Live, Network};
 use serde::Serialize;
 use serde_json::json;
 use std::{
@@ -170,6 +172,7 @@ async fn serve(live: Live, listener: &tokio::net::TcpListener, token: &str) -> C
     let script = [
         SCRIPT,
         include_str!("../../../page/question.js"),
+        include_str!("../../../page/notice.js"),
         include_str!("../../../page/live.js"),
         include_str!("../../../page/explorer.js"),
     ]
@@ -215,7 +218,7 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
     let block = |name| number(request, name);
 
     Ok(match (request.method.as_str(), request.path.as_str()) {
-        ("GET", "/api/network") => encoded(&live.network()),
+        ("GET", "/api/network") => encoded(&with_notice(&live.network())),
         ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
         ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
         ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
@@ -229,6 +232,13 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
             return Err(ApiError::not_found("unknown path", remedy));
         }
     })
+}
+
+/// Adds the field `notice`, which only the page shows.
+fn with_notice(network: &Network) -> serde_json::Value {
+    let mut json = json!(network);
+    json["notice"] = json!(notice::of(network));
+    json
 }
 
 /// Adds the readable forms of each parameter's value and range, as the field `shown`.

@@ -139,7 +139,11 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     let safe_mode = home.json(&["safe-mode", "show", "--json"]);
     assert_eq!(server.json("POST /api/command", "--json safe-mode show")["json"], safe_mode);
     assert_eq!(server.json("POST /api/command", "net kill n0")["ok"], true);
-    assert_eq!(server.json("GET /api/network", "")["problem"], "no node answers");
+    let down = server.json("GET /api/network", "");
+    assert_eq!(down["problem"], "no node answers");
+    assert_eq!(down["notice"]["title"], "The chain has stopped.");
+    assert_eq!(down["notice"]["fixes"][0]["command"], "net restart n0");
+    assert_documented(&down["notice"]);
     assert_eq!(server.json("POST /api/command", "net restart n0")["ok"], true);
     assert_eq!(server.json("GET /api/network", "")["nodes"][0]["state"], "running");
     let folder = home.0.path().canonicalize().expect("it exists");

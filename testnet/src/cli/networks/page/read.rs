@@ -96,6 +96,9 @@ pub(super) struct Network {
     pub(super) production: &'static str,
     /// Why no blocks are made, or why the chain cannot be read.
     pub(super) problem: Option<String>,
+    /// Whether a fault keeps all nodes from producing blocks.
+    #[serde(skip)]
+    pub(super) has_stopped: bool,
     /// Whether `taonet status` would call the network healthy.
     pub(super) well: bool,
     pub(super) problems: Vec<Problem>,
@@ -187,6 +190,7 @@ impl Network {
     fn set_health(&mut self, verdict: Verdict) {
         let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
         self.problem = stopping.map(|problem| problem.sentence.clone());
+        self.has_stopped = !verdict.is_moving();
         self.well = verdict.is_healthy();
         self.problems = verdict.problems;
     }
