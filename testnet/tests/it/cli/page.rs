@@ -200,6 +200,21 @@ fn with_dtao_a_purchase_moves_the_emission_under_every_runtime() {
     assert!(String::from_utf8_lossy(&alone.stderr).contains("two or more subnets"), "{alone:?}");
 }
 
+/// A node keeps no other old states, so an old part of the price plot has only these points.
+#[test]
+fn the_page_gets_the_price_at_every_epoch() {
+    let home = Home::new();
+    home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
+    home.json(&["dev", "set-param", "1", "tempo", "7", "--json"]);
+    home.json(&["dev", "warp", "--epochs", "1", "--json"]);
+    let epoch = number(&home.json(&["query", "metagraph", "1", "--json"])["subnet"], "last_epoch_block");
+    home.json(&["dev", "mine", "20", "--json"]);
+
+    let answer = Server::of(&home).json("GET /api/blocks?netuid=1&from=1&to=20", "");
+    let prices = answer["prices"].as_array().expect("a list");
+    assert!(epoch < 20 && prices.iter().any(|point| point[0] == epoch), "block {epoch}: {prices:?}");
+}
+
 #[test]
 fn the_page_of_a_public_network_only_reads() {
     let home = Home::new();

@@ -55,7 +55,7 @@ use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
 pub(super) const MAX_BLOCKS: u64 = 240;
 /// The maximum number of marks in one answer. A mark is a notable event that the price chart shows.
 const MAX_MARKS: usize = 20;
-/// The price is read at every height that is a multiple of this number, and before and after each mark.
+/// The price is read at every height that is a multiple of this number, at each epoch, and around each mark.
 const PRICE_STEP: u64 = 20;
 /// A smaller transfer gets no mark. Built-in validators make many of them, to pay for their questions.
 const SMALLEST_TRANSFER: Tao = Tao::whole(1);
@@ -315,8 +315,9 @@ impl Live {
         }
 
         // Each price needs a read of the state, so read only some: at regular steps, and on both sides of each
-        // mark.
-        let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
+        // mark. Of its older states, a node keeps only those around epochs.
+        let epochs = all.blocks.iter().filter(|block| block.epoch).map(|block| block.height);
+        let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain(epochs).chain([to]);
         let marked = all.marks.iter().flat_map(|mark| [mark.block - 1, mark.block]);
         // A height whose state the node no longer has yields no price, and is left out.
         let price = |height| {
