@@ -11,9 +11,6 @@
 const POLL_MS = 500;
 /** After so long without an answer, the page says that it waits. */
 const PATIENCE_MS = 2000;
-const KEPT = { epochs: 30, prices: 600, marks: 100, blocks: 40 };
-/** How much of the past a new page reads. */
-const FIRST = { epochs: 12, blocks: 240 };
 
 /** The subnet and the branch that the lists in `state` belong to, and the `height` up to which they are read. */
 let loaded = {};
@@ -89,7 +86,8 @@ function follow() {
 function forgetOtherPast() {
   const key = [state.netuid, shownSubnet()?.registered_at, state.network.branch].join();
   if (key === loaded.key) return;
-  [loaded, validators] = [{ key, height: Math.max(0, state.network.height - FIRST.blocks) }, []];
+  const height = Math.max(0, state.network.height - BLOCKS_PER_REQUEST);
+  [loaded, validators] = [{ key, netuid: state.netuid, height }, []];
   setText($('#traded'), '');
   Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [], isLoading: true });
   follow();
@@ -114,7 +112,7 @@ async function poll() {
   forgetOtherPast();
   dueHeight = Math.min(before.height, height);
   setWaiting(!answers);
-  const isWarping = before.height > 0 && height - before.height > FIRST.blocks;
+  const isWarping = before.height > 0 && height - before.height > BLOCKS_PER_REQUEST;
   if (answers && !isWarping && state.cursor === undefined && !state.view) reading ??= catchUp(loaded, height);
   else loaded.problem = undefined;
   const until = network.safe_mode_until;
@@ -129,58 +127,22 @@ async function catchUp(wanted, height) {
   state.isLoading &&= wanted !== loaded;
   reading = undefined;
   render();
-}
-
-/** The first problem of a network that is not well, with its remedy. */
-function verdict({ problems: [first, ...others] }) {
-  const more = others.length > 0 ? ` (and ${others.length} more: see taonet status)` : '';
-  return first && `unhealthy: ${first.sentence}${more}. Try: ${first.remedy}`;
-}
-
-/** The last items. Marks of contract calls and transfers are dropped first. */
-function shorten(items, count) {
-  let surplus = items.length - count;
-  return items.filter(item => item.kind !== 'call' || surplus-- <= 0).slice(-count);
+  readHistory(wanted);
 }
 
 /** Reads what is new. The reader may choose another subnet meanwhile; then the answers are dropped. */
 async function readPast(wanted) {
-  const { netuid, network: { height, dev } } = state;
-  const read = (what, query = {}) => api(`${what}?${new URLSearchParams({ netuid, ...query })}`);
-  const keep = (list, items) => {
-    if (wanted === loaded && items.length !== state[list].length) state[list] = shorten(items, KEPT[list]);
-    render();
-  };
-  const known = state.blocks.at(-1)?.height ?? 0;
-  const from = Math.max(known, height - FIRST.blocks) + 1;
-  if (from > known + 1) ['prices', 'marks', 'blocks'].forEach(list => keep(list, []));
-  if (height - known > FIRST.epochs * shownSubnet()?.tempo) keep('epochs', []);
   const last = shownSubnet()?.last_epoch;
-  if (from <= height) {
-    const news = await read('blocks', { from, to: height });
-    Object.keys(news).forEach(list => keep(list, [...state[list], ...news[list]]));
-    wanted.hasParameters &&= news.marks.every(mark => mark.kind !== 'event');
-  }
-  if (dev && last !== undefined && !wanted.hasParameters) {
+  const marks = await readNewBlocks(wanted);
+  wanted.hasParameters &&= marks.every(mark => mark.kind !== 'event');
+  if (state.network.dev && last !== undefined && !wanted.hasParameters) {
+    const read = what => api(`${what}?netuid=${wanted.netuid}`);
     parameters = (await read('parameters')).parameters.filter(parameter => parameter.who !== 'fixed');
     ({ validators } = await read('validators'));
     wanted.hasParameters = true;
     showParameter();
   }
-  // Each epoch names the one before. What takes too long waits for the next poll, so that blocks keep coming.
-  const end = performance.now() + POLL_MS / 2;
-  for (let block = last, count = 0; block > (wanted.forgotten ?? 0) && count < FIRST.epochs; count++) {
-    let epoch = state.epochs.find(epoch => epoch.block === block);
-    if (!epoch) {
-      if (wanted !== loaded || performance.now() > end) return;
-      epoch = await read('epoch', { block }).then(indexed, error => {
-        if (error.status !== 404) throw error;
-        wanted.forgotten = block;
-      });
-      if (epoch) keep('epochs', [...state.epochs, epoch].sort((a, b) => a.block - b.block));
-    }
-    block = epoch?.previous;
-  }
+  await readEpoch(wanted, last);
 }
 
 function showParameter() {
@@ -373,7 +335,7 @@ document.onvisibilitychange = () => wake();
 document.body.classList.add('is-live', 'is-loading');
 state.isLoading = true;
 // The lag comes last, so that "Live" never appears before the plots that it speaks of.
-updates.push(showStatus, showQuestion, showControls, showLag);
+updates.push(showStatus, showQuestion, showControls, showHistoryStart, showLag);
 $('#panel-governance').append($('#guard').content);
 $('#panel-governance form').onsubmit = event => {
   event.preventDefault();

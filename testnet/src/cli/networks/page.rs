@@ -173,6 +173,7 @@ async fn serve(live: Live, listener: &tokio::net::TcpListener, token: &str) -> C
         SCRIPT,
         include_str!("../../../page/question.js"),
         include_str!("../../../page/notice.js"),
+        include_str!("../../../page/history.js"),
         include_str!("../../../page/live.js"),
         include_str!("../../../page/explorer.js"),
     ]
