@@ -1,0 +1,219 @@
+// The overview of the live page as a class sees it: its words, its history, and its notices about faults.
+// `scripts/test/page.sh` runs this file. Each test waits for conditions, never for a time.
+
+/* global document, innerHeight, NodeFilter */
+
+const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
+const fs = require('node:fs');
+const os = require('node:os');
+const { after, afterEach, before, describe, it } = require('node:test');
+const axe = require('axe-core');
+const { chromium } = require('playwright-core');
+
+const home = fs.mkdtempSync(`${os.tmpdir()}/taonet-overview-`);
+const options = { env: { ...process.env, TAONET_HOME: home }, encoding: 'utf8', stdio: 'pipe' };
+const taonet = line => JSON.parse(execFileSync(process.env.TAONET, ['--json', ...line.split(' ')], options));
+const stopNetworks = () => taonet('ls').forEach(network => taonet(`down ${network.id} --yes`));
+const chapter = name => fs.readFileSync(`${__dirname}/../../../docs/book/${name}.md`, 'utf8');
+/** A test fails if a condition takes longer than this. */
+const TIMEOUT_MS = 240_000;
+
+let browser, page;
+const errors = [];
+
+const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const fixes = () => page.locator('#notice button').allTextContents();
+const mineUntil = block => taonet(`dev mine ${block - taonet('query status').height}`);
+
+/** Starts a network, and returns the address of its page. */
+function start(flags) {
+  stopNetworks();
+  return taonet(`up -d --preset demo --bare --blocks manual --sdk-port 0 --no-sync ${flags}`).page;
+}
+
+/** Presses a button of the notice, and waits until its command has succeeded. */
+async function fix(name) {
+  const answer = page.waitForResponse('**/api/command');
+  await page.locator('#notice').getByRole('button', { name }).click();
+  const { ok, text } = await (await answer).json();
+  assert.ok(ok, text);
+}
+
+async function isHealthy() {
+  await page.locator('#notice').waitFor({ state: 'hidden' });
+  await shows('#follow:not(.behind)', /^Live$/);
+}
+
+/** Runs in the page. The words that are visible without scrolling, apart from commands. */
+function firstScreen() {
+  const texts = [document.querySelector('#search input').placeholder];
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  while (walker.nextNode()) {
+    const parent = walker.currentNode.parentElement;
+    const isInSight = parent.checkVisibility() && parent.getBoundingClientRect().top < innerHeight;
+    if (isInSight && !parent.closest('code')) texts.push(walker.currentNode.data);
+  }
+  return texts.join(' ');
+}
+
+describe('the overview', () => {
+  before(async () => {
+    browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu'] });
+    page = await browser.newPage({ reducedMotion: 'reduce', viewport: { width: 1366, height: 768 } });
+    page.setDefaultTimeout(TIMEOUT_MS);
+    page.on('pageerror', error => errors.push(error));
+  });
+
+  afterEach(() => assert.deepEqual(errors.splice(0), []));
+
+  after(async () => {
+    await browser?.close();
+    stopNetworks();
+    fs.rmSync(home, { recursive: true });
+  });
+
+  describe('on four nodes', () => {
+    before(async () => {
+      const url = start('--nodes 4');
+      taonet('weights set -k val-a -u 1 --uids 3,4 --weights 3,1 --no-wait');
+      taonet('dev warp --epochs 1');
+      await page.goto(url);
+      await shows('#panel-miners button');
+    });
+
+    it('uses no term on its first screen that the introduction lacks', async () => {
+      const entries = chapter('glossary').matchAll(/^\| (.+?) \|/gm);
+      const ofGlossary = [...entries].flatMap(([, words]) => words.split(', ')).filter(word => word !== 'word');
+      const terms = [...ofGlossary, 'gate', 'clip', 'hash', 'height', 'transaction', 'partition'];
+      const has = (text, term) => new RegExp(`\\b${term}s?\\b`, 'i').test(text.replace(/\s+/g, ' '));
+
+      const screen = await page.evaluate(firstScreen);
+      const used = terms.filter(term => has(screen, term));
+      assert.ok(used.includes('miner') && used.includes('node'), screen);
+      assert.deepEqual(used.filter(term => !has(chapter('introduction'), term)), []);
+    });
+
+    it('names the runtime and the gate behind “Why?”', async context => {
+      context.after(() => page.keyboard.press('Escape'));
+      await page.getByRole('button', { name: 'Emission by subnet: why?' }).click();
+      await shows('#why h2', 'runtime 495');
+      await shows('#answer', 'gate');
+    });
+
+    it('says during a partition that the chain has stopped, covers nothing, and heals the links', async () => {
+      // Manual blocks are not a fault.
+      await isHealthy();
+      taonet('dev blocks interval');
+      taonet('net partition n0,n1 / n2,n3');
+      await shows('#problem', /^The chain has stopped\. Some links between the nodes are cut\. Too few nodes[\w ]+\.$/);
+      await shows('#follow.behind', 'Chain stopped');
+
+      const [notice, plots] = await Promise.all(['#notice', '#plots'].map(part => page.locator(part).boundingBox()));
+      assert.ok(notice.y + notice.height <= plots.y + 1, 'the notice covers the plots');
+      await page.evaluate(axe.source);
+      const { violations } = await page.evaluate(() => axe.run('#notice', { preload: false }));
+      assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
+
+      const { height } = taonet('query status');
+      await fix('Heal links');
+      taonet(`query block ${height + 1} --wait`);
+      taonet('dev blocks manual');
+      await isHealthy();
+    });
+
+    it('leaves no terminal output on the page after its own button has caused the partition', async () => {
+      await page.click('#partition button');
+      await shows('#problem', 'The chain has stopped.');
+      await page.locator('#result').waitFor({ state: 'hidden' });
+      assert.doesNotMatch(await page.innerText('body'), /`|quorum/);
+      await fix('Heal links');
+      await isHealthy();
+    });
+
+    it('says that the chain still runs while a majority is connected', async () => {
+      taonet('net partition n0 / n1,n2,n3');
+      await shows('#problem', 'The chain is still running. Some links between the nodes are cut.');
+      await shows('#follow:not(.behind)', /^Live$/);
+      await fix('Heal links');
+      await isHealthy();
+    });
+
+    it('offers to restart a killed node and to resume a paused one', async () => {
+      taonet('net kill n2');
+      await shows('#problem', 'The chain is still running. Node n2 is not running.');
+      taonet('net pause n3');
+      await shows('#problem', 'The chain has stopped. Node n2 is not running. Node n3 is paused.');
+      assert.deepEqual(await fixes(), ['Restart n2', 'Resume n3']);
+      await fix('Resume n3');
+      await fix('Restart n2');
+      await isHealthy();
+    });
+
+    it('shows a command in a notice as code', async () => {
+      stopNetworks();
+      await shows('#problem code', 'taonet page');
+      assert.doesNotMatch(await page.innerText('#problem'), /`/);
+    });
+  });
+
+  describe('opened late', () => {
+    const hasHistoryFrom = block =>
+      shows('#panel-alpha_price .remark', new RegExp(`^History from block ${block.toLocaleString('en')}\\.$`));
+    const events = () => page.locator('#panel-events small').allTextContents();
+    let url, trade;
+
+    before(() => {
+      url = start('--nodes 1');
+      mineUntil(50);
+      taonet('stake add -u text -H val-a --amount 100 --no-wait');
+      trade = taonet('query status').height + 1;
+      // The node then has no state of the trade's block.
+      mineUntil(1300);
+      taonet('dev checkpoint late');
+    });
+
+    it('is live before it has read the past, and then shows the old prices, trades and epochs', async () => {
+      let release;
+      const held = new Promise(resolve => release = resolve);
+      await page.route(/api\/blocks.*&to=1060$/, route => held.then(() => route.continue()), { times: 1 });
+      await page.goto(url);
+      await shows('#follow', /^Live$/);
+      await shows('#moment', 'paid in block 1,300');
+      await shows('#panel-alpha_price .remark', 'History from block 1,061. Loading earlier blocks');
+      release();
+
+      await hasHistoryFrom(1);
+      await page.click('summary:has-text("Activity")');
+      await shows('#panel-events button', `Block ${trade}//Alice buys for 100.0000 τ`);
+      await page.press('#panel-alpha_price canvas', 'ArrowLeft');
+      await shows('#panel-alpha_price .readout', 'price: 0.3 at block 20');
+
+      await shows('#first-epoch', /^From epoch 1$/);
+      await page.fill('#slider', '20');
+      await shows('#moment', 'Epoch 1, paid in block 20');
+      await page.click('#follow');
+    });
+
+    it('keeps to the limits that the manual states, after a warp', async () => {
+      const limit = pattern => Number(chapter('page').match(pattern)[1].replace(',', ''));
+      const blocks = limit(/\| prices \| the last ([\d,]+) blocks/);
+      const epochs = limit(/\| epochs \| the last (\d+)/);
+
+      // The trade's block is the first one that is too old.
+      const height = trade + blocks;
+      mineUntil(height);
+      await shows('#first-epoch', new RegExp(`^From epoch ${Math.floor(height / 20) - epochs + 1}$`));
+      await hasHistoryFrom(trade + 1);
+      assert.deepEqual(await events(), []);
+    });
+
+    it('reads the past again after a revert', async () => {
+      taonet('dev revert late');
+      await shows('#moment', 'paid in block 1,300');
+      await hasHistoryFrom(1);
+      await shows('#panel-events button', '//Alice buys');
+      assert.equal((await events()).length, 1);
+    });
+  });
+});
