@@ -71,7 +71,8 @@ async function trade(command) {
   wake();
   if (!ok) return say(json?.error ? describe(json.error) : text, 'failed');
   const { fields } = json.events.findLast(event => ['StakeAdded', 'StakeRemoved'].includes(event.name));
-  const [size, cost] = [fields.alpha_out ?? fields.alpha_in, fields.tao_in ?? fields.tao_out].map(units => units / 1e9);
+  const size = (fields.alpha_out ?? fields.alpha_in + fields.fee) / 1e9;
+  const cost = (fields.tao_in ?? fields.tao_out) / 1e9;
   const pause = state.network.production === 'interval' ? '' : ' The shares change only as more blocks are produced.';
   say(`${trader} ${'tao_in' in fields ? 'bought' : 'sold'} ${alpha(size)} of subnet ${netuid} ${name} for `
     + `${tao(cost)} in block ${number(json.height)}, at ${alphaPrice(cost / size)} each.${pause}`, '');
