@@ -18,6 +18,7 @@
 //! | how long a block waits for programs | `network/waits/block_barrier.rs`, `network/blocks/pace.rs` |
 
 #![allow(missing_docs, reason = "most items are public only so that the command line can use them")]
+#![allow(rustdoc::private_intra_doc_links, reason = "this crate is documented for those who work on it")]
 
 pub mod drill;
 pub mod load;
