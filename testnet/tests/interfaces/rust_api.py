@@ -75,6 +75,15 @@ def is_literal(fact: str) -> bool:
     return fact == "unit" or fact.startswith("{")
 
 
+def types_named_by(impl: Any) -> list[int]:
+    """The numbers of the type that an impl is for, and of the arguments of its trait."""
+    if not impl or impl["blanket_impl"]:
+        return []
+    arguments = ((impl["trait"] or {}).get("args") or {}).get("angle_bracketed", {}).get("args", [])
+    types = [impl["for"], *(argument["type"] for argument in arguments if "type" in argument)]
+    return [type_["resolved_path"]["id"] for type_ in types if "resolved_path" in type_]
+
+
 class Api:
     """The public items of all crates of the workspace."""
 
@@ -148,14 +157,17 @@ class Api:
         return sorted(path for path in literals if items[path] not in released)
 
     def impls_in_other_crates(self) -> Iterator[Fact]:
-        """The traits that one crate implements for a type of another. rustdoc does not list them under the type."""
+        """The impls that name a type of another crate, as in `impl Trait for Type` or `impl From<Type> for Other`.
+
+        rustdoc lists an impl under such a type only if both are in the same crate.
+        """
         for crate in self.crates.values():
             for item in crate["index"].values():
-                type_ = item["inner"].get("impl", {}).get("for", {}).get("resolved_path")
-                owner = type_ and self.find(crate, type_["id"])
-                if owner and owner[0] is not crate:
-                    paths = [path for path, (_, exported) in self.paths if exported is owner[1]]
-                    yield from ((path, fact) for fact in Writer(crate).impls([item["id"]]) for path in paths)
+                for number in types_named_by(item["inner"].get("impl")):
+                    owner = self.find(crate, number)
+                    if owner and owner[0] is not crate:
+                        paths = [path for path, (_, exported) in self.paths if exported is owner[1]]
+                        yield from ((path, fact) for fact in Writer(crate).impls([item["id"]]) for path in paths)
 
     def missing(self, recorded: set[Fact]) -> set[Fact]:
         """The recorded facts that no longer hold."""
