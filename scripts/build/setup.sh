@@ -102,7 +102,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 trap 'exit 130' INT TERM
 
-[ -L chain/clippy.toml ] || die "this copy of taonet has lost its symbolic links" \
+grep -q disallowed chain/clippy.toml || die "this copy of taonet has lost its symbolic links" \
     "clone it again with \`git clone -c core.symlinks=true\`, in Linux's own file system if you use WSL"
 command -v cargo >/dev/null 2>&1 || die "cargo is missing" "install Rust from https://rustup.rs"
 needed=$(awk -F'"' '/^rust-version/ { print $2 }' Cargo.toml)
