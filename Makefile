@@ -54,7 +54,7 @@ scenarios storm storm-operators fuzz soak mutations compare-sdk: %: test-% ;
 instructions load: %: bench-% ;
 check-apple: lint-apple ;
 optimized: build
-	@mkdir -p $(TARGET)/optimized && ln -sf ../release/taonet $(TARGET)/optimized/taonet
+	@mkdir -p $(TARGET)/optimized && rm -f $(TARGET)/optimized/taonet && cp $(TARGET)/release/taonet $(TARGET)/optimized
 
 lint-rust: setup
 	@$(CARGO) fmt --all --check
@@ -100,7 +100,7 @@ dev-build: setup
 	@$(LINK_PROGRAM)
 
 dev-test: setup-tests
-	@$(CARGO) test $(INCREMENTAL) $(if $(CRATE),--package taonet-$(CRATE) --lib,--workspace --test it) -- $(ARGS)
+	@$(CARGO) test $(INCREMENTAL) $(if $(CRATE),--package taonet-$(CRATE) --lib,--workspace --test it --test tidy) -- $(ARGS)
 
 # On macOS, setup would install Homebrew's RocksDB, which a wheel must not need.
 ifeq ($(shell uname -s),Darwin)
