@@ -8,7 +8,7 @@ from facts import Fact
 
 def facts(source: Path) -> set[Fact]:
     found: set[Fact] = set()
-    for path in sorted(source.glob("node/api/proto/taonet/**/*.proto")):
+    for path in sorted(source.glob("node/**/proto/taonet/**/*.proto")):
         code = re.sub(r"//.*|\[deprecated = true\]", "", path.read_text("utf-8"))
         scope: list[str] = []
         for text, end in re.findall(r"([^;{}]*)([;{}])", code):

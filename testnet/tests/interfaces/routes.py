@@ -26,7 +26,7 @@ def facts(source: Path) -> set[Fact]:
             found.update(("route", route) for route in routes if route.split("/")[1] not in OTHERS)
 
     # The published services are checked by protobuf.py. The internal ones must only keep their paths.
-    for path in source.glob("node/api/proto/internal.proto"):
+    for path in source.glob("node/**/proto/internal.proto"):
         for service, body in re.findall(r"(?ms)^service (\w+) \{(.*?)^\}", path.read_text("utf-8")):
             found.update(("route", f"/taonet.v1.{service}/{method}") for method in re.findall(r"rpc (\w+)\(", body))
     return found
