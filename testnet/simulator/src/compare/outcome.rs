@@ -53,10 +53,8 @@ pub struct SubnetOutcome {
     /// The alpha that each neuron earned. The largest rise is first.
     pub neurons: Vec<Row>,
     /// The price of its alpha before the first block.
-    #[serde(skip)]
     first_price: Row,
     /// The TAO that the change of the price added to each coldkey's initial stake. The largest rise is first.
-    #[serde(skip)]
     from_price: Vec<Row>,
 }
 
