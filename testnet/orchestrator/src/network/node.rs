@@ -332,8 +332,9 @@ pub(super) async fn reach(
         pause_since(begun).await;
     }
 
-    // Block 0 needs no check, because the nodes compared their genesis when they connected.
-    if height == 0 {
+    // Block 0 needs no check, because the nodes compared their genesis when they connected. A single node
+    // cannot disagree with anybody.
+    if height == 0 || nodes.len() == 1 {
         return Ok(());
     }
 

@@ -37,7 +37,7 @@ use std::{
     collections::BTreeMap,
     env,
     fs::{self, File},
-    io,
+    io::{self, Read},
     os::unix::{fs::OpenOptionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -60,6 +60,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The flag of Linux for a process that has not called `exec` since its `fork`.
 const PF_FORKNOEXEC: u64 = 0x40;
+
+/// More than the length of `/proc/PID/stat`, which has a short name and about fifty numbers.
+const STAT_BYTES: usize = 2_048;
 
 /// A process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -358,7 +361,10 @@ fn stat(pid: u32) -> Option<Stat> {
         return list_cache::stat(pid);
     }
 
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    // `fs::read_to_string` would take three times as many system calls, because this file reports no size.
+    let mut bytes = [0; STAT_BYTES];
+    let length = File::open(format!("/proc/{pid}/stat")).ok()?.read(&mut bytes).ok()?;
+    let text = str::from_utf8(&bytes[..length]).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     // `index` is the number of the field in proc(5), minus 3.
     let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
