@@ -1,7 +1,7 @@
 """Measures the Python package, and prints rows for the table of `make bench`.
 
-Arguments choose the parts: `pipe`, `sim`, `sdk`, or a number of miners. The programs need Linux, for /proc.
-`sdk` needs SDK 11, and also runs with the package of an earlier release.
+Arguments choose the parts: `pipe`, `sim`, `sdk`, `epochs`, `calls`, or a number of miners. The miners need Linux, for
+/proc. `sdk`, `epochs` and `calls` need SDK 11, and also run with the package of an earlier release.
 """
 
 from __future__ import annotations
@@ -11,15 +11,15 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from importlib import import_module
 from inspect import signature
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from taonet import Miner, Sim, Taonet
+from taonet import Miner, Network, Sim, Taonet
 
 IDLE_SECONDS = 20
 
@@ -60,10 +60,10 @@ def simulation(validators: int, tempo: int) -> None:
     row(what, figure)
 
 
-def milliseconds(work: Callable[[int], object]) -> float:
-    """The median of 15 calls."""
+def milliseconds(work: Callable[[int], object], count: int = 15) -> float:
+    """The median of `count` calls."""
     times = []
-    for number in range(15):
+    for number in range(count):
         started = time.perf_counter()
         work(number)
         times.append(time.perf_counter() - started)
@@ -109,6 +109,49 @@ def in_a_test() -> None:
         row(f"in a test: {what}", ", ".join(figures))
 
 
+@contextmanager
+def sdk_template(overrides: dict[str, Any]) -> Iterator[Network]:
+    """The network of `taonet init --python --sdk`, after its first epoch."""
+    with tempfile.TemporaryDirectory() as home:
+        folder = Path(home, "mood").resolve()
+        line = ["taonet", "--quiet", "init", "--python", "--sdk", str(folder)]
+        subprocess.run(line, check=True, stdout=subprocess.DEVNULL)
+
+        with Taonet(folder) as taonet:
+            net = taonet.up("subnet.toml", overrides=overrides)
+            net.epochs(1)
+            yield net
+
+
+def template_epochs() -> None:
+    with sdk_template({"subnet.0.tempo": 360}) as net:
+        seconds = milliseconds(lambda _: net.epochs(3), count=1) / 3e3
+    row("one epoch of the SDK template at tempo 360, within `net.epochs(3)`", f"{seconds:.2f} s")
+
+    with sdk_template({"subnet.0.tempo": 10}) as net:
+        seconds = milliseconds(lambda _: net.epochs(1), count=5) / 1e3
+    row("`net.epochs(1)` of the SDK template at tempo 10", f"{seconds:.2f} s")
+
+
+def template_calls() -> None:
+    """The calls of a test, on the template's network without its programs."""
+    neurons = ["validators.judge", "miners.smart", "miners.lazy"]
+
+    def block_and_back(number: int) -> None:
+        net.checkpoint(f"c{number}")
+        net.blocks(1)
+        net.revert(f"c{number}")
+
+    calls: dict[str, Callable[[int], object]] = {
+        "`net.fund`": lambda _: net.fund("zoe", 1),
+        "`net.blocks(1)`": lambda _: net.blocks(1),
+        "`net.checkpoint`, `net.blocks(1)` and `net.revert`": block_and_back,
+    }
+    with sdk_template({f"subnet.0.{neuron}.command": False for neuron in neurons}) as net:
+        for what, work in calls.items():
+            row(f"without programs: {what}", f"{milliseconds(work):.1f} ms")
+
+
 def processor_seconds(folder: Path, count: int) -> float:
     """The time that the miners in a folder have used, with their wrappers and all processes that they started."""
     parents, ticks, miners = {}, {}, set()
@@ -148,11 +191,15 @@ def programs(count: int) -> None:
 
 
 if __name__ == "__main__":
-    for part in sys.argv[1:] or ["pipe", "sim", "sdk", "64", "250"]:
+    for part in sys.argv[1:] or ["pipe", "sim", "sdk", "epochs", "calls", "64", "250"]:
         if part == "pipe":
             pipe()
         elif part == "sdk":
             in_a_test()
+        elif part == "epochs":
+            template_epochs()
+        elif part == "calls":
+            template_calls()
         elif part == "sim":
             for shape in [(8, 10), (8, 20), (64, 20)]:
                 simulation(*shape)
