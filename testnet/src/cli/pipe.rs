@@ -58,7 +58,7 @@ use taonet_chain::{
     params::{self, Param, Scope},
 };
 use taonet_node::ApiError;
-use taonet_orchestrator::network::blocks::block_driver::Follower;
+use taonet_orchestrator::network::{blocks::block_driver::Follower, stored::record_cache};
 use taonet_simulator::{
     HarnessError,
     harness::{
@@ -131,6 +131,8 @@ struct Pipe {
 
 /// Answers requests until the input ends.
 pub(super) fn run(names: &Names) -> CommandResult {
+    record_cache::enable();
+
     let node = node::Node::new(names);
     let follower = Follower::default();
     let mut pipe = Pipe { names: names.clone(), node, sim: None, follower, grammar: None };

@@ -10,7 +10,7 @@ use taonet_node::{
 };
 
 /// Where a node is expected, and how to talk to it.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
     pub address: String,
     pub access: Access,

@@ -34,6 +34,7 @@ use super::{
         folders::check_name,
         names::spelled,
         record::{NetworkRecord, NodeRecord},
+        record_cache,
         turn::Turn,
     },
 };
@@ -209,6 +210,11 @@ impl NetworkRecord {
     }
 
     pub(super) fn read_again(&mut self) -> Result<(), ApiError> {
+        if let Some(current) = record_cache::of_network(&self.dir) {
+            *self = NetworkRecord { binary: self.binary.clone(), ..current };
+            return Ok(());
+        }
+
         let read = NetworkRecord::read(&self.dir);
         self.adopt(read.map_err(|error| system_failure("failed to read the network's folder", &error))?);
         Ok(())

@@ -50,6 +50,7 @@
 pub mod backend;
 pub mod blocks;
 pub mod calls;
+pub mod connections;
 pub mod database_work;
 pub mod endpoint;
 pub mod faults;

@@ -8,7 +8,10 @@ use super::{
         OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all,
     },
     programs::user_home,
-    stored::record::{Home, NetworkRecord, NeuronRecord, NodeRecord},
+    stored::{
+        record::{Home, NetworkRecord, NeuronRecord, NodeRecord},
+        record_cache,
+    },
 };
 use std::{
     env, io,
@@ -44,7 +47,7 @@ impl ProcessManager<'_> {
     }
 
     fn find_restarted(&mut self) {
-        if self.lacks_a_process() {
+        if self.record.lacks_a_process() {
             self.find();
         }
     }
@@ -55,12 +58,6 @@ impl ProcessManager<'_> {
         let recorded =
             NetworkRecord::read_with_pids(&self.record.dir).map(|(_, pids)| pids).unwrap_or_default();
         Writers::noted(&self.record.dir, &[&self.record.dir], &recorded)
-    }
-
-    fn lacks_a_process(&self) -> bool {
-        let neurons_run =
-            self.record.neurons.iter().all(|member| member.is_running() || member.is_finished());
-        !neurons_run || !self.record.nodes.iter().all(NodeRecord::is_running)
     }
 
     fn stop(&mut self) -> Vec<Process> {
@@ -86,6 +83,12 @@ impl NetworkRecord {
     /// Finds the processes that write to the network's files.
     pub fn find_processes(&mut self, writers: &Writers) {
         ProcessManager::of(self).find_among(writers);
+    }
+
+    /// Whether a node does not run, or a neuron that has not finished.
+    pub(crate) fn lacks_a_process(&self) -> bool {
+        let neurons_run = self.neurons.iter().all(|member| member.is_running() || member.is_finished());
+        !neurons_run || !self.nodes.iter().all(NodeRecord::is_running)
     }
 
     /// Finds nodes and neurons that were restarted since the last call.
@@ -122,6 +125,10 @@ impl NeuronRecord {
 impl Home {
     /// All networks with a valid record, sorted by id.
     pub fn records(&self) -> Vec<NetworkRecord> {
+        record_cache::of_home(self, || self.read_records())
+    }
+
+    fn read_records(&self) -> Vec<NetworkRecord> {
         let (mut records, pids): (Vec<NetworkRecord>, Vec<Vec<u32>>) =
             self.folders().filter_map(|dir| NetworkRecord::read_with_pids(&dir).ok()).unzip();
         let home = self.path().canonicalize().unwrap_or_default();
@@ -132,9 +139,7 @@ impl Home {
         let mut incomplete = Vec::new();
         for record in &mut records {
             record.find_processes(&recorded);
-            if ProcessManager::of(record).lacks_a_process()
-                || (record.supervisor.is_none() && OwnerLock::is_taken(&record.dir))
-            {
+            if record.lacks_a_process() || (record.supervisor.is_none() && OwnerLock::is_taken(&record.dir)) {
                 incomplete.push(record);
             }
         }

@@ -226,12 +226,12 @@ impl ChainCommand {
             }
 
             let block = if self.reads_state { read::<BlockOption>(matches)?.after_block } else { None };
-            let endpoint = if self.reads_history || block.is_some() {
-                lookup::history_endpoint(global).await
+            let node = if self.reads_history || block.is_some() {
+                lookup::history_endpoint(global).await.map(|endpoint| (endpoint, None))
             } else {
-                lookup::endpoint(global)
+                lookup::endpoint_and_process(global)
             };
-            if endpoint.is_err()
+            if node.is_err()
                 && global.network.is_none()
                 && let Some(answer) = self.offline_answer
                 && answer(output, matches, names)?
@@ -239,7 +239,8 @@ impl ChainCommand {
                 return Ok(());
             }
 
-            let mut client = endpoint?.connect().await?;
+            let (endpoint, process) = node?;
+            let mut client = endpoint.connect_to(process).await?;
             if let Some(height) = block {
                 client = client.at(height);
             }

@@ -21,11 +21,12 @@ use taonet_chain::Code;
 use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, client::BlockingClient, files};
 use taonet_orchestrator::{
     network::{
-        Options,
+        Options, connections,
         endpoint::Endpoint,
         faults::neuron_links::ports::OwnLink,
         hosts,
         node::NodeState,
+        process::Process,
         record::{Home, NetworkRecord, NodeRecord},
         stored::trash::Trashed,
     },
@@ -113,6 +114,11 @@ fn only(mut records: Vec<NetworkRecord>, name: &str) -> Result<NetworkRecord, Ve
 
 /// Returns the node to query: that of `--rpc` if it is given, and otherwise one of the network's.
 pub(crate) fn endpoint(global: &Global) -> Result<Endpoint, ApiError> {
+    endpoint_and_process(global).map(|(endpoint, _)| endpoint)
+}
+
+/// Like [`endpoint`], with the node's process if the node comes from a record.
+pub(crate) fn endpoint_and_process(global: &Global) -> Result<(Endpoint, Option<Process>), ApiError> {
     let at = |address: &str, network| Endpoint {
         address: address.to_owned(),
         access: global.access.clone(),
@@ -120,15 +126,17 @@ pub(crate) fn endpoint(global: &Global) -> Result<Endpoint, ApiError> {
     };
 
     if let Some(first) = global.rpc.first() {
-        return Ok(at(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first), None));
+        let address = global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first);
+        return Ok((at(address, None), None));
     }
 
     match &global.network {
         // `--network` takes either a network's id or a node's address, and the colon tells them apart.
-        Some(address) if address.contains(':') => Ok(at(address, None)),
+        Some(address) if address.contains(':') => Ok((at(address, None), None)),
         name => {
             let record = find(name.as_deref())?;
-            Ok(at(&answering_node(&record)?.rpc, NetworkId::of(&record.dir)))
+            let node = answering_node(&record)?;
+            Ok((at(&node.rpc, NetworkId::of(&record.dir)), node.process))
         }
     }
 }
@@ -157,7 +165,7 @@ pub(crate) fn history_client(global: &Global) -> Result<BlockingClient, ApiError
 /// The network's first node that can answer.
 pub(crate) fn answering_node(record: &NetworkRecord) -> Result<&NodeRecord, ApiError> {
     let can_answer = |node: &&NodeRecord| match NodeState::of(node.process) {
-        NodeState::Running => accepts_connections(&node.rpc),
+        NodeState::Running => connections::is_open_to(node.process) || accepts_connections(&node.rpc),
         // The kernel still accepts connections for a paused node.
         NodeState::Paused => false,
         // The port may now be another network's, or the node's process may be hidden from this one.
@@ -320,7 +328,7 @@ pub(crate) fn from_environment(quiet: bool) -> Option<Options> {
 pub(crate) mod tests {
     use super::*;
     use std::{net::TcpListener, process::Command};
-    use taonet_orchestrator::network::{process::Process, record::SCHEMA};
+    use taonet_orchestrator::network::record::SCHEMA;
 
     /// The record of a network whose nodes do not run.
     pub(crate) fn record(id: &str, nodes: usize) -> NetworkRecord {

@@ -34,13 +34,13 @@ use std::{
     fmt::{self, Display},
     io::{self, IsTerminal, Write},
     os::fd::AsFd,
-    pin::Pin,
     process::ExitCode,
     sync::Mutex,
 };
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
 use taonet_node::{ApiError, cli::Global, log_marks};
+use taonet_orchestrator::network::connections;
 use taonet_orchestrator::{
     network::programs::{terminal, wrapper::received},
     screen::{
@@ -180,12 +180,10 @@ impl Output {
     }
 }
 
-/// Runs async work on a new single-threaded runtime.
+/// Runs async work on a single-threaded runtime. Only `taonet pipe --commands` uses the same one again.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    // With the box, the runtime is compiled for each type of result, and not for each command.
-    let work: Pin<Box<dyn Future<Output = _>>> = Box::pin(work);
-    runtime.map_err(|error| system("failed to start the async runtime", &error))?.block_on(work)
+    connections::block_on(Box::pin(work))
+        .map_err(|error| system("failed to start the async runtime", &error))?
 }
 
 /// Completes when the reader of stdout closes the pipe, as `head` does in `taonet logs | head`. Never completes if

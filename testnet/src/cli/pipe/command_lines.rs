@@ -6,18 +6,22 @@
 //! 2. A command that may start a process is refused, and so is wrong usage. That line is then `null`, and Python
 //!    runs the command on its own.
 //! 3. Each command has its own names and remarks, and holds no network after its end. So an error ends no process.
+//! 4. The network's record and the connections to its nodes are kept for the next command. The orchestrator's
+//!    `record_cache.rs` and `connections.rs` say how they notice a change.
 
 use super::{grammar, read_line};
 use crate::cli::{
     chain::commands::{self, Action, ChainCommand},
     execute,
     input::names::Names,
-    output::{self, CommandResult, Output, stdout},
+    output::{self, CliError, CommandResult, Output, block_on, stdout},
 };
 use clap::{ArgMatches, Command, FromArgMatches};
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode, sync::atomic::Ordering};
-use taonet_node::cli::Global;
+use taonet_node::{ApiError, cli::Global};
+use taonet_orchestrator::network::{connections, process::list_cache, stored::record_cache};
+use tokio::task::spawn_blocking;
 
 struct CommandLines {
     commands: Vec<ChainCommand>,
@@ -32,12 +36,23 @@ pub(in crate::cli) fn run() -> CommandResult {
     let (commands, grammar) = grammar(&placeholder);
     let mut lines = CommandLines { commands, grammar, placeholder };
 
-    while let Some(line) = read_line()? {
-        if !stdout::print(&format!("\0{}", json!(lines.run(&line)))) {
-            break;
+    record_cache::enable();
+    connections::keeping(|| {
+        while let Some(line) = next_line()? {
+            if !stdout::print(&format!("\0{}", json!(lines.run(&line)))) {
+                break;
+            }
         }
-    }
-    Ok(ExitCode::SUCCESS)
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+/// Waits for the next line of stdin. Meanwhile the kept connections answer their nodes.
+fn next_line() -> Result<Option<Vec<u8>>, CliError> {
+    block_on(async {
+        let line = spawn_blocking(read_line).await.map_err(|_| ApiError::stopping())?;
+        Ok(line?)
+    })
 }
 
 impl CommandLines {
@@ -48,7 +63,7 @@ impl CommandLines {
 
         // Reset the global state that the previous command has left.
         output::forget_remarks();
-        taonet_orchestrator::network::process::list_cache::forget();
+        list_cache::forget();
         output::IS_QUIET.store(false, Ordering::Relaxed);
 
         let mut matches = self.grammar.try_get_matches_from_mut(&words).ok()?;

@@ -12,6 +12,7 @@ pub mod named_networks;
 pub mod names;
 pub(crate) mod ownership;
 pub mod record;
+pub mod record_cache;
 pub mod seats;
 pub mod state;
 pub mod syncs;

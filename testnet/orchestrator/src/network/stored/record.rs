@@ -137,7 +137,7 @@ impl NodeRecord {
     /// # Errors
     /// Fails if the node does not answer, or if its certificate is not valid for its address.
     pub async fn connect(&self) -> Result<Client, ApiError> {
-        let client = self.endpoint().connect().await?;
+        let client = self.endpoint().connect_to(self.process).await?;
         // Without its process, whatever has accepted the connection must first prove that it is this node.
         if !self.is_running() {
             client.status().await?;
