@@ -14,6 +14,7 @@ use crate::{
     message::{Message, NodeId},
     tendermint::Step,
     timing::{Production, Time},
+    verified::VerifiedTransaction,
 };
 use std::{fmt, sync::Arc};
 use taonet_chain::{
@@ -63,6 +64,9 @@ pub enum Incoming {
     /// A peer sent its status on another branch.
     #[doc(hidden)]
     OtherBranch { peer: NodeId, branch: u32 },
+    /// Like [`Incoming::Submitted`], but the signature is not checked again.
+    #[doc(hidden)]
+    Verified(VerifiedTransaction),
 }
 
 /// The purpose of a requested wake-up.

@@ -59,6 +59,7 @@ pub mod snapshot;
 pub mod store;
 pub mod tendermint;
 pub mod timing;
+mod verified;
 
 pub use double_sign_guard::DoubleSignGuard;
 pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
@@ -74,6 +75,8 @@ pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{MemoryStore, Store, WalEntry};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};
+#[doc(hidden)]
+pub use verified::VerifiedTransaction;
 
 #[doc(hidden)]
 mod old_names;

@@ -201,6 +201,7 @@ impl<S: Store> Replica<S> {
                 self.outgoing.push(Outgoing::Acceptance { from, verdict });
             }
             Incoming::Submitted(transaction) => self.submit(transaction),
+            Incoming::Verified(verified) => self.submit_verified(verified),
             Incoming::Connected(peer) => self.add_peer(peer),
             Incoming::Disconnected(peer) => self.remove_peer(&peer),
             Incoming::Produce(production) => self.set_production(production),

@@ -63,7 +63,7 @@ use taonet_chain::{
 };
 use taonet_consensus::{
     Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
-    Surroundings,
+    Surroundings, VerifiedTransaction,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -82,6 +82,11 @@ const MAX_BATCH: usize = 384;
 pub(crate) enum Request {
     /// Adds a transaction to the mempool.
     Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), taonet_consensus::Error>> },
+    /// The same for a transaction whose signature is checked already.
+    SubmitVerified {
+        transaction: Box<VerifiedTransaction>,
+        reply: oneshot::Sender<Result<(), taonet_consensus::Error>>,
+    },
     /// Looks at the replica, such as its mempool. The function sends its own reply.
     Read(Read),
     /// Applies `change`, if there is one, and returns the state of block production.
@@ -385,6 +390,9 @@ impl Driver {
         match request {
             Request::Submit { transaction, reply } => {
                 self.step(Incoming::Submitted(*transaction), Origin::Client(reply)).await?;
+            }
+            Request::SubmitVerified { transaction, reply } => {
+                self.step(Incoming::Verified(*transaction), Origin::Client(reply)).await?;
             }
             Request::Revert { revert, reply } => self.prepare_revert(*revert, reply),
             Request::Follow { genesis, branch, reply } => self.prepare_to_follow(&genesis, branch, reply),

@@ -21,12 +21,21 @@ use crate::{
     store::{Store, WalEntry},
     tendermint::has_consistent_polka,
     timing::{self, Time},
+    verified::VerifiedTransaction,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AuthorityId, InvalidTransaction, Transaction, Vote, VoteKind, hooks};
 
 /// Messages for the next height are kept only up to this round.
 const MAX_EARLY_ROUND: u32 = 1;
+
+/// Whether the signature of a transaction was checked before it reached the replica.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SignatureCheck {
+    Needed,
+    /// Only for the content of a [`VerifiedTransaction`].
+    Done,
+}
 
 /// Messages for the next height.
 #[derive(Debug, Default)]
@@ -71,14 +80,25 @@ impl<S: Store> Replica<S> {
 
     /// Broadcasts a client's transaction, or rejects it.
     pub(super) fn submit(&mut self, transaction: Transaction) {
-        let added = self.add_to_mempool(transaction.clone());
+        let added = self.add_to_mempool(transaction.clone(), SignatureCheck::Needed);
+        self.broadcast_or_refuse(transaction, added);
+    }
+
+    /// Like [`Replica::submit`], with every check except that of the signature.
+    pub(super) fn submit_verified(&mut self, verified: VerifiedTransaction) {
+        let transaction = verified.into_transaction();
+        let added = self.add_to_mempool(transaction.clone(), SignatureCheck::Done);
+        self.broadcast_or_refuse(transaction, added);
+    }
+
+    fn broadcast_or_refuse(&mut self, transaction: Transaction, added: Result<(), Error>) {
         self.outgoing.push(match added {
             Ok(()) => Outgoing::Broadcast(Message::Transaction(transaction)),
             Err(reason) => Outgoing::Refused { transaction: transaction.id(), reason },
         });
     }
 
-    fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), Error> {
+    fn add_to_mempool(&mut self, transaction: Transaction, check: SignatureCheck) -> Result<(), Error> {
         // Reject a transaction that no block can include. It could evict other transactions by offering a tip that it
         // would never pay.
         if hooks::contradicts(&self.chain.head, &transaction) {
@@ -86,12 +106,12 @@ impl<S: Store> Replica<S> {
         }
 
         let height = self.height();
-        let is_checked = |id: &_| self.current.has_checked(id);
+        let is_checked = |id: &_| check == SignatureCheck::Done || self.current.has_checked(id);
         self.mempool.insert_with(&self.chain.store, height, transaction, &is_checked).map(drop)
     }
 
     pub(super) fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {
-        match self.add_to_mempool(transaction) {
+        match self.add_to_mempool(transaction, SignatureCheck::Needed) {
             Ok(()) => Acceptance::Accept,
             Err(Error::Invalid(
                 InvalidTransaction::BadSignature

@@ -156,6 +156,54 @@ fn submitted_transactions_are_sent_on_or_refused() {
 }
 
 #[test]
+fn only_decoding_spares_an_ethereum_transaction_the_signature_check() {
+    use crate::VerifiedTransaction;
+    use taonet_chain::{InvalidTransaction, contracts, genesis::GenesisAccount};
+
+    let message = contracts::Message {
+        chain_id: 1337,
+        gas_limit: 100_000,
+        max_fee: 20_000_000_000,
+        ..Default::default()
+    };
+    let raw = contracts::sign([1; 32], 0, message).expect("a key");
+    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+    let decode =
+        |network, limits: &_| VerifiedTransaction::from_ethereum(network, limits, &raw).expect("valid");
+    let for_another_network = decode(Hash::ZERO, &genesis.limits);
+
+    let account = for_another_network.transaction().body.signer;
+    genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1) });
+    let verified = decode(genesis.hash(), &genesis.limits);
+    let mut forged = verified.transaction().clone();
+    forged.proof = Proof::Signature(Signature([1; 64]));
+
+    let (head, changes) = genesis.build().expect("it builds");
+    let network = Network { genesis: genesis.hash(), branch: 0 };
+    let key = Keypair::from_seed([9; 32]);
+    let timing = genesis.timing();
+    let chunk_bytes = crate::snapshot::MAX_CHUNK_BYTES;
+    let config = Config { network, timing, key, trust_empty: false, trust: None, chunk_bytes };
+    let store = MemoryStore::new(head, &changes, 100);
+    let mut replica = Replica::open(config, store, NOW, &mut Vec::new()).expect("it opens");
+
+    let mut refusal = |incoming| {
+        let mut out = Vec::new();
+        replica.step(NOW, incoming, &mut out);
+        out.into_iter().find_map(|outgoing| match outgoing {
+            Outgoing::Refused { reason, .. } => Some(reason),
+            _ => None,
+        })
+    };
+    let invalid = |reason| Some(Error::Invalid(reason));
+    assert_eq!(refusal(Incoming::Submitted(forged)), invalid(InvalidTransaction::BadSignature));
+    assert_eq!(refusal(Incoming::Verified(for_another_network)), invalid(InvalidTransaction::WrongNetwork));
+    assert_eq!(refusal(Incoming::Verified(verified.clone())), None);
+    assert_eq!(refusal(Incoming::Verified(verified)), Some(Error::Known));
+    assert_eq!(replica.mempool().len(), 1);
+}
+
+#[test]
 fn only_a_valid_block_spares_the_mempool_a_signature_check() {
     let alice = Keypair::from_uri("//Alice").expect("a constant");
     for is_forged in [false, true] {

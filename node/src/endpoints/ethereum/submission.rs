@@ -3,9 +3,9 @@
 //! A refusal begins with go-ethereum's words, which wallets and libraries match on.
 //!
 //! Start at `Endpoint::submit`: it decodes the bytes, checks that the sender can pay, and hands the transaction to
-//! the driver, which owns the mempool. The `Accepted` list has two readers: `waiting`, for
-//! `eth_getTransactionByHash`, and the watches of pending transactions in `watch.rs`. An entry stays in it after its
-//! transaction has left the mempool.
+//! the driver, which owns the mempool. Decoding checks the signature, so the mempool does not. The `Accepted` list has
+//! two readers: `waiting`, for `eth_getTransactionByHash`, and the watches of pending transactions in `watch.rs`. An
+//! entry stays in it after its transaction has left the mempool.
 //!
 //! A transaction has two hashes: `contracts::hash` is Ethereum's, which clients use, and `Transaction::id` is the one
 //! by which the mempool knows it.
@@ -27,7 +27,7 @@ use taonet_chain::{
     contracts::{self, wei},
     ledger::accounts,
 };
-use taonet_consensus::Error;
+use taonet_consensus::{Error, VerifiedTransaction};
 
 /// The number of accepted Ethereum transactions that a node remembers, to show them before they are in a block.
 const MAX_ACCEPTED: usize = 512;
@@ -57,21 +57,23 @@ impl Accepted {
 impl Endpoint {
     /// Decodes a raw transaction, hands it to the mempool, and returns its Ethereum hash.
     pub(super) async fn submit(&self, bytes: &[u8]) -> Answer {
-        let decoded = contracts::decode(self.context.genesis_hash, &self.context.genesis.limits, bytes);
-        let transaction = decoded.map_err(|error| match error {
+        let limits = &self.context.genesis.limits;
+        let decoded = VerifiedTransaction::from_ethereum(self.context.genesis_hash, limits, bytes);
+        let verified = decoded.map_err(|error| match error {
             taonet_chain::Error::EthereumType => format!("transaction type not supported: {error}"),
             _ if is_unprotected(bytes) => {
                 format!("only replay-protected (EIP-155) transactions allowed: {error}")
             }
             _ => error.to_string(),
         });
-        let transaction = transaction.map_err(RpcError::params)?;
+        let verified = verified.map_err(RpcError::params)?;
+        let transaction = verified.transaction().clone();
         self.check_payment(&transaction).await?;
 
         let hash = contracts::hash(&transaction).unwrap_or_default();
         let account = transaction.body.signer;
         let nonce = transaction.body.nonce;
-        let submit = |reply| Request::Submit { transaction: Box::new(transaction.clone()), reply };
+        let submit = |reply| Request::SubmitVerified { transaction: Box::new(verified), reply };
         let error = match self.context.ask(submit).await? {
             Ok(()) => {
                 locked(&self.filters.accepted).add(hash, transaction);
