@@ -18,9 +18,10 @@
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
 //!    date. Until the batch is written, readers do not see its blocks, and a crash loses them. Afterwards, the
 //!    database reads as if each block had been written on its own.
-//! 7. Likewise, the votes that a node receives share a batch with the next WAL record of another kind, or wait for the
-//!    next `sync_wal`. The node sends nothing that it has signed before that. So a crash loses them as it loses votes
-//!    that are still on their way, and peers send them again.
+//! 7. Likewise, three kinds of WAL records share a batch with the next record of another kind, or wait for the next
+//!    `sync_wal`: received votes, the start of a height, and the block that the node has built. The node sends nothing
+//!    that it has signed before that. So after a crash it starts the height and builds a block again, and peers send
+//!    their votes again. If the height is decided first, as with a single authority, they are never written.
 //!
 //! An *undo record* holds the old values of the keys that a block changed. `past.rs` reads earlier states from these
 //! records, and `prune.rs` says how long states and blocks are kept. An archive node keeps everything.
@@ -28,7 +29,7 @@
 //! The replica calls the store through the trait `Store`. Read `try_commit` first, which adds a block to the `Group`,
 //! and then `write`. Code that reads blocks or scans the state in RocksDB must go through `flushed`, or it misses the
 //! group. `snapshot.rs`, `revert.rs` and `old_chains.rs` add further methods to `RocksStore`. Whatever replaces the
-//! state must also reset what this struct keeps in memory: `head`, `cache`, `next` and `votes`, and the
+//! state must also reset what this struct keeps in memory: `head`, `cache`, `next` and `unwritten`, and the
 //! database's `ancestors`.
 
 mod ancestors;
@@ -142,8 +143,8 @@ pub struct RocksStore {
     head: Head,
     /// The sequence number of the next WAL record to be written.
     next: u64,
-    /// The votes at the end of the WAL that are not written yet.
-    votes: Vec<WalEntry>,
+    /// The records at the end of the WAL that are not written yet (rule 7).
+    unwritten: Vec<WalEntry>,
     /// The free space that every commit requires, in MiB.
     free_mib: u64,
     /// The snapshot that is being taken, or was taken last.
@@ -209,7 +210,7 @@ impl RocksStore {
             pruning: RefCell::default(),
             head,
             next,
-            votes: Vec::new(),
+            unwritten: Vec::new(),
             free_mib,
             copy: None,
             snapshot: OnceCell::new(),
@@ -223,7 +224,7 @@ impl RocksStore {
         Ok(store)
     }
 
-    /// Lets consecutive blocks or votes share a batch from now on.
+    /// Lets consecutive blocks or WAL records share a batch from now on.
     pub fn group_commits(&mut self) {
         self.group_size = MAX_GROUP_BLOCKS;
     }
@@ -311,7 +312,7 @@ impl RocksStore {
         group.blocks += 1;
         self.head = head;
         self.next = log.len() as u64;
-        self.votes.clear();
+        self.unwritten.clear();
 
         if group.blocks >= self.group_size || group.batch.size_in_bytes() >= MAX_GROUP_BYTES {
             return self.write(group);
@@ -341,15 +342,15 @@ impl RocksStore {
         self.prune_if_due(blocks)
     }
 
-    /// Writes the votes that are not written yet, and then `last`.
+    /// Writes the WAL records that are not written yet, and then `last`.
     fn write_wal(&mut self, last: Option<&WalEntry>) -> Result<(), Error> {
         let column = self.database.column(Column::Log)?;
         let mut batch = WriteBatch::default();
-        for record in self.votes.iter().chain(last) {
+        for record in self.unwritten.iter().chain(last) {
             batch.put_cf(column, self.next.to_be_bytes(), encode(record));
             self.next += 1;
         }
-        self.votes.clear();
+        self.unwritten.clear();
         if batch.is_empty() { Ok(()) } else { self.flushed().write(batch) }
     }
 
@@ -483,13 +484,15 @@ impl Store for RocksStore {
 
     fn read_wal(&self) -> Vec<WalEntry> {
         let mut log = self.flushed().entries(Column::Log).unwrap_or_else(|error| fatal(error));
-        log.extend_from_slice(&self.votes);
+        log.extend_from_slice(&self.unwritten);
         log
     }
 
     fn append_to_wal(&mut self, record: &WalEntry) {
         match record {
-            WalEntry::Vote(_) if self.group_size > 1 => self.votes.push(record.clone()),
+            WalEntry::Vote(_) | WalEntry::Start | WalEntry::Value { .. } if self.group_size > 1 => {
+                self.unwritten.push(record.clone());
+            }
             _ => self.write_wal(Some(record)).unwrap_or_else(|error| fatal(error)),
         }
     }
@@ -608,7 +611,7 @@ impl Store for RocksStore {
             self.database.ancestors.clear();
             self.cache = TableCache::new();
             self.next = log.len() as u64;
-            self.votes.clear();
+            self.unwritten.clear();
             self.prepare_history().unwrap_or_else(|error| fatal(error));
         }
     }

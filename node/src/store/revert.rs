@@ -156,7 +156,7 @@ impl RocksStore {
         self.head = head;
         self.next = logged;
         self.cache = TableCache::new();
-        self.votes.clear();
+        self.unwritten.clear();
         self.prepare_history()?;
         self.database.fsync_wal()
     }

@@ -174,7 +174,7 @@ fn a_killed_process_loses_nothing() {
 }
 
 #[test]
-fn received_votes_are_written_in_order_before_anything_that_follows_them() {
+fn deferred_records_are_written_in_order_before_anything_that_follows_them() {
     let mut fixture = Fixture::new();
     let (mut store, database) = (fixture.open(), fixture.database());
     let after_kill = || {
@@ -183,7 +183,8 @@ fn received_votes_are_written_in_order_before_anything_that_follows_them() {
         RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("intact").read_wal()
     };
     store.group_commits();
-    let log = [vote(0), vote(1), vote(2), WalEntry::Start, vote(3)];
+    let (block, _) = MemoryChain::new(&genesis("store-test")).expect("a genesis").produce(Vec::new());
+    let log = [WalEntry::Start, WalEntry::Value { round: 0, block }, vote(2), WalEntry::Joined, vote(3)];
     log[..2].iter().for_each(|record| store.append_to_wal(record));
     assert_eq!((&store.read_wal()[..], after_kill()), (&log[..2], Vec::new()));
     store.sync_wal();
