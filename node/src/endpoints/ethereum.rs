@@ -11,8 +11,8 @@
 //!
 //! Every request goes through `Endpoint::answer`, either from `serve` or from a session of the Substrate endpoint.
 //! `answer` itself handles the methods that need the driver. The rest go to `read`, which takes a snapshot of the
-//! database and calls `answer_from_chain`. Subscriptions are started in `watch.rs`, and kept by the WebSocket
-//! session.
+//! database and calls `answer_from_chain`. `read_small_receipt` does the same without a change of threads.
+//! Subscriptions are started in `watch.rs`, and kept by the WebSocket session.
 //!
 //! A new method needs its name in `METHODS`, and in `SLOW` if it can take long. It also needs its own arm, because
 //! `answer_from_chain` treats every method that it does not know as one about a block. `take::<N>` returns the first
@@ -72,6 +72,8 @@ const MAX_VALUES: usize = 4_096;
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// Reading a block or a receipt with at least this many events counts as a slow read.
 const MANY_EVENTS: usize = 500;
+/// A receipt is read without a change of threads if its block and the block's results have at most this many bytes.
+const SMALL_BLOCK_BYTES: usize = 8 << 10;
 
 /// The methods that the endpoint answers. The last two need a WebSocket.
 #[rustfmt::skip]
@@ -189,6 +191,10 @@ impl Endpoint {
                 let waiting = self.waiting(hash(take::<1>(params)?[0])?).await?;
                 self.read(method, params).await.map(|found| if found.is_null() { waiting } else { found })
             }
+            "eth_getTransactionReceipt" => match self.read_small_receipt(method, params).await? {
+                Some(answer) => Ok(answer),
+                None => self.read(method, params).await,
+            },
             "eth_syncing" => {
                 take::<0>(params)?;
                 self.syncing().await
@@ -216,6 +222,22 @@ impl Endpoint {
         Ok(
             json!({ "startingBlock": first, "currentBlock": quantity(current), "highestBlock": quantity(highest) }),
         )
+    }
+
+    /// Like [`Endpoint::read`] for a receipt, but on this thread, because clients poll for one after each transaction.
+    /// Returns `None` if the transaction is in a large block.
+    async fn read_small_receipt(&self, method: &str, params: &Value) -> Answer<Option<Value>> {
+        self.reader.check_unread()?;
+
+        let read = |view: &View<'_>| -> Answer<Option<Value>> {
+            if let Some(at) = view.location_of(&hash(&params[0])?)?
+                && !view.is_block_within(at.height, SMALL_BLOCK_BYTES)?
+            {
+                return Ok(None);
+            }
+            self.answer_from_chain(&self.chain(view)?, method, params, None).map(Some)
+        };
+        self.reader.read_small(read).await?
     }
 
     /// Answers from a snapshot of the database.

@@ -287,10 +287,16 @@ impl StateReader {
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
         let _permit = self.waiting.try_acquire().map_err(|_| ApiError::busy("requests"))?;
+        self.check_unread()?;
+        self.read_for_stream(read).await
+    }
+
+    /// Fails if too many bytes of earlier answers have not been sent yet.
+    pub(crate) fn check_unread(&self) -> Result<(), ApiError> {
         if self.limiter.is_full() {
             return Err(ApiError::busy("requests (too many earlier responses are unread)"));
         }
-        self.read_for_stream(read).await
+        Ok(())
     }
 
     /// Reads a few small values on this thread, which takes less time than waking another.

@@ -85,6 +85,19 @@ impl View<'_> {
         self.part_of_block(Column::Results, height, |old| old.results)
     }
 
+    /// Whether the block at a height and its results take at most `max_bytes`; `false` if it is pruned.
+    pub(crate) fn is_block_within(&self, height: u64, max_bytes: usize) -> Result<bool, Error> {
+        let mut bytes = 0;
+        for column in [Column::Blocks, Column::Results] {
+            let Some(value) = self.pinned(column, &height.to_be_bytes())? else { return Ok(false) };
+            bytes += value.len();
+            if bytes > max_bytes {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
     fn part_of_block<T: BorshDeserialize>(
         &self,
         column: Column,

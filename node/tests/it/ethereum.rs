@@ -260,6 +260,31 @@ async fn a_refused_transaction_has_the_words_of_go_ethereum() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_receipt_is_found_in_a_small_block_and_in_a_large_one() {
+    let fixture = Fixture::new("receipts");
+    let node = funded(&fixture).await;
+    let client = node.client().expect("a client");
+    let started = client.produce(Production::Manual, 0).await.expect("paused").started;
+    client.wait_for_height(started).await.expect("the last block");
+
+    let large = signed(1, |message| {
+        message.input = vec![0; 10_000];
+        message.gas_limit = 500_000;
+    });
+    for params in [signed(0, |_| {}), large] {
+        let hash = ask(&node, "eth_sendRawTransaction", &params)["result"].clone();
+        let receipt = || ask(&node, "eth_getTransactionReceipt", &json!([hash]));
+        assert_eq!(receipt().get("result"), Some(&Value::Null));
+
+        let height = client.status().await.expect("a status").height + 1;
+        client.produce(Production::Manual, height).await.expect("one more block");
+        client.wait_for_height(height).await.expect("that block");
+        assert_eq!(receipt()["result"]["transactionHash"], hash);
+    }
+    node.stop().await.expect("stopped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_node_keeps_a_limited_number_of_filters() {
     let fixture = Fixture::new("filters");
     let node = fixture.start().await;
