@@ -77,7 +77,7 @@ pub(crate) struct Context {
     /// The link faults of this node.
     pub(crate) links: FaultControl,
     pub(crate) neuron_links: NeuronLinks,
-    /// Requests to the driver.
+    /// Requests to the driver. The channel closes when the driver ends.
     pub(crate) requests: mpsc::Sender<driver::Request>,
     pub(crate) refusals: Arc<Refusals>,
     /// The index of the stored blocks by account, for the service `Calls`.
@@ -173,8 +173,9 @@ impl Context {
 
     /// Resolves when the driver has ended.
     pub(crate) fn stopped(&self) -> impl Future<Output = ()> + use<> {
-        let mut progress = self.progress.clone();
-        async move { while progress.changed().await.is_ok() {} }
+        // `progress` closes too, but waiting for that would wake all servers at every block.
+        let requests = self.requests.clone();
+        async move { requests.closed().await }
     }
 }
 

@@ -217,7 +217,7 @@ impl ConnectionLimiter {
         Some(Arc::new(Connection {
             limiter: Arc::clone(self),
             address,
-            in_progress: watch::channel(0).0,
+            requests: watch::channel(Requests::default()).0,
             idle: Mutex::new(counts.add_idle(&end)),
             end,
             unread: Mutex::default(),
@@ -275,14 +275,20 @@ pub struct Connection {
     limiter: Arc<ConnectionLimiter>,
     /// The address whose share this connection counts against; `None` for loopback.
     pub address: Option<IpAddr>,
-    /// Requests in progress.
-    in_progress: watch::Sender<usize>,
+    requests: watch::Sender<Requests>,
     /// The most recent key of this connection in [`Counts::idle`].
     idle: Mutex<u64>,
     /// Notified when another connection replaces this one.
     end: Arc<Notify>,
     /// One entry for each part of an answer that has not been sent yet: when the part was queued, and a unique number.
     unread: Mutex<BTreeSet<(Instant, u64)>>,
+}
+
+/// The requests of one connection.
+#[derive(Clone, Copy, Debug, Default)]
+struct Requests {
+    in_progress: usize,
+    last_ended: Option<Instant>,
 }
 
 impl Connection {
@@ -299,16 +305,16 @@ impl Connection {
 
         // A connection with a request in progress is not idle, so it cannot be replaced.
         counts.idle.remove(&*locked(&self.idle));
-        self.in_progress.send_modify(|count| *count += 1);
+        self.requests.send_modify(|requests| requests.in_progress += 1);
         Some(RequestPermit(Arc::clone(self)))
     }
 
     /// Waits until the connection has been idle for `time`. Returns earlier if the connection's first request does not
     /// begin within the duration `first`.
     pub fn unused(&self, first: Duration, time: Duration) -> impl Future<Output = ()> {
-        let mut in_progress = self.in_progress.subscribe();
+        let mut requests = self.requests.subscribe();
         async move {
-            if timeout(first, in_progress.changed()).await.is_ok() {
+            if timeout(first, requests.changed()).await.is_ok() {
                 self.idle_for(time).await;
             }
         }
@@ -316,13 +322,17 @@ impl Connection {
 
     /// Waits until the connection has been idle for `time`.
     pub async fn idle_for(&self, time: Duration) {
-        let mut in_progress = self.in_progress.subscribe();
+        // Look only when the time may be over. Waiting for changes would wake a second thread twice per request.
+        let mut since = Instant::now();
         loop {
-            // This cannot fail, because `self` has the sender.
-            let _ = in_progress.wait_for(|count| *count == 0).await;
-            if timeout(time, in_progress.changed()).await.is_err() {
-                return;
-            }
+            sleep_until(since + time).await;
+
+            let Requests { in_progress, last_ended } = *self.requests.borrow();
+            since = match last_ended {
+                _ if in_progress > 0 => Instant::now(),
+                Some(ended) if ended > since => ended,
+                _ => return,
+            };
         }
     }
 
@@ -385,8 +395,11 @@ impl Drop for RequestPermit {
     fn drop(&mut self) {
         let connection = &self.0;
         let mut counts = connection.limiter.lock();
-        connection.in_progress.send_modify(|count| *count = count.saturating_sub(1));
-        if *connection.in_progress.borrow() == 0 {
+        connection.requests.send_modify(|requests| {
+            requests.in_progress = requests.in_progress.saturating_sub(1);
+            requests.last_ended = Some(Instant::now());
+        });
+        if connection.requests.borrow().in_progress == 0 {
             *locked(&connection.idle) = counts.add_idle(&connection.end);
         }
 
@@ -495,6 +508,20 @@ mod tests {
         assert_eq!(admit(&limiter, "127.0.0.1", 1).len(), 0, "all connections are busy");
         drop((served, all_served));
         assert_eq!(admit(&limiter, "127.0.0.1", 1).len(), 1);
+    }
+
+    #[tokio::test]
+    async fn the_idle_time_begins_when_the_last_request_ends() {
+        let time = Duration::from_millis(20);
+        let all = admit(&ConnectionLimiter::new(LIMITS), "127.0.0.1", 1);
+        let permit = all[0].begin_request();
+        let mut idle = std::pin::pin!(all[0].idle_for(time));
+        assert!(timeout(time * 5 / 2, &mut idle).await.is_err(), "a request is in progress");
+
+        let ended = Instant::now();
+        drop(permit);
+        idle.await;
+        assert!(ended.elapsed() >= time);
     }
 
     #[test]
