@@ -133,7 +133,7 @@ describe('the overview', () => {
 
     it('says that the chain still runs while a majority is connected', async () => {
       taonet('net partition n0 / n1,n2,n3');
-      await shows('#problem', 'The chain is still running. Some links between the nodes are cut.');
+      await shows('#problem', 'The chain can go on. Some links between the nodes are cut.');
       await shows('#follow:not(.behind)', /^Live$/);
       await fix('Heal links');
       await isHealthy();
@@ -141,7 +141,7 @@ describe('the overview', () => {
 
     it('offers to restart a killed node and to resume a paused one', async () => {
       taonet('net kill n2');
-      await shows('#problem', 'The chain is still running. Node n2 is not running.');
+      await shows('#problem', 'The chain can go on. Node n2 is not running.');
       taonet('net pause n3');
       await shows('#problem', 'The chain has stopped. Node n2 is not running. Node n3 is paused.');
       assert.deepEqual(await fixes(), ['Restart n2', 'Resume n3']);

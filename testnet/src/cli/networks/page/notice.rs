@@ -46,7 +46,7 @@ pub(super) fn of(network: &Network) -> Option<Notice> {
 
     if has_problem(network, ErrorName::NoQuorum) {
         sentences.push("Too few nodes can reach each other to agree on a new block.".to_owned());
-    } else if !network.has_stopped && other.is_none() {
+    } else if !network.has_stopped && (other.is_none() || !sentences.is_empty()) {
         sentences.push("Enough nodes can still reach each other to agree on new blocks.".to_owned());
     }
 
@@ -64,7 +64,7 @@ pub(super) fn of(network: &Network) -> Option<Notice> {
     let title = match (network.has_stopped, other) {
         (true, _) if is_uncertain => "The chain seems to have stopped.",
         (true, _) => "The chain has stopped.",
-        (false, None) => "The chain is still running.",
+        (false, None) => "The chain can go on.",
         (false, Some(_)) => "The network is unhealthy.",
     };
 
@@ -192,6 +192,13 @@ mod tests {
         let counted = notice(&network(ErrorName::NetworkDown, &["stopped"; MAX_NAMED_NODES + 1]));
         assert_eq!(counted.text, "5 nodes are not running.");
         assert_eq!(counted.fixes.len(), MAX_NAMED_NODES);
+    }
+
+    #[test]
+    fn another_problem_does_not_hide_that_enough_nodes_are_left() {
+        let text =
+            notice(&network(ErrorName::NeuronDead, &["running", "running", "running", "stopped"])).text;
+        assert!(text.starts_with("Node n3 is not running. Enough nodes can still"), "{text}");
     }
 
     #[test]
