@@ -234,7 +234,7 @@ impl Comparison {
         let wealth = Section {
             title: "Who gains, who loses: the growth of each coldkey's wealth, in τ".to_owned(),
             hint: "The growth includes rewards at the last price, what the price added to stake, and any \
-                   trades, transfers and fees. Selling the alpha would yield less.",
+                   trades, transfers, fees and dissolved subnets. Selling the alpha would yield less.",
             whose: Some("Coldkey"),
             rows: self.coldkeys.clone(),
         };
@@ -321,7 +321,7 @@ impl SubnetOutcome {
 
         let from_price = Section {
             title: format!("{subnet}: what the price added to stake, in τ"),
-            hint: "This is the stake at the start × (last price − first price).",
+            hint: "This is the stake at the start × (last price − first price), with unrounded prices.",
             whose: Some("Coldkey, stake"),
             rows: self.from_price.clone(),
         };
