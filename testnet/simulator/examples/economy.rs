@@ -11,8 +11,9 @@
 //! tells a story with them.
 //!
 //! The constants are the demo's, so you can predict its next epoch. Start `taonet up -d --preset demo --blocks manual`,
-//! and use `taonet dev mine` to stop one block before an epoch, when the weights are final. Then `subnets show`,
-//! `weights show` and `subnets metagraph -u 0` print the inputs, and `explain epoch` the last shares of the bonds.
+//! and use `taonet dev mine --with-neurons` to stop one block before an epoch, when the weights are final. Then
+//! `subnets show`, `weights show` and `subnets metagraph -u 0` print the inputs. The bonds are in
+//! `explain epoch --json`: each is now 0.9 × `bond_before` + 0.1 × `bond_target`.
 //!
 //! The real chain counts in integers, and has more rules. This model leaves out accounts and transaction fees,
 //! registration, permits and inactive validators, commit-reveal, child keys, locks, claims on root, the exponents of a
@@ -110,6 +111,8 @@ impl Neurons {
         // Clipped weight earns no bonds, so it pays to agree. And bonds grow slowly, so it pays to recognize a good
         // miner before the others do.
         self.bonds = (1.0 - BOND_RATE) * &self.bonds + BOND_RATE * &clipped;
+
+        // Each validator's share of all bonds to each miner.
         let bond_shares = normalize(self.bonds.clone());
 
         // The more bonds a validator has to successful miners, the higher the rate at which its stake earns.
