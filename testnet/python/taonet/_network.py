@@ -140,7 +140,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return receipt
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. With `wait`, each waits at most a slot for the validators, unless they sleep in the SDK."""
+        """Makes blocks. With `wait`, each waits until the validators have sent a transaction, for one slot at most."""
         self._wait(["dev", "mine", positive(count), *["--with-neurons"] * wait], timeout)
         self._check_weights("blocks" if wait else "warp")
 

@@ -23,7 +23,7 @@ use crate::{
     network::{
         NewNetwork, Running,
         blocks::{
-            pace::{HURRIED, LARGE_STEP, Pace, SMALL_STEP},
+            pace::{BATCH, HURRIED, Pace},
             sales,
             time::TimeControl,
         },
@@ -167,15 +167,11 @@ impl Blocks {
     /// Makes the next blocks, each of which takes at least `gap`. Returns the height.
     async fn next(&mut self, record: &NetworkRecord, gap: Duration) -> Result<u64, ApiError> {
         let began = Instant::now();
-        let most = match gap {
-            Duration::ZERO => LARGE_STEP,
-            _ if gap < POLL_INTERVAL => SMALL_STEP,
-            _ => 1,
-        };
+        let most = if gap < POLL_INTERVAL { BATCH } else { 1 };
 
         sales::before_block(record).await?;
         let blocks = self.pace.wait(self.control.client(), record).await.map_err(overloaded)?.clamp(1, most);
-        let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?.height;
+        let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?;
         sleep_until(began + gap * blocks as u32).await;
         Ok(height)
     }

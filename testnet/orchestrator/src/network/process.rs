@@ -176,14 +176,6 @@ impl Process {
         Some(ticks)
     }
 
-    /// Whether any thread of this process's descendants is running or ready to run. Returns `true` if the system does
-    /// not tell.
-    pub(super) fn has_running_thread(&self) -> bool {
-        let Some(processes) = tree::of(self.pid) else { return true };
-        let descendants = processes.into_keys().filter(|pid| *pid != self.pid);
-        descendants.flat_map(tree::threads).any(|thread| thread.state == 'R')
-    }
-
     /// Sends a signal, unless the PID now belongs to another process.
     pub fn signal(&self, signal: Signal) {
         let Some(pid) = self.number() else { return };
@@ -362,21 +354,16 @@ fn all_stats() -> BTreeMap<u32, Stat> {
     stats(entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()))
 }
 
-/// Reads the state of a process.
+/// Reads the state of a process. In `/proc/PID/stat` the name may contain spaces and parentheses, so the fields are
+/// counted from the last `)`.
 fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
         return list_cache::stat(pid);
     }
 
-    read_stat(Path::new(&format!("/proc/{pid}/stat")))
-}
-
-/// Reads the file `stat` of a process or a thread. The name in it may contain spaces and parentheses, so the fields are
-/// counted from the last `)`.
-fn read_stat(file: &Path) -> Option<Stat> {
     // `fs::read_to_string` would take three times as many system calls, because this file reports no size.
     let mut bytes = [0; STAT_BYTES];
-    let length = File::open(file).ok()?.read(&mut bytes).ok()?;
+    let length = File::open(format!("/proc/{pid}/stat")).ok()?.read(&mut bytes).ok()?;
     let text = str::from_utf8(&bytes[..length]).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     // `index` is the number of the field in proc(5), minus 3.

@@ -22,13 +22,8 @@
 //! 7. For a caller that waits for no weights, these rules apply to every custom validator, and a commit that it has yet
 //!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
 //!    computes whose weights are due, so that a transaction does not expire while it is being signed.
-//! 8. Early blocks come in steps of [`LARGE_STEP`] if no validator is due, and every custom program uses the SDK, has
-//!    no fault in its link, and sleeps. That includes the miners. Otherwise each block takes [`POLL_INTERVAL`], and
-//!    they come in steps of [`SMALL_STEP`], or singly if epochs wait for weights.
-//! 9. If epochs wait for weights, a validator counts as computing for [`QUIET`] after its weights are in a block. It
-//!    may be about to wait for the next epoch, and must not miss it.
 
-use super::{sales, time::TimeControl};
+use super::time::TimeControl;
 use crate::{
     network::{
         faults::neuron_links,
@@ -50,7 +45,7 @@ use std::{
 use taonet_chain::params::ParamId;
 use taonet_node::{
     ApiError, Client,
-    proto::{Mined, Production},
+    proto::{Mined, Production, mine_request::Until},
 };
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -62,23 +57,19 @@ pub(crate) const HURRIED: u64 = 720;
 const LEAST_SLOW: u64 = 100;
 
 /// If an epoch waits for weights, they are due in this many blocks before it.
-const LAST_BLOCKS: u64 = 20;
+pub(crate) const LAST_BLOCKS: u64 = 20;
 
 /// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
 const QUIET: Duration = Duration::from_millis(250);
 
-/// The most blocks that are mined at once while every program sleeps. One may wake and sign just before the step, and
-/// its transaction must still be valid in the block after it. The shortest era in SDK 9, 10 and 11 is eight blocks,
-/// including the one that the program has read: SDK 9 uses it for some weights, and the later ones for the MEV shield.
-pub(crate) const LARGE_STEP: u64 = 6;
-
-/// The most blocks that are mined at once while a program may be signing.
-pub(crate) const SMALL_STEP: u64 = 4;
+/// The most blocks that are mined at once. A validator may wake meanwhile, and SDK 9 signs weights that last only
+/// eight blocks.
+pub(crate) const BATCH: u64 = 4;
 
 /// The longest wait for a block if the caller waits for no weights.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// How often the neurons are checked. It is also the shortest time for a large step, or for a block of a small one.
+/// The shortest time for a block, and how often the neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
@@ -97,7 +88,7 @@ pub(crate) struct Pace {
     is_eager: bool,
     /// The rate limit for weights, by netuid.
     rate_limits: BTreeMap<u16, u64>,
-    /// Recent samples of each program's processor time, by its name.
+    /// Recent samples of each validator's processor time, by its name.
     ticks: BTreeMap<String, VecDeque<(Instant, u64)>>,
     /// What each validator has done since its weights became due, by its name.
     overdue: BTreeMap<String, Overdue>,
@@ -148,9 +139,9 @@ impl Pace {
         // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
-        let is_running = |neuron: &&NeuronRecord| NodeState::of(neuron.process) == NodeState::Running;
-        let running = Vec::from_iter(record.neurons.iter().filter(is_running));
-        for &neuron in &running {
+        for neuron in
+            record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running)
+        {
             let facts = look.at(neuron, None).await?;
             let may_sleep =
                 facts.is_validator && (neuron.sdk == Some(true) || self.follows && facts.is_custom);
@@ -158,7 +149,7 @@ impl Pace {
 
             match facts.chain {
                 Some(chain) if may_sleep => needs.push(self.need(client, record, neuron, chain).await?),
-                None if may_sleep => needs.push(Need { neuron, spare: SMALL_STEP, is_due: false }),
+                None if may_sleep => needs.push(Need { neuron, spare: BATCH, is_due: false }),
                 // Other validators need every slot, and so does a miner until its first transaction is in a block.
                 _ if neuron.is_validator() || (facts.lack() == Some(Lack::FirstWork) && !has_sent) => {
                     needs.push(Need { neuron, spare: 0, is_due: false });
@@ -166,9 +157,6 @@ impl Pace {
                 _ => {}
             }
         }
-
-        let programs = Vec::from_iter(running.into_iter().filter(|neuron| neuron.program.is_some()));
-        let allows_large_step = self.allows_large_step(&programs, &needs);
 
         let slot = Duration::from_millis(record.slot_ms);
         let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
@@ -182,7 +170,7 @@ impl Pace {
             }
 
             sleep(POLL_INTERVAL).await;
-            let mut blocks = LARGE_STEP;
+            let mut blocks = BATCH;
             for Need { neuron, spare, .. } in &needs {
                 if *spare > 0 && !self.computes(neuron) {
                     blocks = blocks.min(*spare);
@@ -192,48 +180,28 @@ impl Pace {
                     continue 'poll;
                 }
             }
-
-            // Processor time does not show a program that has just woken up, or that is waiting for a processor.
-            let is_awake =
-                |neuron: &&NeuronRecord| neuron.process.is_some_and(|one| one.has_running_thread());
-            if allows_large_step && !programs.iter().any(is_awake) {
-                return Ok(blocks);
-            }
-            return Ok(blocks.min(if self.epochs_wait { 1 } else { SMALL_STEP }));
+            return Ok(blocks);
         }
     }
 
-    /// Mines blocks on a held network, after a [`Pace::wait`].
-    pub(crate) async fn mine(&self, control: &TimeControl, blocks: u64) -> Result<Mined, ApiError> {
-        let mined = control.mine_step(blocks).await?;
-        if blocks <= SMALL_STEP {
-            sleep_until(self.began.unwrap_or_else(Instant::now) + POLL_INTERVAL * blocks as u32).await;
-        }
-        Ok(mined)
-    }
-
-    /// Whether the running custom programs meet the conditions of rule 8, as far as their processor time tells.
-    fn allows_large_step(&mut self, programs: &[&NeuronRecord], needs: &[Need]) -> bool {
-        // Behind a slow link, a program also sleeps while it signs.
-        let can_follow =
-            |neuron: &&NeuronRecord| neuron.sdk == Some(true) && !neuron_links::has_faults(neuron);
-
-        !needs.iter().any(|need| need.is_due)
-            && programs.iter().all(can_follow)
-            && !self.any_computes(programs.iter().copied())
+    /// Mines blocks on a held network, after a [`Pace::wait`]. Returns the height.
+    pub(crate) async fn mine(&self, control: &TimeControl, blocks: u64) -> Result<u64, ApiError> {
+        let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
+        control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
+        sleep_until(self.began.unwrap_or_else(Instant::now) + POLL_INTERVAL * blocks as u32).await;
+        Ok(height)
     }
 
     fn due_one_computes(&mut self, needs: &[Need]) -> bool {
         // Only Linux tells which process is busy.
-        cfg!(target_os = "linux")
-            && self.any_computes(needs.iter().filter(|need| need.is_due).map(|need| need.neuron))
-    }
+        if !cfg!(target_os = "linux") {
+            return false;
+        }
 
-    fn any_computes<'r>(&mut self, neurons: impl Iterator<Item = &'r NeuronRecord>) -> bool {
-        // Do not stop at the first busy neuron: `computes` also records a sample for each.
+        // Do not stop at the first busy validator: `computes` also records a sample for each.
         let mut any_computes = false;
-        for neuron in neurons {
-            any_computes |= self.computes(neuron);
+        for need in needs.iter().filter(|need| need.is_due) {
+            any_computes |= self.computes(need.neuron);
         }
         any_computes
     }
@@ -262,13 +230,8 @@ impl Pace {
 
         let is_due = spare(&chain, rate_limit, false, false) == 0;
 
-        // Without samples, the validator counts as computing (rule 9).
-        let overdue = self.overdue.entry(neuron.name.clone()).or_default();
-        if self.epochs_wait && overdue.last_update != chain.last_update {
-            self.ticks.remove(&neuron.name);
-        }
-
         // Count the blocks during which a validator that is due makes requests, but sends no weights.
+        let overdue = self.overdue.entry(neuron.name.clone()).or_default();
         if !is_due || overdue.last_update != chain.last_update {
             *overdue = Overdue { last_update: chain.last_update, ..Overdue::default() };
         } else if overdue.looks < LOOKS {
@@ -328,7 +291,9 @@ pub(crate) async fn during<T>(
     record: &NetworkRecord,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    let Ok(control) = TimeControl::of(record).await else { return work.await };
+    let Ok(mut control) = TimeControl::of(record).await else { return work.await };
+    // Repeated weights would look like the validators' own.
+    control.validators.clear();
     let holding = control.will_release(Production::Interval);
 
     let is_done = tokio::sync::Notify::new();
@@ -366,7 +331,7 @@ pub(crate) async fn during<T>(
 }
 
 impl TimeControl {
-    /// Mines the given number of blocks on a held network, and waits for the neurons before each step.
+    /// Mines the given number of blocks on a held network, and waits for the neurons before each block.
     /// `progress` receives the blocks mined so far. While a block is delayed, `progress` also receives a message with
     /// the reason. Fails if a neuron has ended or is late.
     pub async fn mine_with_neurons(
@@ -377,36 +342,30 @@ impl TimeControl {
     ) -> Result<Mined, ApiError> {
         let mut mined = Mined::default();
         let mut record = record.clone();
-        let mut pace = has_sdk_programs(&record).then(Pace::before_waiting_epochs);
+        let mut pace = (blocks > LAST_BLOCKS && has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
         let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
         let mut shown_warnings = BTreeSet::new();
 
-        while mined.blocks < blocks {
-            let mut step = 1;
+        for blocks in 1..=blocks {
             if let Some(pace) = &mut pace {
                 record.find_restarted();
-                step = pace.wait(self.client(), &record).await.map_err(request_failure)?.max(1);
+                pace.wait(self.client(), &record).await.map_err(request_failure)?;
             }
 
-            let show = |text: &str| progress(&mined, Some(text));
-            let ready = before_block(self.client(), &mut record, Some(slot), show).await?;
-            for text in ready.warnings.into_iter().chain(record.neurons.iter().filter_map(warning)) {
+            let waited =
+                before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text)));
+            for text in waited.await?.into_iter().chain(record.neurons.iter().filter_map(warning)) {
                 // The numbers in a warning may change from block to block.
                 if shown_warnings.insert(text.replace(|character: char| character.is_ascii_digit(), "")) {
                     Screen::new(false).line(format!("warning: {text}"));
                 }
             }
 
-            // A sale may be due in any block.
-            sales::before_block(&record).await?;
-            let most = if sales::has_sellers(&record) { 1 } else { ready.blocks };
-
-            let step = step.min(most).min(blocks - mined.blocks);
-            let last = match &pace {
-                Some(pace) => pace.mine(self, step).await,
-                None => self.mine_step(step).await,
+            super::sales::before_block(&record).await?;
+            mined = Mined {
+                blocks,
+                ..self.mine_one_for(&self.without_crashed(&record)).await.map_err(request_failure)?
             };
-            mined = Mined { blocks: mined.blocks + step, ..last.map_err(request_failure)? };
             progress(&mined, None);
         }
         Ok(mined)

@@ -245,11 +245,6 @@ pub fn is_cut_off(neuron: &NeuronRecord) -> bool {
         .is_some_and(|own| own.faults.status() != proto::LinkStatus::Open || own.faults.stalls > 0)
 }
 
-/// Whether the neuron's link has any fault.
-pub(crate) fn has_faults(neuron: &NeuronRecord) -> bool {
-    OwnLink::of(neuron).is_some_and(|own| own.has_faults())
-}
-
 /// Whether a fault keeps the neuron from working, so that no block should wait for it. `since` is the height at which
 /// the current epoch began. Asks the nodes only if the neuron has a fault.
 pub(crate) async fn is_excused(neuron: &NeuronRecord, since: u64) -> bool {

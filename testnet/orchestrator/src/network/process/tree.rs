@@ -3,7 +3,7 @@
 //! Linux lists the children of each thread in `/proc/PID/task/TID/children`, if it was built with
 //! `CONFIG_PROC_CHILDREN`. Elsewhere, callers must go through all processes.
 
-use super::{Stat, read_stat, stat};
+use super::{Stat, stat};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
@@ -34,12 +34,6 @@ pub(super) fn of(root: u32) -> Option<BTreeMap<u32, Stat>> {
         }
     }
     Some(found)
-}
-
-/// The states of the threads of a process.
-pub(super) fn threads(pid: u32) -> impl Iterator<Item = Stat> {
-    let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-    threads.filter_map(|thread| read_stat(&thread.path().join("stat")))
 }
 
 fn walk(root: u32, found: &mut BTreeMap<u32, Stat>) {
