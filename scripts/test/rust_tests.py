@@ -138,9 +138,10 @@ def main() -> None:
     parser.add_argument("parts", nargs="*", metavar="PART", help="run only tests with one of these in their name")
     options = parser.parse_args()
     limit.stop_on_signals()
-    # Without this, each test of a snapshot would ask Cargo.
-    os.environ["INSTA_WORKSPACE_ROOT"] = str(ROOT)
     tests = select(list(compiled()), options.suite, options.parts)
+    # Without this, each test of a snapshot would ask Cargo. If it were set while the tests compile, a plain
+    # `cargo test` would compile those again.
+    os.environ["INSTA_WORKSPACE_ROOT"] = str(ROOT)
     times: dict[str, float] = {}
     with suppress(FileNotFoundError, ValueError):
         times = json.loads(TIMES.read_text("utf-8"))
