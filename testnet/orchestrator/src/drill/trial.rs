@@ -23,7 +23,7 @@ use crate::{
     network::{
         NewNetwork, Running,
         blocks::{
-            pace::{BATCH, HURRIED, Pace},
+            pace::{HURRIED, Pace, STEP},
             sales,
             time::TimeControl,
         },
@@ -167,11 +167,11 @@ impl Blocks {
     /// Makes the next blocks, each of which takes at least `gap`. Returns the height.
     async fn next(&mut self, record: &NetworkRecord, gap: Duration) -> Result<u64, ApiError> {
         let began = Instant::now();
-        let most = if gap < POLL_INTERVAL { BATCH } else { 1 };
+        let most = if gap < POLL_INTERVAL { STEP } else { 1 };
 
         sales::before_block(record).await?;
         let blocks = self.pace.wait(self.control.client(), record).await.map_err(overloaded)?.clamp(1, most);
-        let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?;
+        let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?.height;
         sleep_until(began + gap * blocks as u32).await;
         Ok(height)
     }

@@ -267,7 +267,7 @@ impl ProcessBackend {
                 return Ok(None);
             }
             control.hold().await?;
-            control.mine_one().await.map(|_| Some(node))
+            control.mine_step(1).await.map(|_| Some(node))
         })
     }
 

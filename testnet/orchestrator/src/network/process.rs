@@ -156,26 +156,6 @@ impl Process {
             .map_or(0, |stat| program::resident_bytes(self.pid, &stat))
     }
 
-    /// The processor time, in ticks of 10 ms, of the process group that this process has started. `None` if a process
-    /// of that group is running or ready to run, or if the system does not tell.
-    pub(super) fn ticks_of_sleeping_program(&self) -> Option<u64> {
-        if !cfg!(target_os = "linux") {
-            return None;
-        }
-
-        let processes = tree::of(self.pid).unwrap_or_else(all_stats);
-        let group = processes.values().find(|stat| stat.parent == u64::from(self.pid))?.group;
-
-        let mut ticks = 0;
-        for stat in processes.values().filter(|stat| stat.group == group) {
-            if stat.state == 'R' {
-                return None;
-            }
-            ticks += stat.ticks;
-        }
-        Some(ticks)
-    }
-
     /// Sends a signal, unless the PID now belongs to another process.
     pub fn signal(&self, signal: Signal) {
         let Some(pid) = self.number() else { return };
@@ -354,16 +334,21 @@ fn all_stats() -> BTreeMap<u32, Stat> {
     stats(entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()))
 }
 
-/// Reads the state of a process. In `/proc/PID/stat` the name may contain spaces and parentheses, so the fields are
-/// counted from the last `)`.
+/// Reads the state of a process.
 fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
         return list_cache::stat(pid);
     }
 
+    read_stat(Path::new(&format!("/proc/{pid}/stat")))
+}
+
+/// Reads the file `stat` of a process or a thread. The name in it may contain spaces and parentheses, so the fields are
+/// counted from the last `)`.
+fn read_stat(file: &Path) -> Option<Stat> {
     // `fs::read_to_string` would take three times as many system calls, because this file reports no size.
     let mut bytes = [0; STAT_BYTES];
-    let length = File::open(format!("/proc/{pid}/stat")).ok()?.read(&mut bytes).ok()?;
+    let length = File::open(file).ok()?.read(&mut bytes).ok()?;
     let text = str::from_utf8(&bytes[..length]).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     // `index` is the number of the field in proc(5), minus 3.

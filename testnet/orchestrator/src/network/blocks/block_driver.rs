@@ -40,7 +40,7 @@ impl Follower {
         let mined = async {
             control.hold().await?;
             sales::before_block(record).await?;
-            control.mine_one_for(&[]).await
+            control.mine_step(1).await
         };
         let mined = mined.await;
         let released = control.release(holding.mode).await;

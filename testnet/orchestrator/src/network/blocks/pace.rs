@@ -22,8 +22,12 @@
 //! 7. For a caller that waits for no weights, these rules apply to every custom validator, and a commit that it has yet
 //!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
 //!    computes whose weights are due, so that a transaction does not expire while it is being signed.
+//! 8. Any program may be signing a transaction, so early blocks come singly, and each takes [`POLL_INTERVAL`]. Only
+//!    when no program has run for such an interval do up to [`STEP`] come at once, and the rest of their time is saved.
+//! 9. If epochs wait for weights, a validator counts as computing for [`QUIET`] after its weights are in a block. It
+//!    may be about to wait for the next epoch, and must not miss it. One whose link is closed gets no time.
 
-use super::time::TimeControl;
+use super::{sales, time::TimeControl};
 use crate::{
     network::{
         faults::neuron_links,
@@ -45,9 +49,9 @@ use std::{
 use taonet_chain::params::ParamId;
 use taonet_node::{
     ApiError, Client,
-    proto::{Mined, Production, mine_request::Until},
+    proto::{Mined, Production},
 };
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep};
 
 /// A validator that is due, and makes requests during this many blocks without sending weights, is only polling.
 const LOOKS: u32 = 3;
@@ -57,19 +61,20 @@ pub(crate) const HURRIED: u64 = 720;
 const LEAST_SLOW: u64 = 100;
 
 /// If an epoch waits for weights, they are due in this many blocks before it.
-pub(crate) const LAST_BLOCKS: u64 = 20;
+const LAST_BLOCKS: u64 = 20;
 
 /// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
 const QUIET: Duration = Duration::from_millis(250);
 
-/// The most blocks that are mined at once. A validator may wake meanwhile, and SDK 9 signs weights that last only
-/// eight blocks.
-pub(crate) const BATCH: u64 = 4;
+/// The most blocks that are mined at once. A program may begin to sign just before a step, and its transaction must
+/// still be valid in the block after it. The shortest era of SDK 9, 10 and 11 is eight blocks, including the one that
+/// the program has read: SDK 9 uses it for some weights, and the later ones for the MEV shield.
+pub(crate) const STEP: u64 = 6;
 
 /// The longest wait for a block if the caller waits for no weights.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// The shortest time for a block, and how often the neurons are checked.
+/// The shortest time for a block while a program is awake, and how often the neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
@@ -92,8 +97,10 @@ pub(crate) struct Pace {
     ticks: BTreeMap<String, VecDeque<(Instant, u64)>>,
     /// What each validator has done since its weights became due, by its name.
     overdue: BTreeMap<String, Overdue>,
-    /// When the last wait began.
-    began: Option<Instant>,
+    /// Whether there has been a wait before.
+    has_waited: bool,
+    /// How many blocks `mine` has made since the last wait.
+    last_step: Option<u64>,
 }
 
 /// What a validator has done since its weights are due.
@@ -134,14 +141,26 @@ impl Pace {
 
     /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
     pub(crate) async fn wait(&mut self, client: &Client, record: &NetworkRecord) -> Result<u64, ApiError> {
-        let started = *self.began.insert(Instant::now());
+        let started = Instant::now();
+        let runs = |neuron: &&NeuronRecord| NodeState::of(neuron.process) == NodeState::Running;
+        let running = Vec::from_iter(record.neurons.iter().filter(runs));
+
+        let mut most = 1;
+        match self.last_step.take() {
+            Some(blocks) => most = pause_after(blocks, || run_times(&running)).await,
+            // The caller makes its blocks itself, one at a time.
+            None if self.has_waited => sleep(POLL_INTERVAL).await,
+            None => self.has_waited = true,
+        }
 
         // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
-        for neuron in
-            record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running)
-        {
+        for neuron in running {
+            if self.epochs_wait && neuron_links::is_closed(neuron) {
+                continue;
+            }
+
             let facts = look.at(neuron, None).await?;
             let may_sleep =
                 facts.is_validator && (neuron.sdk == Some(true) || self.follows && facts.is_custom);
@@ -149,7 +168,7 @@ impl Pace {
 
             match facts.chain {
                 Some(chain) if may_sleep => needs.push(self.need(client, record, neuron, chain).await?),
-                None if may_sleep => needs.push(Need { neuron, spare: BATCH, is_due: false }),
+                None if may_sleep => needs.push(Need { neuron, spare: STEP, is_due: false }),
                 // Other validators need every slot, and so does a miner until its first transaction is in a block.
                 _ if neuron.is_validator() || (facts.lack() == Some(Lack::FirstWork) && !has_sent) => {
                     needs.push(Need { neuron, spare: 0, is_due: false });
@@ -162,34 +181,39 @@ impl Pace {
         let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
 
         // Poll until the slot is over, or until each of those neurons either sleeps or has submitted a transaction.
-        'poll: loop {
+        loop {
+            if let Some(blocks) = self.early_blocks(client, &needs).await? {
+                return Ok(blocks.min(most));
+            }
+
             let is_signing =
                 self.follows && self.due_one_computes(&needs) && started.elapsed() < LONGEST_PAUSE;
             if started.elapsed() >= slot && !is_signing {
                 return Ok(0);
             }
-
             sleep(POLL_INTERVAL).await;
-            let mut blocks = BATCH;
-            for Need { neuron, spare, .. } in &needs {
-                if *spare > 0 && !self.computes(neuron) {
-                    blocks = blocks.min(*spare);
-                } else if has_submitted(client, neuron).await? {
-                    blocks = 1;
-                } else {
-                    continue 'poll;
-                }
-            }
-            return Ok(blocks);
         }
     }
 
-    /// Mines blocks on a held network, after a [`Pace::wait`]. Returns the height.
-    pub(crate) async fn mine(&self, control: &TimeControl, blocks: u64) -> Result<u64, ApiError> {
-        let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
-        control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
-        sleep_until(self.began.unwrap_or_else(Instant::now) + POLL_INTERVAL * blocks as u32).await;
-        Ok(height)
+    /// Mines blocks on a held network, after a [`Pace::wait`].
+    pub(crate) async fn mine(&mut self, control: &TimeControl, blocks: u64) -> Result<Mined, ApiError> {
+        self.last_step = Some(blocks);
+        control.mine_step(blocks).await
+    }
+
+    /// How many blocks may come now. `None` if one of these neurons needs more time.
+    async fn early_blocks(&mut self, client: &Client, needs: &[Need<'_>]) -> Result<Option<u64>, ApiError> {
+        let mut blocks = STEP;
+        for Need { neuron, spare, .. } in needs {
+            if *spare > 0 && !self.computes(neuron) {
+                blocks = blocks.min(*spare);
+            } else if has_submitted(client, neuron).await? {
+                blocks = 1;
+            } else {
+                return Ok(None);
+            }
+        }
+        Ok(Some(blocks))
     }
 
     fn due_one_computes(&mut self, needs: &[Need]) -> bool {
@@ -230,8 +254,13 @@ impl Pace {
 
         let is_due = spare(&chain, rate_limit, false, false) == 0;
 
-        // Count the blocks during which a validator that is due makes requests, but sends no weights.
+        // Without samples, the validator counts as computing (rule 9).
         let overdue = self.overdue.entry(neuron.name.clone()).or_default();
+        if self.epochs_wait && overdue.last_update != chain.last_update {
+            self.ticks.remove(&neuron.name);
+        }
+
+        // Count the blocks during which a validator that is due makes requests, but sends no weights.
         if !is_due || overdue.last_update != chain.last_update {
             *overdue = Overdue { last_update: chain.last_update, ..Overdue::default() };
         } else if overdue.looks < LOOKS {
@@ -266,6 +295,30 @@ impl Pace {
     }
 }
 
+/// Gives the programs time to follow a step of this many blocks (rule 8). Returns how large the next step may be.
+async fn pause_after(blocks: u64, mut run_times: impl FnMut() -> Option<Vec<Duration>>) -> u64 {
+    let mut before = run_times();
+    for _ in 0..blocks {
+        sleep(POLL_INTERVAL).await;
+
+        let after = run_times();
+        if after.is_some() && after == before {
+            return STEP;
+        }
+        before = after;
+    }
+    1
+}
+
+/// The processor time of each custom program. `None` if one of them is awake, or has a fault in its link: behind a slow
+/// link, a program sleeps in the middle of signing.
+fn run_times(running: &[&NeuronRecord]) -> Option<Vec<Duration>> {
+    let run_time = |neuron: &&NeuronRecord| {
+        neuron.process.filter(|_| !neuron_links::has_faults(neuron))?.run_time_of_sleeping_program()
+    };
+    running.iter().filter(|neuron| neuron.program.is_some()).map(run_time).collect()
+}
+
 /// How many blocks may come early while a validator sleeps: those until its weights are due. `only_polls` says that it
 /// is due, but has made requests during `LOOKS` blocks without sending weights.
 fn spare(chain: &OnChain, rate_limit: u64, only_polls: bool, epochs_wait: bool) -> u64 {
@@ -291,9 +344,7 @@ pub(crate) async fn during<T>(
     record: &NetworkRecord,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    let Ok(mut control) = TimeControl::of(record).await else { return work.await };
-    // Repeated weights would look like the validators' own.
-    control.validators.clear();
+    let Ok(control) = TimeControl::of(record).await else { return work.await };
     let holding = control.will_release(Production::Interval);
 
     let is_done = tokio::sync::Notify::new();
@@ -331,7 +382,7 @@ pub(crate) async fn during<T>(
 }
 
 impl TimeControl {
-    /// Mines the given number of blocks on a held network, and waits for the neurons before each block.
+    /// Mines the given number of blocks on a held network, and waits for the neurons before each step.
     /// `progress` receives the blocks mined so far. While a block is delayed, `progress` also receives a message with
     /// the reason. Fails if a neuron has ended or is late.
     pub async fn mine_with_neurons(
@@ -342,30 +393,38 @@ impl TimeControl {
     ) -> Result<Mined, ApiError> {
         let mut mined = Mined::default();
         let mut record = record.clone();
-        let mut pace = (blocks > LAST_BLOCKS && has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
+        let mut pace = has_sdk_programs(&record).then(Pace::before_waiting_epochs);
         let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
         let mut shown_warnings = BTreeSet::new();
 
-        for blocks in 1..=blocks {
+        while mined.blocks < blocks {
+            let mut step = 1;
             if let Some(pace) = &mut pace {
                 record.find_restarted();
-                pace.wait(self.client(), &record).await.map_err(request_failure)?;
+                step = pace.wait(self.client(), &record).await.map_err(request_failure)?.max(1);
             }
 
-            let waited =
-                before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text)));
-            for text in waited.await?.into_iter().chain(record.neurons.iter().filter_map(warning)) {
+            let show = |text: &str| progress(&mined, Some(text));
+            let ready = before_block(self.client(), &mut record, Some(slot), show).await?;
+            for text in ready.warnings.into_iter().chain(record.neurons.iter().filter_map(warning)) {
                 // The numbers in a warning may change from block to block.
                 if shown_warnings.insert(text.replace(|character: char| character.is_ascii_digit(), "")) {
                     Screen::new(false).line(format!("warning: {text}"));
                 }
             }
 
-            super::sales::before_block(&record).await?;
-            mined = Mined {
-                blocks,
-                ..self.mine_one_for(&self.without_crashed(&record)).await.map_err(request_failure)?
+            // A sale may be due in any block.
+            sales::before_block(&record).await?;
+            let most = if sales::has_sellers(&record) { 1 } else { ready.blocks };
+
+            // The last block comes singly, so that the programs have had their pause before the next command mines.
+            let before_last = blocks - mined.blocks - 1;
+            let step = step.min(most).min(before_last.max(1));
+            let last = match &mut pace {
+                Some(pace) => pace.mine(self, step).await,
+                None => self.mine_step(step).await,
             };
+            mined = Mined { blocks: mined.blocks + step, ..last.map_err(request_failure)? };
             progress(&mined, None);
         }
         Ok(mined)
@@ -375,6 +434,26 @@ impl TimeControl {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_large_step_follows_only_an_interval_in_which_no_program_has_run() {
+        // A program's processor time at each look, or `None` if it is awake. The pause must take all of these looks.
+        let cases: [(u64, &[Option<u64>], u64); 6] = [
+            (1, &[Some(5), Some(5)], STEP),
+            (1, &[Some(5), Some(6)], 1),
+            (1, &[None, None], 1),
+            (6, &[Some(5), Some(5)], STEP),
+            (6, &[None, Some(5), Some(6), Some(6)], STEP),
+            (6, &[None, None, Some(5), Some(6), None, Some(7), Some(8)], 1),
+        ];
+        for (blocks, looks, next_step) in cases {
+            let mut left = looks.iter();
+            let look = || left.next().expect("no further look").map(|ms| vec![Duration::from_millis(ms)]);
+
+            assert_eq!(pause_after(blocks, look).await, next_step, "{looks:?}");
+            assert_eq!(left.len(), 0, "{looks:?}");
+        }
+    }
 
     #[test]
     fn blocks_hurry_until_weights_are_due_and_while_a_validator_only_polls() {

@@ -175,9 +175,14 @@ pub fn run(dir: &Path) -> ExitCode {
     ExitCode::SUCCESS
 }
 
+/// Whether any miner or validator of the network sells its rewards.
+pub(super) fn has_sellers(record: &NetworkRecord) -> bool {
+    record.folder().market().path().exists()
+}
+
 /// Sends the sales that are due before a block that is made on request.
 pub(crate) async fn before_block(record: &NetworkRecord) -> Result<(), ApiError> {
-    if !record.folder().market().path().exists() {
+    if !has_sellers(record) {
         return Ok(());
     }
     let record = record.clone();

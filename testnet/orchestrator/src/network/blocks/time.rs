@@ -21,7 +21,7 @@
 //! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
 //!    would not learn of the change.
 //!
-//! With `--with-neurons`, each block waits for the neurons (`block_barrier.rs`).
+//! With `--with-neurons`, blocks wait for the neurons (`pace.rs` and `block_barrier.rs`).
 
 pub use super::block_hold::mode_name;
 
@@ -34,7 +34,6 @@ use crate::network::{
     },
     node::{Node, NodeState, disagreement, reach},
     stored::{record::NetworkRecord, turn::Turn},
-    waits::state::{Facts, State},
 };
 use std::{
     fmt,
@@ -414,24 +413,11 @@ impl TimeControl {
         self.release(mode).await.map(|()| Some(held.max(height)))
     }
 
-    /// Mines a block, and waits until all nodes have it, because neurons connect to different nodes.
-    pub(crate) async fn mine_one(&self) -> Result<Mined, ApiError> {
-        self.mine_one_for(&self.validators).await
-    }
-
-    pub(crate) async fn mine_one_for(&self, validators: &[String]) -> Result<Mined, ApiError> {
-        let mined = self.mine_for(validators, Until::Blocks(1), |_| {}).await?;
-        self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await.map(|()| mined)
-    }
-
-    /// The working validators, without those that have crashed since this command began. They must become inactive.
-    pub(crate) fn without_crashed(&self, record: &NetworkRecord) -> Vec<String> {
-        let crashed = record.neurons.iter().filter(|neuron| {
-            let facts = Facts::of(neuron);
-            facts.may_crash && facts.state() == State::Excused
-        });
-        let crashed: Vec<&String> = crashed.map(|neuron| &neuron.hotkey).collect();
-        self.validators.iter().filter(|hotkey| !crashed.contains(hotkey)).cloned().collect()
+    /// Mines a few blocks, and waits until all nodes have them, because neurons connect to different nodes. No weights
+    /// are repeated, since those would look like the validators' own.
+    pub(crate) async fn mine_step(&self, blocks: u64) -> Result<Mined, ApiError> {
+        let mined = self.mine_for(&[], Until::Blocks(blocks), |_| {}).await?;
+        self.wait_for_all(mined.height, TimeControl::time_limit(blocks), |_| {}).await.map(|()| mined)
     }
 
     /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the

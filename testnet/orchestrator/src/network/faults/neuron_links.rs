@@ -241,8 +241,17 @@ pub(crate) fn notes(record: &NetworkRecord) -> impl Iterator<Item = String> {
 
 /// Whether the link of a neuron is cut, mute or stalled.
 pub fn is_cut_off(neuron: &NeuronRecord) -> bool {
-    OwnLink::of(neuron)
-        .is_some_and(|own| own.faults.status() != proto::LinkStatus::Open || own.faults.stalls > 0)
+    is_closed(neuron) || OwnLink::of(neuron).is_some_and(|own| own.faults.stalls > 0)
+}
+
+/// Whether the link of a neuron is cut or mute. Unlike after a stall, a new connection does not help.
+pub(crate) fn is_closed(neuron: &NeuronRecord) -> bool {
+    OwnLink::of(neuron).is_some_and(|own| own.faults.status() != proto::LinkStatus::Open)
+}
+
+/// Whether the neuron's link has any fault.
+pub(crate) fn has_faults(neuron: &NeuronRecord) -> bool {
+    OwnLink::of(neuron).is_some_and(|own| own.has_faults())
 }
 
 /// Whether a fault keeps the neuron from working, so that no block should wait for it. `since` is the height at which

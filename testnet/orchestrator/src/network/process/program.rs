@@ -1,15 +1,16 @@
-//! Finds the processes of a neuron's program, and measures their memory and their time spent waiting for a processor.
+//! Finds the processes of a neuron's program, and measures their memory and their use of the processor.
 //!
 //! Rules:
 //! 1. A built-in neuron is one process, without children. A custom program is all that its wrapper has started: the
 //!    wrapper's descendants, and the orphans in their process groups. The wrapper itself does not count.
 //! 2. On Linux, memory that these processes share counts once. Other systems tell only the sum.
 
-use super::{Process, Stat, all_stats, list_cache, tree};
+use super::{Process, Stat, all_stats, list_cache, read_stat, tree};
 use rustix::process::Pid;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
+    path::{Path, PathBuf},
     time::Duration,
 };
 
@@ -36,16 +37,36 @@ impl Process {
 
     /// For how long the living threads of a neuron's program have waited for a processor, in all. Only Linux tells.
     pub(crate) fn time_without_processor(&self) -> Duration {
-        let threads = |(pid, _)| fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
-        // The second field of `schedstat` is the time that a thread has spent on the run queue, in nanoseconds.
-        let waited = |thread: fs::DirEntry| {
-            fs::read_to_string(thread.path().join("schedstat")).ok()?.split(' ').nth(1)?.parse::<u64>().ok()
-        };
+        let threads = self.pids_of_program().into_iter().flat_map(threads);
+        threads.filter_map(|thread| Some(ThreadTimes::read(&thread)?.waiting)).sum()
+    }
 
-        let all = tree::of(self.pid).unwrap_or_else(all_stats);
-        Duration::from_nanos(
-            started_by(self.pid, &all).into_iter().flat_map(threads).filter_map(waited).sum(),
-        )
+    /// The processor time of a neuron's program, in ticks of 10 ms. It includes threads that have ended. `None` if the
+    /// program is awake, or if the system does not tell.
+    pub(crate) fn ticks_of_sleeping_program(&self) -> Option<u64> {
+        Some(self.sleeping_program()?.iter().map(|(_, stat)| stat.ticks).sum())
+    }
+
+    /// The exact processor time of the living threads of a neuron's program, which shows even a brief wake-up. `None`
+    /// if the program is awake, or if the system does not tell.
+    pub(crate) fn run_time_of_sleeping_program(&self) -> Option<Duration> {
+        let threads = self.sleeping_program()?.into_iter().flat_map(|(pid, _)| threads(pid));
+        let total: Option<Duration> = threads.map(|thread| Some(ThreadTimes::read(&thread)?.running)).sum();
+
+        // A kernel that keeps no such statistics may report zeros.
+        total.filter(|total| !total.is_zero())
+    }
+
+    /// The processes of a neuron's program, unless one of their threads is running or ready to run. Only Linux tells.
+    fn sleeping_program(&self) -> Option<Vec<(u32, Stat)>> {
+        if !cfg!(target_os = "linux") {
+            return None;
+        }
+
+        let processes = started_by(self.pid, &tree::of(self.pid).unwrap_or_else(all_stats));
+        let runs = |thread: PathBuf| read_stat(&thread.join("stat")).is_some_and(|stat| stat.state == 'R');
+        let is_awake = processes.iter().flat_map(|(pid, _)| threads(*pid)).any(runs);
+        (!processes.is_empty() && !is_awake).then_some(processes)
     }
 
     /// The resident memory of a neuron's program in bytes, or 0 if the neuron is not running.
@@ -66,6 +87,25 @@ impl Process {
         // PSS also divides the pages that are shared with other programs, so the sum may be too small. Report at least
         // the size of the largest process. A built-in neuron has no children, and reports its own size.
         sizes().map(|(_, whole)| whole.max(sum)).max().unwrap_or_else(|| self.resident_bytes())
+    }
+}
+
+/// The folders of the threads of a process in `/proc`.
+fn threads(pid: u32) -> impl Iterator<Item = PathBuf> {
+    fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten().map(|thread| thread.path())
+}
+
+/// How long a thread has run on a processor, and how long it has waited for one.
+struct ThreadTimes {
+    running: Duration,
+    waiting: Duration,
+}
+
+impl ThreadTimes {
+    fn read(thread: &Path) -> Option<ThreadTimes> {
+        let text = fs::read_to_string(thread.join("schedstat")).ok()?;
+        let mut fields = text.split(' ').map(|field| field.parse().ok().map(Duration::from_nanos));
+        Some(ThreadTimes { running: fields.next()??, waiting: fields.next()?? })
     }
 }
 
@@ -100,4 +140,49 @@ fn bytes_in(pid: u32, file: &str, label: &str) -> Option<u64> {
     let text = fs::read_to_string(format!("/proc/{pid}/{file}")).ok()?;
     let size = text.lines().find_map(|line| line.strip_prefix(label))?;
     Some(size.trim().strip_suffix(" kB")?.parse::<u64>().ok()? * 1_024)
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::{super::wait_until, *};
+    use rustix::process::{Signal, kill_process_group};
+    use std::process::Command;
+
+    /// Its main thread only waits for a second one, which starts to compute when the file `go` exists.
+    const PROGRAM: &str = "
+import os, threading, time
+def work():
+    print('sleeps', flush=True)
+    while not os.path.exists('go'):
+        time.sleep(0.05)
+    print('computes', flush=True)
+    while True:
+        pass
+thread = threading.Thread(target=work)
+thread.start()
+thread.join()
+";
+
+    /// One `wait_until` may be too short for Python to start on a busy computer.
+    fn eventually(reached: impl Fn() -> bool) -> bool {
+        (0..12).any(|_| wait_until(&reached))
+    }
+
+    #[test]
+    fn a_program_is_awake_while_any_of_its_threads_runs() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let log = folder.path().join("log");
+        let has_printed = |word: &str| fs::read_to_string(&log).expect("a log").contains(word);
+        let mut shell = Command::new("sh");
+        shell.args(["-c", "python3 -c \"$0\" & wait", PROGRAM]).current_dir(folder.path());
+        let wrapper = Process::start(&mut shell, &log).expect("the shell runs");
+
+        let is_asleep = || wrapper.ticks_of_sleeping_program().is_some();
+        let has_slept = eventually(|| has_printed("sleeps") && is_asleep());
+        fs::write(folder.path().join("go"), "").expect("the file is written");
+        let has_woken = eventually(|| has_printed("computes") && !is_asleep());
+
+        kill_process_group(wrapper.number().expect("a PID"), Signal::KILL).expect("the program is killed");
+        assert!(has_slept && has_woken, "slept: {has_slept}, woke: {has_woken}");
+    }
 }

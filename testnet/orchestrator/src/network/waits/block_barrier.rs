@@ -1,4 +1,4 @@
-//! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
+//! In scenarios and with `--with-neurons`, blocks wait for the neurons, so that the neurons take part in every
 //! epoch. `state.rs` says what a block waits for, and `waits.rs` for how long.
 //!
 //! A scenario's blocks also wait for the built-in validators, so that their policies act in the same blocks as in
@@ -10,6 +10,7 @@
 use super::{
     Goal, Pending,
     neuron_facts::{Look, has_pending, has_submitted},
+    state::OnChain,
 };
 use crate::network::{
     calls::{CallOutcome, MAX_CALLS, Wanted},
@@ -29,14 +30,21 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// How often a validator is asked.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// Waits until the next block may be made. Returns a sentence for each neuron that the block or its epoch lacks. A
-/// scenario passes no `slot`, because each of its blocks takes its own time.
+/// The result of the wait before a block.
+pub(crate) struct Ready {
+    /// A sentence for each neuron that the block or its epoch lacks.
+    pub(crate) warnings: Vec<String>,
+    /// How many blocks may be made before the next wait, so that no epoch passes unchecked. It is at least 1.
+    pub(crate) blocks: u64,
+}
+
+/// Waits until the next block may be made. A scenario passes no `slot`, because each of its blocks takes its own time.
 pub(crate) async fn before_block(
     client: &Client,
     record: &mut NetworkRecord,
     slot: Option<Duration>,
     mut waiting: impl FnMut(&str),
-) -> Result<Vec<String>, ApiError> {
+) -> Result<Ready, ApiError> {
     let network = record.clone();
     let all = record.neurons.iter().map(|neuron| Pending::new(neuron, None)).collect();
     let ready = async {
@@ -52,23 +60,25 @@ pub(crate) async fn before_block(
     let ready = if slot.is_none() { wallet::unless_opened(&network, ready).await } else { ready.await };
     let mut warnings = ready.map_err(|error| with_kept_logs(&network, error))?;
 
+    let mut blocks = u64::MAX;
     let mut look = Look::new(client);
     for validator in network.neurons.iter().filter(|neuron| neuron.is_validator() && neuron.is_awaited()) {
-        warnings.extend(failed_weights(client, &mut look, validator).await.map_err(request_failure)?);
+        let Some(chain) = look.at(validator, None).await.map_err(request_failure)?.chain else { continue };
+        blocks = blocks.min(chain.blocks_until_next_check());
+        warnings.extend(failed_weights(client, validator, &chain).await.map_err(request_failure)?);
     }
-    Ok(warnings)
+    Ok(Ready { warnings, blocks })
 }
 
 /// A sentence if the next block runs an epoch, and all weights that the validator has sent for it have failed.
 async fn failed_weights(
     client: &Client,
-    look: &mut Look<'_>,
     validator: &NeuronRecord,
+    chain: &OnChain,
 ) -> Result<Option<String>, ApiError> {
-    let chain = look.at(validator, None).await?.chain;
-    let Some(chain) = chain.filter(|chain| chain.next_epoch == Some(chain.height + 1)) else {
+    if chain.next_epoch != Some(chain.height + 1) {
         return Ok(None);
-    };
+    }
 
     let accounts = vec![validator.account()?];
     let since = chain.last_epoch;

@@ -112,6 +112,14 @@ impl OnChain {
     pub fn has_weights_for_next_epoch(&self) -> bool {
         self.has_set_weights() && self.last_update >= self.last_epoch
     }
+
+    /// How many blocks may be made at once without passing one that [`Facts::holds_block`] could hold for this
+    /// validator. It is at least 1.
+    pub(crate) fn blocks_until_next_check(&self) -> u64 {
+        let Some(epoch) = self.next_epoch else { return u64::MAX };
+        let stop = if self.has_weights_for_next_epoch() { epoch } else { epoch.saturating_sub(2) };
+        stop.saturating_sub(self.height).max(1)
+    }
 }
 
 impl Facts {
@@ -257,6 +265,22 @@ mod tests {
             ("validator old-weights backs-off", State::OwingWeights),
         ] {
             assert_eq!(facts(words).state(), state, "{words}");
+        }
+    }
+
+    #[test]
+    fn a_step_ends_at_the_epoch_or_at_the_last_chance_for_weights() {
+        for (words, height, blocks) in [
+            ("validator weights", 30, 10),
+            ("validator weights", 39, 1),
+            ("validator old-weights", 30, 8),
+            ("validator old-weights", 38, 1),
+            ("validator old-weights", 39, 1),
+            // A busy block has deferred the epoch.
+            ("validator weights", 41, 1),
+        ] {
+            let chain = OnChain { height, ..facts(words).chain.expect("a UID") };
+            assert_eq!(chain.blocks_until_next_check(), blocks, "{words} {height}");
         }
     }
 

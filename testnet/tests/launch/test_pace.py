@@ -1,0 +1,62 @@
+"""Blocks come early while the programs sleep, and yet a validator sets weights in every epoch, however it waits."""
+
+import pytest
+
+START = """
+import os, threading, time
+import bittensor as bt
+client, wallet = bt.Subtensor("local"), bt.Wallet("judge", path=os.environ["BT_WALLET_PATH"])
+def weigh():
+    client.execute(bt.SetWeights(netuid=1, weights={1: 1}), wallet).raise_for_failure()
+"""
+LOOPS = {
+    "counts": """
+last = -TEMPO
+while True:
+    if (height := int(client.block)) >= last + TEMPO // 2:
+        last = height
+        weigh()
+    time.sleep(0.3)
+""",
+    "subscribes": """
+for header in client.blocks():
+    if header.number % TEMPO == 3:
+        weigh()
+""",
+    "subscribes-in-a-thread": """
+def follow():
+    for header in client.blocks():
+        if header.number % TEMPO == 3:
+            weigh()
+thread = threading.Thread(target=follow)
+thread.start()
+thread.join()
+""",
+}
+
+
+@pytest.mark.parametrize(
+    ("loop", "tempo"), [("counts", 10), ("counts", 60), ("subscribes", 10), ("subscribes-in-a-thread", 60)]
+)
+def test_a_validator_sets_weights_in_every_epoch(taonet, tmp_path, loop, tempo):
+    taonet.folder = tmp_path
+    (tmp_path / "judge.py").write_text(f"TEMPO = {tempo}{START}{LOOPS[loop]}")
+    subnet = {
+        "name": "s",
+        "tempo": tempo,
+        "params": {"weights_set_rate_limit": 0, "commit_reveal_enabled": False},
+        "validators": [{"name": "judge", "stake": 10_000, "command": "python3 judge.py"}],
+        "miners": [{"name": "one", "command": False}],
+    }
+    net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]})
+    net.epochs(1)
+
+    first = net.height
+    net.epochs(1)
+    net.epochs(3)
+    net.blocks(7)
+    assert net.height == first + 4 * tempo + 7
+
+    calls = net.calls("judge")
+    assert {(call.block - first) // tempo for call in calls if call.result == "executed"} >= {0, 1, 2, 3}, calls
+    assert not [call for call in calls if call.error]
