@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use taonet_orchestrator::drill::{Finding, LongSleep, Verdict};
 use taonet_simulator::layout;
 
-const NOT_COVERED: &str =
-    "not covered: lying miners, resource leaks, a switch to commit-reveal, outages of your own services";
+const NOT_COVERED: &str = "not covered: lying miners, resource leaks, a switch to commit-reveal, \
+    a shrinking subnet, outages of your own services";
 
 /// The column of the table in which a check's sentence begins.
 const INDENT: usize = 37;
