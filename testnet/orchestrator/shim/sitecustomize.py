@@ -24,10 +24,12 @@ def run_hidden() -> None:
 if notes := os.environ.get("TAONET_FAILURE_FILE"):
     import taonet_failures
     import taonet_sleeps
+    import taonet_tasks
     import taonet_versions
 
     folder = os.path.dirname(notes)
     taonet_failures.install(notes)
+    taonet_tasks.install(folder)
     taonet_versions.install(folder)
     taonet_sleeps.install(folder, os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
 

@@ -32,6 +32,7 @@ from functools import wraps
 from typing import TYPE_CHECKING, Any
 
 from taonet_patches import apply_patches, imported, methods
+from taonet_tasks import IS_BACKGROUND, is_awaited
 
 if TYPE_CHECKING:
     from taonet_patches import Function
@@ -97,9 +98,8 @@ def current() -> Worker:
     # attribute.
     with suppress(KeyError, AttributeError, RuntimeError):
         task = sys.modules["asyncio"].current_task()
-        # Whoever awaits a task gives it a callback. Such a task, like the main one of `asyncio.run`, is no worker of
-        # its own and counts as its thread.
-        if task and not task._callbacks:
+        # A task that is awaited, like the main one of `asyncio.run`, is no worker of its own and counts as its thread.
+        if task and not is_awaited(task):
             return worker_of(task)
 
     return worker_of(threading.current_thread())
@@ -269,7 +269,7 @@ def with_traceback(real: Function) -> Function:
 
     def method(self: Any, exc_type: Any, exc_value: Any, *values: Any, **named: Any) -> None:
         real(self, exc_type, exc_value, *values, **named)
-        if isinstance(exc_value, Exception) and exc_value.__traceback__:
+        if isinstance(exc_value, Exception) and exc_value.__traceback__ and not IS_BACKGROUND.get():
             PROGRAM.fail(current(), self)
 
     return method

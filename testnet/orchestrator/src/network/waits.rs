@@ -15,6 +15,7 @@
 //! 3. It goes on without a neuron that is *hindered*: a link fault or a rule of the chain keeps it from sending. At a
 //!    start, a missing permit or a rate limit first gets one epoch to go away.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
+//! 5. The time limits of all neurons run together, each from the start of its own program (`start_order.rs`).
 
 pub(crate) mod block_barrier;
 pub(crate) mod neuron_facts;
@@ -34,7 +35,9 @@ use super::{
     node::request_failure,
     programs::{
         crashes::first_crash,
+        failed_tasks,
         failure::{Diagnosis, last_words, of_program},
+        refused_calls,
         watchdog::{self, Kind},
     },
     stored::record::{NetworkRecord, NeuronRecord},
@@ -95,6 +98,8 @@ pub(crate) struct Pending {
     pub(crate) netuid: u16,
     /// After a restart, the nonce of its next transaction at that time.
     nonce: Option<u64>,
+    /// When its time limit began, if that was before this wait.
+    started: Option<Instant>,
     /// When the wait last checked whether it is hindered.
     asked_at: Option<Instant>,
     /// The number of epochs of its subnet at the first such check.
@@ -113,6 +118,7 @@ impl Pending {
             name,
             netuid,
             nonce,
+            started: None,
             asked_at: None,
             epochs: None,
             refusals_asked_at: Instant::now(),
@@ -272,7 +278,11 @@ impl Wait<'_> {
             State::Finished
                 if is_block || height > *entry.finished_at.get_or_insert(height) + BLOCKS_AFTER_EXIT =>
             {
-                Err(of_lack(neuron, format!("its program exited with code 0, but has {}", lack(neuron))))
+                Err(of_lack(
+                    neuron,
+                    &facts,
+                    format!("its program exited with code 0, but has {}", lack(neuron)),
+                ))
             }
             // The check for crashes reports it, or the next round finds the new process of a restart.
             State::Ended | State::Dead => Ok(true),
@@ -280,7 +290,7 @@ impl Wait<'_> {
                 let cause = CallError::TimelockNeedsShim.name();
                 Err(of_program(neuron, format!("the chain refuses its weights with {cause}")))
             }
-            _ => self.has_time(neuron, &facts).await,
+            _ => self.has_time(neuron, &facts, entry.started.unwrap_or(self.began)).await,
         }
     }
 
@@ -318,7 +328,12 @@ impl Wait<'_> {
     }
 
     /// Whether the neuron still has time to send what it lacks. If not, this fails, unless the neuron need not send.
-    async fn has_time(&mut self, neuron: &NeuronRecord, facts: &Facts) -> Result<bool, Diagnosis> {
+    async fn has_time(
+        &mut self,
+        neuron: &NeuronRecord,
+        facts: &Facts,
+        started: Instant,
+    ) -> Result<bool, Diagnosis> {
         // A start also allows for the blocks that the neuron needs.
         let tempo = facts.chain.map_or(0, |chain| chain.tempo);
         let (blocks, lack) = match (self.goal, facts.is_validator) {
@@ -331,23 +346,23 @@ impl Wait<'_> {
             format!(" waiting for {}, which has {lack}{}", neuron.name, last_words(neuron))
         });
 
-        let limit = self.limit.saturating_add(Duration::from_millis(blocks.saturating_mul(self.slot_ms)));
-        let used = self.began.elapsed();
-        let mut left = limit.checked_sub(used);
+        let mut limit = self.limit.saturating_add(Duration::from_millis(blocks.saturating_mul(self.slot_ms)));
+        let used = started.elapsed();
 
         // On a busy computer, the time in which a starting program had to wait for a processor does not count.
-        if left.is_none()
+        if used > limit
             && facts.state() == State::Starting
             && let Some(process) = neuron.process
         {
             let stretched = limit.saturating_add(process.time_without_processor());
-            left = stretched.min(limit.saturating_mul(MAX_STRETCH)).checked_sub(used);
+            limit = stretched.min(limit.saturating_mul(MAX_STRETCH));
         }
 
+        let left = limit.checked_sub(used);
         match left {
             Some(left) if !is_lost(neuron, facts, left) => Ok(true),
             None if facts.may_rest() => Ok(false),
-            _ => Err(gave_up(neuron, lack, left.is_none().then_some(limit)).await),
+            _ => Err(gave_up(neuron, facts, lack, left.is_none().then_some(limit)).await),
         }
     }
 }
@@ -370,9 +385,19 @@ pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
 }
 
 /// Like [`of_program`], for a neuron that has not done its work.
-fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
+fn of_lack(neuron: &NeuronRecord, facts: &Facts, check: String) -> Diagnosis {
     let mut diagnosis = of_program(neuron, check);
-    if !neuron.is_validator() && diagnosis.blames_program {
+    if !diagnosis.blames_program {
+        return diagnosis;
+    }
+
+    if facts.lack() == Some(Lack::FirstWork)
+        && let Some(remedy) = refused_calls::key_hint(neuron)
+    {
+        return ApiError { remedy, ..diagnosis.error }.into();
+    }
+
+    if !neuron.is_validator() && refused_calls::first(neuron).is_none() {
         diagnosis.error.remedy +=
             ". If this miner sends nothing to the chain, set `wait = false` next to its command";
     }
@@ -380,11 +405,14 @@ fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
 }
 
 /// The failure of a wait for a neuron that still has `lack`. `limit` is the time limit, if that has run out.
-async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> Diagnosis {
-    let after = |limit| {
+async fn gave_up(neuron: &NeuronRecord, facts: &Facts, lack: &str, limit: Option<Duration>) -> Diagnosis {
+    let after = |limit: Duration| {
+        // A stretched limit is no round number.
+        let limit = if limit.as_secs() == 0 { limit } else { Duration::from_secs(limit.as_secs()) };
         format!(" after {limit:?} (to wait longer, set {TIMEOUT_VARIABLE}=5min, or timeout= in Python)")
     };
-    let mut diagnosis = of_lack(neuron, format!("it has {lack}{}", limit.map(after).unwrap_or_default()));
+    let mut diagnosis =
+        of_lack(neuron, facts, format!("it has {lack}{}", limit.map(after).unwrap_or_default()));
 
     // A validator whose weights are refused is neither asleep nor slow.
     if diagnosis.blames_program
@@ -392,6 +420,14 @@ async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> 
         && let Some(refusal) = refused_weights::latest(&record, neuron).await
     {
         return ApiError { remedy: refused_weights::hint(neuron, &refusal), ..diagnosis.error }.into();
+    }
+
+    // Nor is a program whose task has failed.
+    if diagnosis.blames_program
+        && let Some(remedy) = failed_tasks::hint(neuron)
+    {
+        diagnosis.error.remedy = remedy;
+        return diagnosis;
     }
 
     // Put the likeliest explanation in front of the general advice.
@@ -403,6 +439,7 @@ async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> 
             taonet knows it is alive"
         }
         _ if neuron.is_validator() => IF_IT_SLEEPS,
+        _ if refused_calls::first(neuron).is_some() => "correct the transactions that the chain has refused",
         _ => "if it just needs more time to start, raise the timeout",
     };
     diagnosis.error.remedy = format!("{first}. Otherwise {}", diagnosis.error.remedy);

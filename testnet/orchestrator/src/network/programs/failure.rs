@@ -3,17 +3,22 @@
 //! `of_program` builds the error for a neuron, and `with_kept_logs` saves the logs. `watchdog::trouble` has what the
 //! wrapper has found out about a program that still runs after a traceback.
 //!
-//! This file parses text that is written elsewhere. `refused` and `with_remedy` depend on the wording of the nodes' log
-//! lines about refusals (`taonet_node::refusals`), and `latest_run` on the wrapper's last line, which begins with
-//! `ENDED`.
+//! `latest_run` depends on the wording of the wrapper's last line, which begins with `ENDED`.
 //!
 //! Rules:
-//! 1. The error shows the neuron's refused transactions, which the nodes have logged ([`refusals`]).
-//! 2. It shows the last traceback of the program's latest run. If there is none, it shows the last lines.
+//! 1. The error shows the neuron's refused transactions ([`refused_calls`]), and always the first.
+//! 2. It shows the asyncio tasks that have failed unnoticed ([`failed_tasks`]), and the last traceback of the program's
+//!    latest run. If there is none, it shows the last lines.
 //! 3. A network that fails to start is removed, but its logs are kept in `logs/ID` beside the networks. So are those
 //!    after a timeout. Only the logs of the last [`KEPT`] failures stay.
 
-use super::{isolation::workdir, sdk, traceback, wallet, watchdog, wrapper::ENDED};
+use super::{
+    failed_tasks,
+    isolation::workdir,
+    refused_calls::{self, Refusal},
+    sdk, traceback, wallet, watchdog,
+    wrapper::ENDED,
+};
 use crate::network::{
     node::{failure, tail},
     stored::{
@@ -22,7 +27,7 @@ use crate::network::{
     },
 };
 use std::{env, fmt, fs, io, path::PathBuf};
-use taonet_node::{ApiError, ErrorName, refusals};
+use taonet_node::{ApiError, ErrorName};
 
 /// The number of failures whose logs are kept. One drill can have thirteen.
 const KEPT: usize = 20;
@@ -39,8 +44,9 @@ const RAN_IN_COPY: &str = "it ran in a copy of your project, with its own home f
 /// How many lines from the end of a log are searched.
 const SEARCHED_LINES: usize = 5_000;
 
-/// How many refused transactions, lines of a traceback, and other lines are shown.
+/// How many refused transactions, failed tasks, lines of a traceback, and other lines are shown.
 const SHOWN_REFUSALS: usize = 5;
+const SHOWN_TASKS: usize = 3;
 const SHOWN_TRACEBACK: usize = 30;
 const SHOWN_LINES: usize = 20;
 
@@ -59,7 +65,7 @@ impl From<ApiError> for Diagnosis {
 
 /// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
 pub fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis {
-    let refused = refused(neuron);
+    let refused = refused_calls::of(neuron);
     let log = output(neuron, SEARCHED_LINES);
     let trouble = watchdog::trouble(neuron);
 
@@ -72,7 +78,15 @@ pub fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis 
             text += &format!("\n  {title}:\n    {}", lines.join("\n    "));
         }
     };
-    section("its refused transactions", last(&refused, SHOWN_REFUSALS));
+
+    // The first refusal may have caused the others, and the last ones show what the program tries now.
+    let lines = Vec::from_iter(refused.iter().map(Refusal::to_string));
+    let (first, later) = lines.split_at(lines.len().min(1));
+    section("its refused transactions", &[first, last(later, SHOWN_REFUSALS - 1)].concat());
+
+    for task in failed_tasks::of(neuron).iter().take(SHOWN_TASKS) {
+        section(&task.to_string(), last(&traceback::own_frames(&task.traceback), SHOWN_TRACEBACK));
+    }
 
     // Prefer the saved traceback. A program that goes on printing may have pushed it out of the searched lines.
     let run = latest_run(&log);
@@ -90,7 +104,7 @@ pub fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis 
 
     let isolation = neuron.folder().network().isolation();
     let text = workdir::with_original_paths(&isolation, &text);
-    let mut diagnosis = with_remedy(neuron, failure(&neuron.name, text), &refused);
+    let mut diagnosis = with_remedy(neuron, failure(&neuron.name, text));
 
     // This is no part of the remedy, which some commands replace.
     let ran_in_copy = workdir::of(&isolation, &neuron.workdir).is_ok_and(|folder| folder != neuron.workdir);
@@ -124,24 +138,15 @@ pub(crate) fn without_colors(line: &str) -> String {
 }
 
 /// Adds the most specific advice that the error, the neuron and its refused transactions allow.
-fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
+fn with_remedy(neuron: &NeuronRecord, error: ApiError) -> Diagnosis {
     let restart =
         format!("if the network is still running, `taonet restart {}` starts it again", neuron.name);
 
-    // Look for a transaction that was sent to the wrong subnet.
-    let netuid =
-        |line: &String| line.split_once(": ")?.0.split_once(refusals::ON_SUBNET)?.1.parse::<u16>().ok();
-    let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
-
-    let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
-        (Some(remedy), ..) => remedy,
-        (_, _, Some(other)) => format!(
-            "the program uses subnet {other}, but {} is on subnet {}; set `netuid = {other}` under [[subnet]] in the \
-             network file, or change the program's netuid",
-            neuron.name, neuron.netuid
-        ),
+    let hint = sdk::remedy(&error.sentence).or_else(|| refused_calls::subnet_hint(neuron));
+    let remedy = match (hint, &neuron.program) {
+        (Some(hint), _) => hint,
         _ if neuron.folder().opened_wallet().is_set() => wallet::DECLARE.to_owned(),
-        (_, Some(program), _) if !neuron.is_killed() => {
+        (_, Some(program)) if !neuron.is_killed() => {
             let remedy = format!("fix the program `{program}`; {restart}");
             return Diagnosis { error: ApiError { remedy, ..error }, blames_program: true };
         }
@@ -152,31 +157,6 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Di
 
 fn last(lines: &[String], count: usize) -> &[String] {
     &lines[lines.len().saturating_sub(count)..]
-}
-
-/// The neuron's refused transactions, oldest first, and each kind once.
-fn refused(neuron: &NeuronRecord) -> Vec<String> {
-    let network = neuron.network().ok();
-    let coldkey = neuron.coldkey().unwrap_or_default();
-    let mut all = Vec::<String>::new();
-
-    for line in
-        network.iter().flat_map(|network| &network.nodes).flat_map(|node| tail(&node.log, SEARCHED_LINES))
-    {
-        let parts = line.split_once(refusals::MARK).and_then(|(_, rest)| rest.split_once(": "));
-        let text = match parts {
-            Some((refusals::UNKNOWN, text)) => format!("(possibly from another program) {text}"),
-            Some((signer, text)) if signer == neuron.hotkey || signer == coldkey.to_string() => {
-                text.to_owned()
-            }
-            _ => continue,
-        };
-
-        // The text before the bar is the kind of refusal. Keep only the newest of each kind.
-        all.retain(|old| old.split(" | ").next() != text.split(" | ").next());
-        all.push(text);
-    }
-    all
 }
 
 /// The lines that a program has written since it was last started.

@@ -4,12 +4,14 @@
 pub(crate) mod assignment;
 pub mod crashes;
 pub(crate) mod exit_reason;
+pub(crate) mod failed_tasks;
 pub mod failure;
 mod imports;
 pub mod isolation;
 pub mod missing_shim;
 mod process_tree;
 pub mod proxy;
+pub(crate) mod refused_calls;
 pub mod sdk;
 pub mod shim;
 pub(crate) mod sleeps;

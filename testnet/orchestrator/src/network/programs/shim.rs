@@ -11,7 +11,7 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 18] = [
+const FILES: [(&str, &str); 19] = [
     ("taonet_stacks.py", include_str!("../../../shim/taonet_stacks.py")),
     ("taonet_patches.py", include_str!("../../../shim/taonet_patches.py")),
     ("taonet_websockets.py", include_str!("../../../shim/taonet_websockets.py")),
@@ -25,6 +25,7 @@ const FILES: [(&str, &str); 18] = [
     ("taonet_reverts.py", include_str!("../../../shim/taonet_reverts.py")),
     ("taonet_removed.py", include_str!("../../../shim/taonet_removed.py")),
     ("taonet_shim.py", include_str!("../../../shim/taonet_shim.py")),
+    ("taonet_tasks.py", include_str!("../../../shim/taonet_tasks.py")),
     ("taonet_failures.py", include_str!("../../../shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../shim/taonet_sleeps.py")),
     ("taonet_address.py", include_str!("../../../shim/taonet_address.py")),

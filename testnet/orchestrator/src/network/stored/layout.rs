@@ -519,6 +519,11 @@ impl NeuronDir {
         self.0.join("failure.json")
     }
 
+    /// The asyncio tasks of the program that have failed unnoticed. The shim spells this name too.
+    pub(crate) fn failed_tasks(&self) -> PathBuf {
+        self.0.join("failed-tasks.json")
+    }
+
     /// Exists while the program has shown no work since its last traceback.
     pub(crate) fn watchdog_report(&self) -> PathBuf {
         self.0.join("trouble.json")

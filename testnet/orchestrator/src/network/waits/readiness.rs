@@ -1,15 +1,25 @@
 //! Waits until neurons work, after their start or their restart.
 
-use super::{Goal, Pending, start_order::HeldBack};
-use crate::network::{
-    node::Node,
-    programs::{failure::Diagnosis, wallet},
-    stored::record::{NetworkRecord, NeuronRecord},
-    waits,
+use super::{
+    Goal, Pending,
+    start_order::{self, HeldBack},
 };
+use crate::{
+    network::{
+        node::Node,
+        programs::{failed_tasks, failure::Diagnosis, refused_calls, wallet},
+        stored::record::{NetworkRecord, NeuronRecord},
+        waits,
+    },
+    screen::Screen,
+};
+use std::collections::BTreeMap;
 use taonet_node::{ApiError, Client, proto::Production};
 use taonet_subnets::neurons::MinerPolicy;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
+
+/// For how many other miners the failure of a start shows why they are late.
+const SHOWN_MINERS: usize = 3;
 
 /// Waits until every neuron works. A built-in miner works once it has published its axon, unless its policy takes it
 /// offline. A custom miner works once a transaction of its hotkey has succeeded; if it has finished, one of its coldkey
@@ -91,27 +101,85 @@ pub async fn again(
 async fn in_order(
     client: &Client,
     record: &NetworkRecord,
-    pending: Vec<Pending>,
+    mut pending: Vec<Pending>,
     mut held_back: Vec<HeldBack>,
 ) -> Result<(), Diagnosis> {
-    let limit = waits::time_limit(record, Goal::Miners)?;
+    let began = Instant::now();
+    let longest_hold = start_order::longest_hold(waits::time_limit(record, Goal::Miners)?);
     let record = &mut record.clone();
+    let mut late = Vec::new();
+    let mut released = BTreeMap::new();
 
     if !held_back.is_empty() {
         // Dropping a `HeldBack` starts the validator. Do that as soon as its subnet has no late miner.
-        let release = |late: &[Pending], _: Option<&str>| {
-            held_back.retain(|held| late.iter().any(|miner| miner.netuid == held.netuid));
+        let release = |miners: &[Pending], _: Option<&str>| {
+            let is_free = |held: &mut HeldBack| miners.iter().all(|miner| miner.netuid != held.netuid);
+            released
+                .extend(held_back.extract_if(.., is_free).map(|held| (held.name.clone(), Instant::now())));
+            late = miners.to_vec();
         };
 
         // A miner may itself wait for a validator, so a timeout is no failure yet.
         let miners_work = waits::until(client, record, Goal::Miners, pending.clone(), release);
-        if let Ok(Err(failure)) = timeout(limit, miners_work).await {
-            return Err(failure);
+        if let Ok(Err(failure)) = timeout(longest_hold, miners_work).await {
+            return Err(with_late_miners(failure, record, &late));
         }
     }
 
-    drop(held_back);
-    waits::until(client, record, Goal::Start, pending, |_, _| {}).await.map(drop)
+    for held in held_back {
+        announce_release(&held, &late);
+        released.insert(held.name.clone(), Instant::now());
+    }
+    for entry in &mut pending {
+        entry.started = Some(released.get(&entry.name).copied().unwrap_or(began));
+    }
+
+    let note_late = |neurons: &[Pending], _: Option<&str>| late = neurons.to_vec();
+    let all_work = waits::until(client, record, Goal::Start, pending, note_late).await;
+    all_work.map(drop).map_err(|failure| with_late_miners(failure, record, &late))
+}
+
+/// Says that a validator starts before one of its miners works, because its first weights may then lack that miner.
+fn announce_release(validator: &HeldBack, late: &[Pending]) {
+    let Some(miner) = late.iter().find(|miner| miner.netuid == validator.netuid) else { return };
+
+    // An empty status erases the status line that the start may be showing.
+    let mut screen = Screen::new(false);
+    screen.status("");
+    screen.line(format!("starting {}, although {} is not ready yet", validator.name, miner.name));
+}
+
+/// Adds what is known about the miners that were still `late`. One of them may be the cause, although another program
+/// failed first.
+fn with_late_miners(mut failure: Diagnosis, record: &NetworkRecord, late: &[Pending]) -> Diagnosis {
+    let is_late = |neuron: &&NeuronRecord| late.iter().any(|entry| entry.name == neuron.name);
+    let miners = record.neurons.iter().filter(|neuron| !neuron.is_validator()).filter(is_late);
+    let mut hint = None;
+
+    for (miner, cause) in miners.filter_map(|miner| Some((miner, cause_of_delay(miner)?))).take(SHOWN_MINERS)
+    {
+        // The failure of the miner itself shows its cause already.
+        if failure.error.sentence.contains(&cause) {
+            continue;
+        }
+
+        failure.error.sentence += &format!("\n  {} is not ready either:\n    {cause}", miner.name);
+        hint = hint
+            .or_else(|| refused_calls::subnet_hint(miner))
+            .or_else(|| refused_calls::key_hint(miner))
+            .or_else(|| failed_tasks::hint(miner));
+    }
+
+    if let Some(hint) = hint.filter(|_| failure.blames_program) {
+        failure.error.remedy = format!("{hint}. If that does not help, {}", failure.error.remedy);
+    }
+    failure
+}
+
+/// A miner's first refused transaction, or else its first failed task.
+fn cause_of_delay(miner: &NeuronRecord) -> Option<String> {
+    let refusal = refused_calls::first(miner).map(|refusal| refusal.to_string());
+    refusal.or_else(|| failed_tasks::of(miner).first().map(ToString::to_string))
 }
 
 /// Whether a miner's policy takes it offline for some blocks. Such a miner might never publish an axon.

@@ -6,15 +6,17 @@
 //! Rules:
 //! 1. The wrapper of a validator starts at once, but runs the program only when nobody has a lock on the file
 //!    `NeuronDir::start_lock`. So an interrupted start holds nobody back.
-//! 2. A miner may itself wait for a validator. So the start holds validators back only for as long as a miner may take,
-//!    and then gives the miners that time again.
+//! 2. A miner may itself wait for a validator. So validators are held back only for a part of the miners' time limit
+//!    ([`longest_hold`]), and such a miner has the rest of it.
+//! 3. The time limit of a validator begins when it is released.
 
 use crate::network::{node::system_failure, stored::record::NeuronRecord};
-use std::{fs::File, io};
+use std::{fs::File, io, time::Duration};
 use taonet_node::ApiError;
 
 /// A validator whose program starts when this value is dropped.
 pub struct HeldBack {
+    pub(crate) name: String,
     pub(crate) netuid: u16,
     lock: File,
 }
@@ -26,6 +28,12 @@ impl Drop for HeldBack {
     }
 }
 
+/// For how long validators are held back at most, if the miners have this time limit. Miners that load slowly are more
+/// common than those that wait for a validator, so they get the larger part.
+pub(super) fn longest_hold(limit: Duration) -> Duration {
+    limit / 3 * 2
+}
+
 /// Holds back the custom validators among these neurons, which have not been started yet.
 pub(crate) fn hold_back<'n>(
     neurons: impl Iterator<Item = &'n NeuronRecord>,
@@ -33,7 +41,7 @@ pub(crate) fn hold_back<'n>(
     let hold = |validator: &NeuronRecord| {
         let lock = File::create(validator.folder().start_lock())?;
         lock.lock()?;
-        Ok(HeldBack { netuid: validator.netuid, lock })
+        Ok(HeldBack { name: validator.name.clone(), netuid: validator.netuid, lock })
     };
 
     let custom =

@@ -16,8 +16,9 @@ use crate::{
         health::node_requests::ANSWER_TIMEOUT,
         node::NodeState,
         programs::{
+            failed_tasks,
             failure::{last_words, of_program},
-            missing_shim, watchdog,
+            missing_shim, refused_calls, watchdog,
         },
         stored::record::{NetworkRecord, NeuronRecord},
     },
@@ -41,7 +42,7 @@ pub struct Awaited {
     missing: Vec<String>,
     /// The neurons that may explain a timeout, the likeliest first, each with what is known about it.
     suspects: Vec<(NeuronRecord, String)>,
-    /// The hint for the first validator whose weights the chain has refused.
+    /// The hint for the first program that signs with the wrong key, or whose weights the chain has refused.
     refusal_hint: Option<String>,
 }
 
@@ -69,8 +70,11 @@ impl Awaited {
             });
         }
 
-        // A program that has printed a traceback is always a suspect, and the likeliest one.
-        for neuron in record.neurons.iter().filter(|neuron| watchdog::trouble(neuron).is_some()) {
+        // A program with a traceback is always a suspect. If it has done nothing since, it is the likeliest one.
+        let has_traceback = |neuron: &&NeuronRecord| {
+            watchdog::trouble(neuron).is_some() || !failed_tasks::of(neuron).is_empty()
+        };
+        for neuron in record.neurons.iter().filter(has_traceback) {
             if awaited.suspects.iter().all(|(suspect, _)| suspect.name != neuron.name) {
                 awaited.suspects.push((neuron.clone(), "its process is running".to_owned()));
             }
@@ -95,9 +99,14 @@ impl Awaited {
         let mut look = Look::new(&client);
         for neuron in all {
             let facts = look.at(neuron, None).await?;
+            if self.refusal_hint.is_none() && facts.lack() == Some(Lack::FirstWork) {
+                self.refusal_hint = refused_calls::key_hint(neuron);
+            }
+
             if !facts.is_validator {
                 if facts.lack() == Some(Lack::FirstWork) && !has_submitted(&client, neuron).await? {
-                    self.add("axon", neuron, format!("it has {}", lack(neuron)), None);
+                    let refusal = refused_calls::first(neuron).map(|refusal| refusal.summary());
+                    self.add("axon", neuron, format!("it has {}", lack(neuron)), refusal);
                 }
             } else if facts.is_custom {
                 let last = match facts.chain.filter(OnChain::has_set_weights) {
@@ -117,7 +126,9 @@ impl Awaited {
                         unlikely_suspects
                             .push((neuron.clone(), format!("{last}; {}", weight_rules::sentence(&why))));
                     }
-                    None if facts.lack().is_some() => self.add("weights", neuron, last, refusal),
+                    None if facts.lack().is_some() => {
+                        self.add("weights", neuron, last, refusal.map(|error| error.name))
+                    }
                     None => unlikely_suspects.push((neuron.clone(), last)),
                 }
             }
@@ -127,13 +138,15 @@ impl Awaited {
         Ok(())
     }
 
-    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String, refusal: Option<ApiError>) {
+    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String, refusal: Option<String>) {
         let mut missing = format!("the {what} of {}", neuron.name);
         if let Some(refusal) = refusal {
-            missing += &format!(" (refused: {})", refusal.name);
+            missing += &format!(" (refused: {refusal})");
         }
         if let Some(trouble) = watchdog::trouble(neuron) {
             missing += &format!(" ({})", trouble.sentence());
+        } else if let Some(task) = failed_tasks::of(neuron).first() {
+            missing += &format!(" ({task})");
         }
 
         self.missing.push(missing);
@@ -174,7 +187,8 @@ impl Awaited {
             sentences.push(diagnosis.error.sentence);
         }
 
-        (sentences.join("\n"), remedy.or_else(|| self.refusal_hint.clone()))
+        let task_hint = || failed_tasks::hint(&self.suspects.first()?.0);
+        (sentences.join("\n"), remedy.or_else(|| self.refusal_hint.clone()).or_else(task_hint))
     }
 }
 
