@@ -4,6 +4,7 @@ A fact is a pair: a subject, such as a command or a Rust path, and something tha
 file, each subject has a line of its own, and its facts follow on indented lines, separated by semicolons.
 """
 
+import re
 from collections.abc import Iterable
 from itertools import groupby
 from pathlib import Path
@@ -38,11 +39,22 @@ def text(facts: Iterable[Fact]) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
+def differ_only_by_any(first: str, second: str) -> bool:
+    """Whether two facts name the same Python type, if `Any` may stand for any part of it."""
+    pairs = (first, second), (second, first)
+    return any(re.fullmatch(re.sub(r"\bAny\b", ".+", re.escape(loose)), exact) for loose, exact in pairs)
+
+
 def lost(recorded: set[Fact], today: set[Fact]) -> set[Fact]:
-    """The recorded facts that are not among today's. A fact `requires a b` also holds if less is required today."""
+    """The recorded facts that are not among today's.
+
+    A fact `requires a b` also holds if less is required today, and `returns T` if the type differs only by `Any`.
+    """
+    returned = {subject: fact for subject, fact in today if fact.split()[0] == "returns"}
     required = {subject: set(fact.split()) for subject, fact in today if fact.split()[0] == "requires"}
     return {
         (subject, fact)
         for subject, fact in recorded - today
         if not (subject in required and required[subject] <= set(fact.split()))
+        and not (subject in returned and differ_only_by_any(fact, returned[subject]))
     }
