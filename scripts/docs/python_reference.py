@@ -32,10 +32,12 @@ def signature(function: ast.FunctionDef, name: str) -> str:
         return f"{star}{argument.arg}{kind}" + (f" = {ast.unparse(default)}" if default else "")
 
     given = function.args
-    defaults = [None] * (len(given.args) - len(given.defaults)) + [*given.defaults]
-    words = [shown(*pair) for pair in zip(given.args, defaults)][1:]
+    positional = given.posonlyargs + given.args
+    defaults = [None] * (len(positional) - len(given.defaults)) + [*given.defaults]
+    words = [shown(*pair) for pair in zip(positional, defaults)][1:]
     words += [shown(given.vararg, star="*")] if given.vararg else ["*"] * bool(given.kwonlyargs)
     words += [shown(*pair) for pair in zip(given.kwonlyargs, given.kw_defaults)]
+    words += [shown(given.kwarg, star="**")] if given.kwarg else []
     result = ast.unparse(function.returns) if function.returns else "None"
     if "property" in map(ast.unparse, function.decorator_list):
         return f"{name}: {result}"

@@ -14,12 +14,14 @@ import os
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
 from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._description import Function, invalid
 from ._error_names import ErrorName
+from ._hotkeys import CANNOT_PAY, payer_in, plain_name, receivers_in
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
@@ -50,6 +52,15 @@ def positive(count: int) -> int:
     return count
 
 
+def command_text(name: str, command: str | Literal[False] | None) -> str | None:
+    """As in a network file, `False` means the same as an empty command: nothing runs."""
+    if command is False:
+        return ""
+    if isinstance(command, bool):
+        raise invalid(f"the command of {name} is True", "Pass a shell command, or False for no program.")
+    return command
+
+
 def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
     """Checks a validator's scores. `uids` has the UID for each name, hotkey and UID."""
     try:
@@ -58,7 +69,8 @@ def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> li
         raise TaonetError("InvalidArgument", f"{who} scored {key}, which has no UID", "Use a name or a UID.") from None
     except (AttributeError, TypeError, ValueError):
         sentence = f"the scores of {who} must map names or UIDs to numbers: {scores!r:.200}"
-        raise TaonetError("InvalidArgument", sentence, 'Use a dict such as {"smart": 0.9}.') from None
+        hint = 'Use a dict such as {"smart": 0.9}. A scoring function may return a list with one for each mechanism.'
+        raise TaonetError("InvalidArgument", sentence, hint) from None
 
     for uid, score in pairs:
         if not 0 <= score < math.inf:
@@ -74,7 +86,8 @@ def uids_of(neurons: Iterable[Neuron]) -> dict[str | int, int]:
 class AnyNetwork(ABC):
     """A `Network` or a `Sim`. Amounts are in TAO and alpha, and proportions are from 0 to 1.
 
-    A name stands for its coldkey when funds move, and otherwise for its hotkey. Each transaction makes a block.
+    Methods such as `balance`, `transfer` and `add_stake` choose a neuron's coldkey or hotkey from its name. In `send`
+    and `run`, the name always means the hotkey, and `NAME.cold` means the coldkey. Each transaction makes a block.
     In a fork, the default `netuid` means the forked subnet. If there is no subnet 1, and only one subnet has neurons,
     it means that subnet. A new name, such as `"zoe"`, is the key `//zoe`. Rows are dataclasses, so `pandas.DataFrame`
     takes a list of them. `send` and `run` return amounts in base units.
@@ -112,7 +125,12 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def send(self, *words: object) -> Any:
-        """Sends the transaction of a command, makes its block, and returns its receipt."""
+        """Sends the transaction of a command, makes its block, and returns its receipt.
+
+        A neuron's name means its hotkey, so write `NAME.cold` to pay or to be paid, as in `send("wallet", "transfer",
+        "-k", "judge.cold", "--to", "smart.cold", "--amount", 5)`. Funds for a hotkey cause a warning, unless you write
+        `NAME.hot`.
+        """
 
     @abstractmethod
     def checkpoint(self, name: str) -> None:
@@ -123,8 +141,8 @@ class AnyNetwork(ABC):
         """Reverts the chain to a checkpoint. Your neurons keep their own state."""
 
     @abstractmethod
-    def explain(self, netuid: int = 1) -> str:
-        """Explains how the last epoch's numbers were computed. Use it as the message of an assertion."""
+    def explain(self, netuid: int = 1, mechanism: int = 0) -> str:
+        """Explains the last epoch's numbers, with the weights of one mechanism. Use it as an assertion's message."""
 
     @abstractmethod
     def kill(self, *names: str) -> None:
@@ -147,7 +165,7 @@ class AnyNetwork(ABC):
         self,
         name: str,
         *,
-        command: str | None = None,
+        command: str | Literal[False] | None = None,
         function: Function | None = None,
         coldkey: str | None = None,
         netuid: int = 1,
@@ -157,7 +175,8 @@ class AnyNetwork(ABC):
         """Registers a miner, starts it, and waits until it is ready. On a full subnet, another neuron is deregistered.
 
         A `Network` runs the `command`, or by default a built-in miner; `sdk` says that the program uses the official
-        SDK. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner can be added again.
+        SDK. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner can be added again. With
+        `command=False` and no function, the miner is registered but nothing runs, as in a network file.
         """
 
     @abstractmethod
@@ -166,7 +185,7 @@ class AnyNetwork(ABC):
         name: str,
         *,
         tao: Amount,
-        command: str | None = None,
+        command: str | Literal[False] | None = None,
         function: Function | None = None,
         policy: str = "honest",
         netuid: int = 1,
@@ -175,7 +194,8 @@ class AnyNetwork(ABC):
     ) -> Neuron:
         """Registers a validator, which stakes newly minted `tao` to itself. The next epoch gives it a permit.
 
-        Without a `command`, a `function` or a `policy`, it runs the code of the subnet's first validator.
+        Without a `command`, a `function` or a `policy`, it runs the code of the subnet's first validator. With
+        `command=False` and no function, nothing runs, and the test sets its weights.
         """
 
     @abstractmethod
@@ -192,9 +212,9 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def scores(self, netuid: int = 1) -> list[Score]:
-        """The latest scores that the validators reported."""
+        """The latest scores that the validators reported for mechanism 0."""
 
-    def until(self, condition: Callable[[], T], *, timeout: Duration | None = None) -> T:
+    def until(self, condition: Callable[[], T | None], *, timeout: Duration | None = None) -> T:
         """Makes one block after another until `condition()` is true, and returns its value.
 
         Blocks do not wait for weights, so a validator may sleep, count blocks or be rate limited. The timeout defaults
@@ -219,12 +239,16 @@ class AnyNetwork(ABC):
         return int(self._pipe.ask("get.state.height"))
 
     def metagraph(self, netuid: int = 1, mechanism: int = 0) -> Metagraph:
-        """The neurons of a subnet. `incentive` and `last_update` are those of this mechanism."""
+        """The neurons of a subnet. `incentive` and `last_update` are those of this mechanism.
+
+        `dividends`, `validator_trust` and `consensus` are weighted averages over all mechanisms. So a validator that
+        scores only one of two equal mechanisms has a trust of 0.5 at most, even if `explain` shows 1 for that one.
+        """
         netuid = self._netuid(netuid)
         return from_rows(self._pipe.ask("get.metagraph", netuid=netuid, mechanism=mechanism))
 
     def __getitem__(self, name: str) -> Neuron:
-        """The current state of a neuron, for mechanism 0. If it is on several subnets, the one that it joined first."""
+        """A neuron's row in the `metagraph` of mechanism 0. Of several subnets, this uses the first that it joined."""
         neuron = self._record(name) if isinstance(name, str) else None
         if neuron is None:
             return self._first_metagraph()[name]
@@ -274,8 +298,8 @@ class AnyNetwork(ABC):
         netuid = self._netuid(netuid)
         return [Stake(**row) for row in self._pipe.ask("get.state.stakes", netuid=netuid)]
 
-    def params(self, netuid: int | None = 1) -> dict[str, Value]:
-        """The parameters of a subnet, or with `None` those of the network."""
+    def params(self, netuid: int | None = 1) -> dict[str, Any]:
+        """The parameters of a subnet, or with `None` those of the network. Each is a `Value`."""
         netuid = netuid and self._netuid(netuid)
         rows = self._pipe.ask("get.state.params", netuid=netuid)
         return {row["name"]: from_chain(row["unit"], row["one"], row["text"]) for row in rows}
@@ -400,6 +424,58 @@ class AnyNetwork(ABC):
         self._checked_netuids.add(netuid)
         return neuron
 
+    def _send_checked(self, words: Iterable[object], send: Callable[[list[str]], Any]) -> Any:
+        """Sends a command, and points out a neuron's hotkey that has received funds, or that could not pay."""
+        line = [self._spelled_out(str(word)) for word in words]
+        try:
+            receipt = send(line)
+        except TaonetError as error:
+            if error.name in CANNOT_PAY and (advice := self._advice_for_payer(line)):
+                raise TaonetError(error.name, error.sentence, f"{advice} Otherwise: {error.remedy}") from None
+            raise
+
+        for address in receivers_in(receipt) if receipt else []:
+            neuron = self._with_hotkey(address)
+            if neuron and not any(f"{plain_name(neuron)}.hot" in word for word in line):
+                name = plain_name(neuron)
+                advise(
+                    f"the funds went to the hotkey of {name}, which `balance` and `stake` do not count. To pay its"
+                    f" coldkey, write {self._coldkey_word(neuron)}. If you mean the hotkey, write {name}.hot."
+                )
+        return receipt
+
+    def _spelled_out(self, word: str) -> str:
+        """Resolves `NAME.cold` for a neuron that `register` gave another owner. The program knows no such name."""
+        option, equals, value = word.rpartition("=")
+        name = value.removesuffix(".cold")
+        if name == value or name not in self._neurons or self._address(value):
+            return word
+        return option + equals + self._coldkey(name)
+
+    def _advice_for_payer(self, words: list[str]) -> str | None:
+        """Names the coldkey, if a neuron's hotkey has signed the command."""
+        payer = payer_in(words)
+        neuron = payer and self._with_hotkey(self._address(payer))
+        if not neuron:
+            return None
+        coldkey = self._coldkey_word(neuron)
+        return f"The hotkey of {plain_name(neuron)} has signed. To pay from its coldkey, use `-k {coldkey}`."
+
+    def _with_hotkey(self, address: str | None) -> Any:
+        """The record of the neuron with this hotkey, or `None`."""
+        return next((one for one in self._neurons.values() if one["hotkey"] == address), None)
+
+    def _address(self, word: str) -> str | None:
+        """The account that a word means in a command, if any."""
+        with suppress(TaonetError):
+            return str(self._pipe.ask("get.state.address", account=word))
+        return None
+
+    def _coldkey_word(self, neuron: Any) -> str:
+        """The word for a neuron's coldkey in a command. It is `NAME.cold`, unless the neuron has changed hands."""
+        word, owner = f"{plain_name(neuron)}.cold", self._coldkey(neuron["name"])
+        return word if self._address(self._spelled_out(word)) == self._address(owner) else owner
+
     def _check_weights(self, occasion: Literal["blocks", "warp", "end"]) -> None:
         """Warns about weights that have not counted since the last check. `cli/pipe/uncounted.rs` has the rules."""
         netuids = sorted(self._checked_netuids)
@@ -415,13 +491,13 @@ class AnyNetwork(ABC):
         for warning in found["warnings"]:
             self._warn_once(**warning)
 
-    def _warn_once(self, key: str, text: str, excused_at: int | None = None) -> None:
+    def _warn_once(self, key: str, text: str, excused_at: int | None = None, is_advice: bool = False) -> None:
         if excused_at is not None and self._excused.setdefault(key, excused_at) == excused_at:
             return
 
         if key not in self._warned:
             self._warned.add(key)
-            warn_user(text)
+            (advise if is_advice else warn_user)(text)
 
     def _past(self, request: str, /, **arguments: object) -> Any:
         """The rows of an answer about the past. Warns the caller of the public method if some are missing."""
@@ -462,6 +538,11 @@ class AnyNetwork(ABC):
             if error.name != ErrorName.SUBNET_NOT_EXISTS or not self._netuids:
                 raise
             return self.metagraph(min(self._netuids))
+
+    def _check_mechanism(self, netuid: int, mechanism: int) -> None:
+        """Fails as `metagraph` does if the subnet has no such mechanism."""
+        if mechanism:
+            self.metagraph(netuid, mechanism)
 
     def _known(self, name: str) -> str:
         if name not in self._neurons:

@@ -3,19 +3,31 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, Union
 
 from ._description import Function
 from ._program import TaonetError
+from ._warnings import advise
+
+if TYPE_CHECKING:
+    from ._sim import Miner
 
 __tracebackhide__ = True
 
 
-class SupportsCommit(Protocol):
+class CommitsAlone(Protocol):
     def commit(self) -> object: ...
+
+
+class CommitsAsMiner(Protocol):
+    def commit(self, me: Miner, /) -> object: ...
+
+
+SupportsCommit = Union[CommitsAlone, CommitsAsMiner]
 
 
 @dataclass(frozen=True)
@@ -23,6 +35,7 @@ class Committer:
     """A miner's method `commit`, and what the `Sim` remembers about it."""
 
     commit: Function
+    takes_miner: bool
     # How many epochs had run when the method was last called.
     asked_after: int | None = None
     # The last result that was sent, unless the chain refused it.
@@ -47,14 +60,38 @@ def committing(name: str) -> Iterator[None]:
         raise TaonetError(error.name, f"the commitment of {name}: {error.sentence}", error.remedy) from None
 
 
-def commit_method(miner: Any) -> Function | None:
-    """A miner's method `commit`, if it has one that needs no arguments."""
+def accepts(function: Any, *arguments: object) -> bool:
+    """Whether it can be called with these arguments."""
+    try:
+        inspect.signature(function).bind(*arguments)
+    except (TypeError, ValueError):
+        return False
+    return True
+
+
+def takes_miner(commit: Function) -> bool:
+    """Whether a method `commit` needs one argument."""
+    return not accepts(commit) and accepts(commit, None)
+
+
+def committer_of(miner: Any) -> Committer | None:
+    """`None` unless the miner has a method `commit` that takes nothing, or the miner."""
     try:
         # A mock would make up the attribute in an ordinary lookup.
         inspect.getattr_static(miner, "commit")
-        inspect.signature(miner.commit).bind()
-    except (AttributeError, TypeError, ValueError):
+        commit = miner.commit
+    except AttributeError:
         return None
 
-    method: Function = miner.commit
-    return method
+    if not takes_miner(commit):
+        return Committer(commit, takes_miner=False) if accepts(commit) else None
+
+    # A miner that answers questions may have a method for another purpose, such as `commit(self, subtensor)`.
+    parameter, *_ = inspect.signature(commit).parameters.values()
+    if callable(miner) and parameter.name not in ("me", "miner") and not re.search(r"\bMiner\b", str(parameter)):
+        advise(
+            f"the Sim does not call {type(miner).__name__}.commit({parameter.name}). If that method takes the miner"
+            " and returns its commitment, call its parameter `me`."
+        )
+        return None
+    return Committer(commit, takes_miner=True)

@@ -22,9 +22,14 @@ class ErrorName:
     UNREACHABLE = "Unreachable"
 
     # Errors of calls.
+    CANNOT_AFFORD_LOCK_COST = "CannotAffordLockCost"
+    CANNOT_PAY_FEE = "CannotPayFee"
     COMMITTING_WEIGHTS_TOO_FAST = "CommittingWeightsTooFast"
+    INSUFFICIENT_BALANCE = "InsufficientBalance"
+    INSUFFICIENT_TAO_BALANCE = "InsufficientTaoBalance"
     INVALID_REVEAL_ROUND = "InvalidRevealRound"
     NEURON_NO_VALIDATOR_PERMIT = "NeuronNoValidatorPermit"
+    NOT_ENOUGH_BALANCE_TO_STAKE = "NotEnoughBalanceToStake"
     SETTING_WEIGHTS_TOO_FAST = "SettingWeightsTooFast"
     SUBNET_NOT_EXISTS = "SubnetNotExists"
     TOO_MANY_UNREVEALED_COMMITS = "TooManyUnrevealedCommits"

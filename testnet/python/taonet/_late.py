@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Generator
 from dataclasses import dataclass
 from types import CoroutineType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ._description import Function, invalid
 from ._units import is_number
@@ -39,6 +39,10 @@ class Reply:
     answer: Any
     seconds: float
     timed_out: bool
+
+    if TYPE_CHECKING:
+        # An async scoring function awaits what `ask_within` returns for an async miner.
+        def __await__(self) -> Generator[Any, None, Reply]: ...
 
 
 def unwrapped(given: Any) -> tuple[Any, float]:

@@ -13,9 +13,9 @@ from contextlib import closing
 from dataclasses import dataclass
 from importlib import import_module
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, Literal
 
-from ._api import AnyNetwork, positive
+from ._api import AnyNetwork, command_text, positive
 from ._awaited import NetworkWait, record, states
 from ._calls import Calls
 from ._chain import Metagraph, Neuron
@@ -31,6 +31,10 @@ from ._program_files import ProgramFiles
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
 from ._units import Amount, Duration, amount, seconds
+
+if TYPE_CHECKING:
+    # The SDK is optional. Without it, a type checker takes this name for `Any`.
+    from bittensor import Wallet  # type: ignore[import-not-found, import-untyped, unused-ignore]
 
 __tracebackhide__ = True
 
@@ -131,6 +135,9 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     _query = run
 
     def send(self, *words: object) -> Any:
+        return self._send_checked(words, self._send)
+
+    def _send(self, words: list[str]) -> Any:
         submitted = self.run(*words, "--no-wait")
         self._wait(["dev", "mine", 1], None)
         receipt = self.run("query", "tx", submitted["id"])
@@ -188,9 +195,10 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The `last` calls of an account from the block `since` on. A neuron's name means both its keys."""
         return Calls(self.run("calls", account, "--since", since, "--last", last))
 
-    def explain(self, netuid: int = 1) -> str:
+    def explain(self, netuid: int = 1, mechanism: int = 0) -> str:
         netuid = self._netuid(netuid)
-        return self._call(["explain", "epoch", "--netuid", netuid])
+        self._check_mechanism(netuid, mechanism)
+        return self._call(["explain", "epoch", "--netuid", netuid, "--mechanism", mechanism])
 
     def kill(self, *names: str) -> None:
         """Kills nodes or neurons. This does not fail the test, and neither does an earlier crash of these neurons."""
@@ -219,7 +227,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self,
         name: str,
         *,
-        command: str | None = None,
+        command: str | Literal[False] | None = None,
         function: Function | None = None,
         coldkey: str | None = None,
         netuid: int = 1,
@@ -239,7 +247,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         name: str,
         *,
         tao: Amount,
-        command: str | None = None,
+        command: str | Literal[False] | None = None,
         function: Function | None = None,
         policy: str = "honest",
         netuid: int = 1,
@@ -253,11 +261,19 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             command, sdk = next(((one["program"], one["sdk"]) for one in judges if one["program"]), (None, sdk))
         options = ["--validator", "--stake", amount(tao), *self._program(name, command, function, sdk)]
         options += self._owner_options(name, None)
+        # As in a network file, a validator that runs nothing follows no policy.
+        policy = "honest" if command is False else policy
         hotkey = self._add(name, netuid, options + ["--policy", policy] * (policy != "honest"), timeout)
         return self.metagraph(netuid)[hotkey]
 
     def replace(
-        self, name: str, newcomer: str, *, command: str = "", sdk: bool = False, timeout: Duration | None = None
+        self,
+        name: str,
+        newcomer: str,
+        *,
+        command: str | Literal[False] = "",
+        sdk: bool = False,
+        timeout: Duration | None = None,
     ) -> Neuron:
         """Deregisters a neuron and gives its UID to a new miner, which runs a program only if it has a `command`."""
         neuron = self._neurons[self._known(name)]
@@ -306,13 +322,13 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The folder of a node or a neuron. A neuron's contains its log, its wallet, and `home`, its `HOME`."""
         return self._dir / (name if name in self._nodes else self._known(name))
 
-    def wallet(self, name: str) -> Any:
+    def wallet(self, name: str) -> Wallet:
         """A neuron's `bittensor.Wallet`, for SDK 9, 10 or 11. The neuron needs a `command`, which may be `False`.
 
         Its hotkey is called `default`, and its keys have no password.
         """
         if self._neurons[self._known(name)].get("program") is None:
-            hint = f'Set `command = false` in the network file, or use add_miner("{name}", command="", sdk=True).'
+            hint = f'Set `command = false` in the network file, or use add_miner("{name}", command=False).'
             raise invalid(f"{name} has no wallet, because it has no `command`", hint)
         if not (self._dir / name / "coldkey").exists():
             raise invalid(f"the wallet of {name} was removed with the neuron", "Use `kill` instead of `remove`.")
@@ -323,7 +339,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             if error.name != "bittensor":
                 raise
             raise TaonetError("NotFound", "wallets require the Bittensor SDK", "pip install bittensor") from None
-        return sdk.Wallet(name=name, hotkey="default", path=str(self._dir))
+        wallet: Wallet = sdk.Wallet(name=name, hotkey="default", path=str(self._dir))
+        return wallet
 
     def logs(self, *names: str, lines: int = 20) -> str:
         """The last log lines of these processes, or of all processes."""
@@ -390,8 +407,11 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     def _states(self) -> dict[str, str]:
         return states(self._command_env, self._commands.call)
 
-    def _program(self, name: str, command: str | None, function: Function | None, sdk: bool) -> list[str]:
+    def _program(
+        self, name: str, command: str | Literal[False] | None, function: Function | None, sdk: bool
+    ) -> list[str]:
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
+        command = command_text(name, command)
         if command is None and function is not None:
             sentence = f"{name} has a function but no command, so it can run only in a Sim"
             raise invalid(sentence, "Set its `command` too, or use `taonet.sim`.")

@@ -62,8 +62,8 @@ class EpochRow:
 
     `emission` is what the chain records. `received` is what became the stake of its coldkey and its nominators, with
     the `owner_cut` if it is the owner's hotkey. `withheld` was mined, but burned or recycled. `incentive` is that of
-    one mechanism. With several mechanisms, `emission` is their weighted average, and only `received` is their sum.
-    `stake` is the stake weight, as in `Neuron`.
+    one mechanism. With several mechanisms, `emission`, `dividends`, `consensus` and `validator_trust` are their
+    weighted averages, and only `received` is their sum. `stake` is the stake weight, as in `Neuron`.
     """
 
     epoch: int

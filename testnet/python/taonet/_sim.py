@@ -15,17 +15,17 @@ import time
 import traceback
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from inspect import iscoroutinefunction
 from pathlib import Path
+from types import CoroutineType
 from typing import Any, Literal, NamedTuple
 
-from ._api import AnyNetwork, by_uid, positive, uids_of
-from ._chain import Neuron, commit_command, from_rows
-from ._committers import Committer, SentCommitment, SupportsCommit, commit_method, committing
-from ._coroutines import Loop
+from ._api import AnyNetwork, by_uid, command_text, positive, uids_of
+from ._chain import Metagraph, Neuron, commit_command, from_rows
+from ._committers import Committer, SentCommitment, SupportsCommit, committer_of, committing
+from ._coroutines import Loop, is_async
 from ._description import Function, Market, Source, describe, entries, invalid, names_of, with_market
 from ._error_names import ErrorName
-from ._late import patient, within
+from ._late import Reply, patient, within
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Commitment, Score, Subnet
@@ -39,7 +39,8 @@ class Miner:
     """A miner as a scoring function sees it. `ask` calls the miner's function, or returns `None` if it is down.
 
     `stake` and `validator_permit` come from the metagraph, `serves` says whether it has an axon, and `block` is the
-    block of this round.
+    block of this round. A plain scoring function gets the answer of an `async def` miner directly, whereas an async
+    one must await `ask` and `ask_within`.
     """
 
     uid: int
@@ -54,9 +55,10 @@ class Miner:
     serves: bool = field(default=True, compare=False)
     block: int = field(default=0, compare=False)
 
-    def ask_within(self, seconds: float, /, *arguments: object, **keywords: object) -> Any:
+    def ask_within(self, seconds: float, /, *arguments: object, **keywords: object) -> Reply:
         """Like `ask`, but returns a `Reply`. A `Late` answer that takes longer than `seconds` times out."""
-        return within(seconds, self.ask, arguments, keywords)
+        reply: Reply = within(seconds, self.ask, arguments, keywords)
+        return reply
 
 
 class Stakes(NamedTuple):
@@ -83,12 +85,25 @@ class DueValidator(NamedTuple):
     round: Round
 
 
-# By the number of a `DueValidator`: each UID with its score.
-Votes = dict[int, list[tuple[int, float]]]
+# By mechanism: each UID with its score.
+Vote = dict[int, list[tuple[int, float]]]
+# By the number of a `DueValidator`.
+Votes = dict[int, Vote]
+
+
+def vote_of(result: Any, uids: Mapping[Any, int], who: str) -> Vote:
+    """Checks what a scoring function has returned: the scores of mechanism 0, or a list with those of each."""
+    is_list = isinstance(result, (list, tuple)) and any(one is None or hasattr(one, "items") for one in result)
+    listed = result if is_list else [result]
+    return {mechanism: by_uid(scores, uids, who) for mechanism, scores in enumerate(listed) if scores is not None}
 
 
 def until_epoch(netuid: int, epochs: int) -> dict[str, Any]:
     return {"epoch": {"netuid": netuid, "epochs": epochs}}
+
+
+def stakes_of(metagraph: Metagraph) -> Stakes:
+    return Stakes([one.stake for one in metagraph], [one.validator_permit for one in metagraph])
 
 
 def miner_of(one: Neuron, ask: Function, block: int, stakes: Stakes) -> Miner:
@@ -110,8 +125,8 @@ class Neurons:
     stopped: set[str] = field(default_factory=set)
     may_crash: set[str] = field(default_factory=set)
     crashed: dict[str, Exception] = field(default_factory=dict)
-    # By netuid and validator: the names of the UIDs at that time, and the scores.
-    scores: dict[tuple[int, str], tuple[list[str], list[tuple[int, float]]]] = field(default_factory=dict)
+    # By netuid, validator and mechanism: the names of the UIDs at that time, and the scores.
+    scores: dict[tuple[int, str, int], tuple[list[str], list[tuple[int, float]]]] = field(default_factory=dict)
     # By netuid and name: the miners that have a method `commit`.
     committers: dict[tuple[int, str], Committer] = field(default_factory=dict)
 
@@ -127,15 +142,19 @@ class Sim(AnyNetwork):
     """A simulated network. Start one with `taonet.sim` in a test, or write `with Sim("subnet.toml", ...) as sim:`.
 
     Once per epoch, a validator's function gets the list of `Miner`s, and returns their scores by name or UID. These
-    become its weights; `None` sets no weights. A miner's function gets whatever the validator passes to `ask`.
+    become its weights; `None` sets no weights. For several mechanisms, it returns a list with a dict or `None` for
+    each. A miner's function gets whatever the validator passes to `ask`.
 
     A miner may also be an object with a method `commit()`, which returns text, bytes or `None`. It is called at the
     start of each epoch, and a new result becomes the miner's commitment. An object that is not callable has no axon.
+    Write `commit(self, me: Miner)` to get the miner's own row, and with it `me.hotkey`. The commitment goes into the
+    block after `me.block`. So `commit` sees only the commitments of earlier epochs, and cannot
+    [copy one within an epoch](python-recipes.md#a-copied-commitment).
 
-    A validator may be `async def`. A function may read the `Sim`, but not make blocks. A validator without a function
-    uses that of its subnet's first validator, and a [policy](policies.md) such as `late:1` changes the result. If a
-    subnet has functions, each miner needs one, or `command = false`. A subnet without any runs the built-in neurons.
-    The same description and the same answers give the same blocks, up to block 1,000,000.
+    Any function may be `async def`. It may read the `Sim`, but not make blocks. A validator without a function uses
+    that of its subnet's first validator, and a [policy](policies.md) such as `late:1` changes its weights in mechanism
+    0. If a subnet has functions, each miner needs one, or `command = false`. A subnet without any runs the built-in
+    neurons. The same description and the same answers give the same blocks, up to block 1,000,000.
     """
 
     def __init__(
@@ -174,6 +193,9 @@ class Sim(AnyNetwork):
         # `_is_asking` is set while a validator's function runs, which must not make blocks.
         self._is_asking, self._loop = False, Loop()
 
+        # It runs the async miners that plain code asks, which may happen in a thread of an async validator.
+        self._loop_of_miners = Loop()
+
         try:
             description, _ = describe(pipe, Path(folder), source, params or {}, with_market(overrides, market))
             enlisted = take_functions(description, functions or {})
@@ -206,6 +228,7 @@ class Sim(AnyNetwork):
         finally:
             self._pipe.close()
             self._loop.close()
+            self._loop_of_miners.close()
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. With `wait=False`, no function is called, and the weights of running validators are renewed."""
@@ -220,7 +243,7 @@ class Sim(AnyNetwork):
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
-        return self._execute("send", words=list(map(str, words)))
+        return self._send_checked(words, lambda line: self._execute("send", words=line))
 
     def checkpoint(self, name: str) -> None:
         """Saves the chain, the neurons, and which of them are stopped."""
@@ -235,18 +258,19 @@ class Sim(AnyNetwork):
         self._checked_height = min(self._checked_height, self.height)
         self._views.clear()
 
-    def explain(self, netuid: int = 1) -> str:
+    def explain(self, netuid: int = 1, mechanism: int = 0) -> str:
         netuid = self._netuid(netuid)
-        return str(self._pipe.ask("sim.explain", netuid=netuid))
+        self._check_mechanism(netuid, mechanism)
+        return str(self._pipe.ask("sim.explain", netuid=netuid, mechanism=mechanism))
 
     def scores(self, netuid: int = 1) -> list[Score]:
-        """The latest scores that each validator's function returned."""
+        """The latest scores that each validator's function returned for mechanism 0."""
         netuid = self._netuid(netuid)
         return [
             Score(validator, names[uid], score, "")
-            for (of, validator), (names, scores) in self._now.scores.items()
+            for (of, validator, mechanism), (names, scores) in self._now.scores.items()
             for uid, score in scores
-            if of == netuid
+            if of == netuid and mechanism == 0
         ]
 
     def kill(self, *names: str) -> None:
@@ -275,7 +299,7 @@ class Sim(AnyNetwork):
         self,
         name: str,
         *,
-        command: str | None = None,
+        command: str | Literal[False] | None = None,
         function: Function | SupportsCommit | None = None,
         coldkey: str | None = None,
         netuid: int = 1,
@@ -283,10 +307,13 @@ class Sim(AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self._netuid(netuid)
-        if not callable(function) and not commit_method(function):
+        if command_text(name, command) == "" and function is None:
+            self._add_idle(name, coldkey, netuid)
+        elif callable(function) or committer_of(function):
+            self._join(name, coldkey, netuid)
+            self._enlist(name, netuid, function, None)
+        else:
             raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
-        self._join(name, coldkey, netuid)
-        self._enlist(name, netuid, function, None)
         self._follow(timeout)
         return self.metagraph(netuid)[self._hotkey(name)]
 
@@ -295,7 +322,7 @@ class Sim(AnyNetwork):
         name: str,
         *,
         tao: Amount,
-        command: str | None = None,
+        command: str | Literal[False] | None = None,
         function: Function | None = None,
         policy: str = "honest",
         netuid: int = 1,
@@ -303,10 +330,15 @@ class Sim(AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self._netuid(netuid)
+        command = command_text(name, command)
         if command and not function:
             raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
-        self._join(name, None, netuid)
-        self._enlist(name, netuid, function, policy)
+
+        if command == "" and function is None:
+            self._add_idle(name, None, netuid)
+        else:
+            self._join(name, None, netuid)
+            self._enlist(name, netuid, function, policy)
         self.fund(name, tao)
         self.add_stake(name, name, tao, netuid)
         return self.metagraph(netuid)[self._hotkey(name)]
@@ -324,12 +356,13 @@ class Sim(AnyNetwork):
         if occasion != "blocks":
             return
 
-        for (netuid, name), (_, scores) in self._now.scores.items():
+        for (netuid, name, mechanism), (_, scores) in self._now.scores.items():
             if not scores and name not in self._now.stopped:
+                which = f" for mechanism {mechanism}" if mechanism else ""
                 self._warn_once(
-                    f"{netuid} {name} empty",
-                    f"on subnet {netuid}, the scoring function of {name} returned no scores, so it set no new weights."
-                    " To skip a round on purpose, return None.",
+                    f"{netuid} {name} empty{which}",
+                    f"on subnet {netuid}, the scoring function of {name} returned no scores{which}, so it set no new"
+                    " weights. To skip a round on purpose, return None.",
                 )
 
     def _coldkey(self, name: str) -> str:
@@ -340,11 +373,26 @@ class Sim(AnyNetwork):
         return key
 
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
-        """Registers a neuron, unless it has a UID and does not run."""
+        """Makes sure that a neuron with a function has a UID."""
         if netuid not in self._judges:
             raise invalid(
                 f"cannot add {name}: no neuron on subnet {netuid} has a function", "Pass `functions` at startup."
             )
+        self._give_uid(name, coldkey, netuid)
+
+    def _add_idle(self, name: str, coldkey: str | None, netuid: int) -> None:
+        """Adds a neuron that runs nothing. If it was removed, a restart must not bring back its old function."""
+        self._give_uid(name, coldkey, netuid)
+        self._dismiss(name, netuid)
+
+    def _dismiss(self, name: str, netuid: int) -> None:
+        self._pipe.ask("sim.dismiss", name=name, netuid=netuid)
+        for functions in self._now.miners, self._now.validators, self._now.committers:
+            functions.pop((netuid, name), None)
+        self._views.clear()
+
+    def _give_uid(self, name: str, coldkey: str | None, netuid: int) -> None:
+        """Registers a neuron, unless it has a UID and does not run."""
         now = self._now
         has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
         if has_function and name not in now.stopped or name not in self.metagraph(netuid):
@@ -364,15 +412,13 @@ class Sim(AnyNetwork):
         """Tells the child that a neuron is played from Python. `policy` is `None` for a miner."""
         if name in self._now.stopped:
             # It may return in another role, and must not resume the old one.
-            self._pipe.ask("sim.dismiss", name=name, netuid=netuid)
-            self._now.miners.pop((netuid, name), None)
-            self._now.validators.pop((netuid, name), None)
+            self._dismiss(name, netuid)
             self._stop([name], False)
         self._views.clear()
 
         self._now.committers.pop((netuid, name), None)
-        if policy is None and (commit := commit_method(function)):
-            self._now.committers[netuid, name] = Committer(commit)
+        if policy is None and (committer := committer_of(function)):
+            self._now.committers[netuid, name] = committer
             # The child would publish an axon for it.
             if not callable(function):
                 self._now.miners.pop((netuid, name), None)
@@ -461,14 +507,18 @@ class Sim(AnyNetwork):
                 continue
 
             self._now.committers[netuid, name] = replace(miner, asked_after=metagraph.epochs)
-            data = self._call_neuron(name, miner.commit)
+            arguments = [self._as_miner(name, netuid, metagraph)] if miner.takes_miner else []
+            data = self._call_neuron(name, miner.commit, *arguments)
             if data not in (None, "", b"", miner.published):
                 with committing(name):
                     words = [*commit_command(netuid, data, None), "-k", self._signing_hotkey(name)]
                     transaction = self._pipe.ask("send", words=list(map(str, words)))
-                self._now.committers[netuid, name] = Committer(miner.commit, metagraph.epochs, data)
+                self._now.committers[netuid, name] = replace(miner, asked_after=metagraph.epochs, published=data)
                 sent.append(SentCommitment(netuid, name, transaction))
         return sent
+
+    def _as_miner(self, name: str, netuid: int, metagraph: Metagraph) -> Miner:
+        return miner_of(metagraph[name], patient(self._ask(name, netuid)), metagraph.height, stakes_of(metagraph))
 
     def _confirm_commitments(self, sent: list[SentCommitment]) -> None:
         """Raises the error of a commitment that the chain has refused."""
@@ -485,14 +535,14 @@ class Sim(AnyNetwork):
         """Calls a neuron's function, which may be async, and must not make blocks."""
         self._is_asking = True
         try:
-            return self._guarded(name, lambda: self._loop.result(function(*arguments)))()
+            return self._guarded(name, self._loop.call)(function, *arguments)
         finally:
             self._is_asking = False
 
     def _run_until_due(self, until: object, votes: Votes | None, *, ask: bool) -> list[DueValidator]:
         """Hands in the awaited scores, and makes blocks until more validators are due. Returns none at the goal."""
-        scores = None if votes is None else [{"number": number, "scores": own} for number, own in votes.items()]
-        request = self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores)
+        scores = [{"number": number, "scores": list(vote.items())} for number, vote in (votes or {}).items()]
+        request = self._pipe.ask("sim.advance", until=until, ask=ask, scores=None if votes is None else scores)
         if request is None:
             return []
 
@@ -514,16 +564,15 @@ class Sim(AnyNetwork):
             self._miners = {}
             for validator in due:
                 name = validator.name
-                if (scores := self._validate(name, validator.netuid, validator.round)) is not None:
-                    votes[validator.number] = scores
+                votes[validator.number] = self._validate(name, validator.netuid, validator.round)
                 if limit is not None and time.monotonic() - started > limit:
                     sentence = f"timed out after {limit:g} s at block {self.height}, while running {name}"
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
-    def _validate(self, name: str, netuid: int, round: Round) -> list[tuple[int, float]] | None:
-        """Calls a validator's function. Returns its scores by UID, or `None` if it sets no weights."""
+    def _validate(self, name: str, netuid: int, round: Round) -> Vote:
+        """Calls a validator's function. Returns its scores for the mechanisms in which it sets weights."""
         if name in self._now.stopped:
-            return None
+            return {}
 
         if netuid not in self._views:
             neurons = round.neurons
@@ -539,13 +588,11 @@ class Sim(AnyNetwork):
         miners = self._miners[netuid]
 
         result = self._call_neuron(name, self._now.validators[netuid, name], list(miners))
-        if result is None:
-            return None
-
-        scores = by_uid(result, uids, name)
-        self._now.scores[netuid, name] = names, scores
-        self._warn_of_own_weight(netuid, uids.get(name), scores)
-        return scores
+        vote = vote_of(result, uids, name)
+        for mechanism, scores in vote.items():
+            self._now.scores[netuid, name, mechanism] = names, scores
+            self._warn_of_own_weight(netuid, uids.get(name), scores)
+        return vote
 
     def _is_validator(self, name: str) -> bool:
         has_function = any(own == name for _, own in self._now.validators)
@@ -554,8 +601,10 @@ class Sim(AnyNetwork):
     def _ask(self, name: str, netuid: int) -> Function:
         """The function through which validators reach a miner. It gives `None` if the miner is stopped."""
         function = self._now.miners.get((netuid, name))
-        ask = no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
-        if not iscoroutinefunction(function):
+        ask: Function = no_answer
+        if function is not None and name not in self._now.stopped:
+            ask = self._guarded(name, self._awaiting(function))
+        if not is_async(function):
             return ask
 
         async def ask_later(*arguments: object, **keywords: object) -> Any:
@@ -569,7 +618,18 @@ class Sim(AnyNetwork):
                 return None
 
         # An async validator awaits the answer, also that of a miner that is down.
-        return lambda *arguments, **keywords: (ask_later if self._loop.is_running() else ask)(*arguments, **keywords)
+        return lambda *arguments, **keywords: (ask_later if self._loop.can_await() else ask)(*arguments, **keywords)
+
+    def _awaiting(self, function: Function) -> Function:
+        """A miner's function whose answer is awaited here, if the code that asks cannot do so."""
+
+        def ask(*arguments: object, **keywords: object) -> Any:
+            answer = function(*arguments, **keywords)
+            if type(answer) is CoroutineType and not self._loop.can_await():
+                return self._loop_of_miners.result_in_turn(answer)
+            return answer
+
+        return ask
 
     def _guarded(self, name: str, function: Function) -> Function:
         """The function of a neuron. If the neuron may crash, an exception stops it, and goes to stderr."""
@@ -613,8 +673,7 @@ def take_functions(
         has_functions = any(function for *_, function in found)
         for role, entry, name, function in found:
             command, policy = entry.get("command"), entry.get("policy")
-            commits = role == "miner" and commit_method(function)
-            if function is not None and not callable(function) and not commits:
+            if function is not None and not callable(function) and not (role == "miner" and committer_of(function)):
                 raise invalid(f"the function for {name} is not callable: {function!r:.80}", "Pass the function itself.")
             if not function and (command or has_functions and role == "miner" and command is None):
                 remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'

@@ -117,3 +117,33 @@ def test_usual_hash_formats_are_recognized(commit: Any) -> None:
 def test_hashes_and_addresses_are_told_from_work() -> None:
     assert all(map(is_reference, [tournament.sha256(b""), hashlib.sha256().digest(), "s3://bucket/model"]))
     assert not any(map(is_reference, ["1.0123456789 2.123456789e-05", "a complete solution"]))
+
+
+class BoundTrainer(tournament.Trainer):
+    """Its hash also covers its hotkey and the block that it has seen, unless `is_bound` is off."""
+
+    def __init__(self, error: float, is_bound: bool) -> None:
+        super().__init__(error, tournament.sha256)
+        self.is_bound = is_bound
+
+    def commit(self, me: Miner) -> str:
+        return self.digest(f"{me.hotkey} {me.block}".encode() * self.is_bound + self())
+
+
+@pytest.mark.parametrize("is_bound", [True, False])
+def test_a_commitment_may_be_bound_to_its_hotkey_and_block(is_bound: bool) -> None:
+    def score(miner: Miner) -> float:
+        file = miner.ask()
+        binding = f"{miner.hotkey} {miner.commitment.block - 1}".encode() * is_bound
+        is_valid = isinstance(file, bytes) and miner.commitment.text == tournament.sha256(binding + file)
+        return tournament.quality_of(json.loads(file)["weights"]) if is_valid else 0
+
+    design = {
+        "scoring": lambda: lambda miners: {miner.uid: score(miner) for miner in miners if miner.commitment},
+        "miners": [BoundTrainer(1.5, is_bound), BoundTrainer(0.2, is_bound)],
+        "cost": 0.001,
+    }
+    result = audit(design, ["copies", "pay ignores quality"])
+
+    assert result["copies"].verdict == ("not found" if is_bound else "found"), str(result)
+    assert result["pay ignores quality"].verdict == "not found", str(result)

@@ -82,3 +82,39 @@ def test_a_mock_commits_nothing(taonet: Taonet) -> None:
     sim = start(taonet, ann=Mock(return_value=1))
     sim.epochs(1)
     assert committed(sim, "ann") is None
+
+
+class Bound:
+    def commit(self, me: Miner) -> str:
+        return f"{me.name} {me.uid} {me.hotkey} {me.block}"
+
+
+class AsyncBound:
+    async def commit(self, miner: Any) -> str:
+        return Bound().commit(miner)
+
+    def __call__(self) -> None: ...
+
+
+@pytest.mark.parametrize("kind", [Bound, AsyncBound])
+def test_commit_may_take_the_miner(taonet: Taonet, kind: type) -> None:
+    shared = kind()
+    sim = start(taonet, ann=shared, ben=shared)
+    sim.add_miner("late", function=shared)
+    sim.epochs(3)
+    for name in "ann", "ben", "late":
+        assert committed(sim, name) == (f"{name} {sim[name].uid} {sim[name].hotkey} 20", 21)
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_commit_for_another_purpose_is_not_called(taonet: Taonet) -> None:
+    class Publisher:
+        def __call__(self) -> None: ...
+
+        def commit(self, subtensor: Any) -> None:
+            subtensor.commit("never")
+
+    with pytest.warns(UserWarning, match=r"does not call Publisher.commit\(subtensor\)"):
+        sim = start(taonet, ann=Publisher(), ben=Uploader("b"))
+    sim.epochs(1)
+    assert committed(sim, "ann") is None

@@ -68,3 +68,66 @@ def test_each_mechanism_has_its_own_results(net, commit_reveal):
         with pytest.raises(TaonetError) as caught:
             read(77, mechanism=2)
         assert caught.value.name == "MechanismDoesNotExist"
+
+
+def scored(function, **params):
+    validators = [{"name": "judge", "stake": 10_000, "function": function}, {"name": "second", "stake": 100}]
+    miners = [{"name": name, "command": False} for name in ("good", "poor")]
+    params = {"mechanism_count": 2, "max_allowed_uids": 16, **params}
+    subnet = {"name": "two", "tempo": 12, "params": params, "validators": validators, "miners": miners}
+    return {"runtime": 495, "subnet": [subnet]}
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("policy", ["honest", "late:1"])
+@pytest.mark.parametrize("commit_reveal", [False, True])
+def test_a_function_scores_each_mechanism(taonet, commit_reveal, policy):
+    scores = [{"poor": 1}, {"good": 3, "poor": 1}]
+    network = scored(lambda _: scores, commit_reveal_enabled=commit_reveal)
+    sim = taonet.sim(network, overrides={"subnet.0.validators.second.policy": policy})
+    sim.epochs(4)
+    assert sim.height == 48 and sim["judge"].validator_trust == pytest.approx(1, abs=0.001)
+    assert [sim.metagraph(mechanism=one)["good"].incentive for one in (0, 1)] == pytest.approx([0, 0.75], abs=0.001)
+    assert sim.weights(mechanism=1)["second"] == sim.weights(mechanism=1)["judge"]
+    assert {row.miner for row in sim.scores()} == {"poor"}
+
+    scores[:] = None, {"good": 1}
+    sim.epochs(3)
+    assert [sim.weights(mechanism=one)["judge"] for one in (0, 1)] == [{"poor": 1}, {"good": 1}]
+
+
+@pytest.mark.parametrize("commit_reveal", [False, True])
+@pytest.mark.parametrize(
+    ("scores", "message"),
+    [
+        ([{"good": 1}] * 3, "weights of judge.*MechanismDoesNotExist"),
+        ([0.5, 0.5], "must map names"),
+        ([], "must map names"),
+        ({0: {"good": 1}, 1: {"good": 1}}, "a list with one for each mechanism"),
+        ([{"good": 1}, {"nobody": 1}], "judge scored 'nobody'"),
+    ],
+)
+def test_wrong_scores_for_mechanisms_are_named(taonet, scores, message, commit_reveal):
+    with pytest.raises(TaonetError, match=f"(?s){message}"):
+        taonet.sim(scored(lambda _: scores, commit_reveal_enabled=commit_reveal)).epochs(1)
+
+
+def test_a_rate_limit_in_one_mechanism_holds_up_no_other(taonet):
+    network = scored(lambda _: [{"good": 1}] * 3, mechanism_count=3, weights_set_rate_limit=10)
+    sim = taonet.sim(network | {"network": {"params": {"max_mechanism_count": 3}}})
+    sim.blocks(3)
+    sim.set_weights("judge", {"poor": 1}, mechanism=1)
+    sim.epochs(1)
+    assert [list(sim.weights(mechanism=one)["judge"]) for one in range(3)] == [["good"], ["poor"], ["good"]]
+
+
+def test_explain_takes_a_mechanism(net):
+    net.set_weights("judge", {"poor": 1}, 77)
+    net.set_weights("judge", {"good": 3, "poor": 1}, 77, mechanism=1)
+    net.epochs(1, 77)
+
+    first, second = net.explain(77), net.explain(77, mechanism=1)
+    assert "mechanism 0 of 2" in first and "0.7500" not in first
+    assert "mechanism 1 of 2" in second and "good 0.7500" in second
+    with pytest.raises(TaonetError, match="MechanismDoesNotExist"):
+        net.explain(77, mechanism=2)

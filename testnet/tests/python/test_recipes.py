@@ -18,7 +18,15 @@ def test_the_recipes_of_the_page_pass(subnet):
     blocks = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
     (subnet / "test_page.py").write_text("\n\n".join(blocks))
     done = subprocess.run([sys.executable, "-m", "pytest", "-q", "test_page.py"], stdout=subprocess.PIPE, text=True)
-    assert done.returncode == 0 and "17 passed" in done.stdout, done.stdout
+    assert done.returncode == 0 and "18 passed" in done.stdout, done.stdout
+
+
+def test_the_copier_of_the_page_earns_without_the_defence(taonet: Taonet):
+    code = "\n\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL))
+    page = {}
+    exec(code.replace("{hotkey} {forecast}", "{forecast}"), page)
+    with pytest.raises(AssertionError, match="Epoch 3"):
+        page["test_a_copier_earns_nothing"](taonet)
 
 
 PRIMES = [number for number in range(101, 1000) if all(number % d for d in range(2, 32))]

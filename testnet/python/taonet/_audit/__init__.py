@@ -79,9 +79,9 @@ class Auditor:
         It audits the subnet `netuid`, or the first one, and replaces its miners, except the owner's and those with
         `command = false`. `neurons` defaults to the file's `max_allowed_uids`, or to 64. `scoring()` must return a
         fresh scoring function. A miner with state is a class or an object, and each UID gets its own copy; UIDs share
-        anything that cannot be copied or exceeds 1 MiB. If a miner has a method `commit()`, it is called in each epoch
-        for the miner's commitment. Scoring functions and miners may be `async`. If `cost` is a list with one cost for
-        each miner, the audit also tries running a cheap miner on many UIDs.
+        anything that cannot be copied or exceeds 1 MiB. If a miner has a method `commit()` or `commit(me)`, it is
+        called in each epoch for the miner's commitment, as on a `Sim`. Scoring functions and miners may be `async`. If
+        `cost` is a list with one cost for each miner, the audit also tries running a cheap miner on many UIDs.
 
         `only` and `skip` take the names of checks and attacks, or the groups `"checks"`, `"miners"`, `"validators"` and
         `"search"`. With `only`, the search runs only if it is named. The same `seed` and `budget` give the same results

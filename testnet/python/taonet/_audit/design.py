@@ -11,15 +11,15 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property, partial
-from inspect import iscoroutinefunction
 from pathlib import Path
 from types import MethodType
 from typing import Any
 
-from .._coroutines import Loop
+from .._committers import accepts, takes_miner
+from .._coroutines import Loop, is_async
 from .._description import Function, invalid
 from .._program import TaonetError
-from .._sim import no_answer
+from .._sim import Miner, no_answer
 from .._units import is_number
 from .thresholds import LARGEST_STATE, MOST_EPOCHS
 
@@ -192,12 +192,12 @@ class Design:
     seed: int
 
     def __post_init__(self) -> None:
-        if not takes_nothing(self.scoring):
+        if not accepts(self.scoring):
             hint = "Pass a class or `lambda: validate`. The audit calls it once per validator in each run."
             raise invalid(f"`scoring` is {name_of(self.scoring)}, which cannot be called without arguments", hint)
 
         for miner in self.miners:
-            if not (takes_nothing(miner) if inspect.isclass(miner) else callable(miner) or hasattr(miner, "commit")):
+            if not (accepts(miner) if inspect.isclass(miner) else callable(miner) or hasattr(miner, "commit")):
                 hint = "Pass a function, an object with `__call__` or `commit`, or a zero-argument class with either."
                 raise invalid(f"{name_of(miner)} is not a miner", hint)
 
@@ -212,6 +212,12 @@ class Design:
     def best(self) -> int:
         """The level of the best miner."""
         return len(self.miners) - 1
+
+    @cached_property
+    def commit_takes_miner(self) -> bool:
+        """Whether the method `commit` of some miner needs to know its hotkey or the block."""
+        committers = (one for one in self.miners if hasattr(one, "commit"))
+        return any(takes_miner(bound_commit(one)) for one in committers)
 
     @cached_property
     def _copiers(self) -> list[Copier]:
@@ -241,13 +247,11 @@ class Design:
             raise failed(f"creating or copying the miner {self.label(level)}", error) from error
 
 
-def takes_nothing(function: Any) -> bool:
-    """Whether it can be called without arguments."""
-    try:
-        inspect.signature(function).bind()
-    except (TypeError, ValueError):
-        return False
-    return True
+def bound_commit(miner: Any) -> Function:
+    """A method `commit` without its `self`, also for a class, of which no instance is made."""
+    needs_self = inspect.isclass(miner) and inspect.isfunction(inspect.getattr_static(miner, "commit", None))
+    commit: Function = MethodType(miner.commit, miner) if needs_self else miner.commit
+    return commit
 
 
 def name_of(thing: object) -> str:
@@ -330,21 +334,21 @@ def held_by(holder: Any) -> Iterator[Any]:
 # ---- Calls of miners and attacks, whose errors are not those of the scoring
 
 
-def is_async(miner: Any) -> bool:
-    return iscoroutinefunction(miner) or callable(miner) and iscoroutinefunction(miner.__call__)
-
-
 class Calls:
     """Wraps miners and attacks, so that their exceptions are not blamed on the scoring function.
 
-    Checks and attacks always see plain functions. If the miners are async, the scoring function sees only async ones.
+    Checks and attacks always see plain functions. If any miner is async, async scoring code sees only async ones.
     """
 
-    def __init__(self, design: Design, loop: Loop) -> None:
+    def __init__(self, design: Design, loop: Loop, loop_of_scorings: Loop) -> None:
         # The first exception. It ends the audit, even if the scoring function catches it.
         self.failure: TaonetError | None = None
         self._design = design
         self._loop = loop
+        self._loop_of_scorings = loop_of_scorings
+
+        # The miner whose commitment is wanted now. Only `commit` gets it, so attacks see the same question everywhere.
+        self.committing: Miner | None = None
 
         # For the plain form of each async miner: the async form, which is much faster.
         self._async: dict[Function, Function] = {}
@@ -377,7 +381,7 @@ class Calls:
         """
         miner = self._design.new_miner(level)
         what = f"the honest miner {self._design.label(level)}"
-        commit = self.guarded(what, miner.commit) if hasattr(miner, "commit") else None
+        commit = self._commit_of(what, miner.commit) if hasattr(miner, "commit") else None
         if not callable(miner):
             return no_answer, commit
 
@@ -394,6 +398,13 @@ class Calls:
             self._async[answer] = awaited
         return self.lenient(answer) if may_fail else answer, commit
 
+    def _commit_of(self, what: str, method: Function) -> Function:
+        """A miner's method `commit`, in a form that takes no arguments."""
+        commit = self.guarded(what, method)
+        if self._design.commit_takes_miner and takes_miner(method):
+            return lambda: commit(self.committing)
+        return commit
+
     def lenient(self, answer: Function) -> Function:
         """The same miner, but silent where it would raise an exception."""
         plain = self._plain(self._miners.get(answer, answer))
@@ -406,12 +417,16 @@ class Calls:
         return or_nothing
 
     def for_scoring(self, answer: Function) -> Function:
-        """A miner's function in the form that the scoring function expects: async if any honest miner is."""
+        """A miner's function in the form that the scoring function expects: async if it can await, and any miner is."""
 
         async def awaited(*args: Any, **keywords: Any) -> Any:
             return answer(*args, **keywords)
 
-        return self._async.get(answer, awaited) if self._async else answer
+        if not self._async:
+            return answer
+
+        later: Function = self._async.get(answer, awaited)
+        return lambda *args, **keywords: (later if self._loop_of_scorings.can_await() else answer)(*args, **keywords)
 
     def _plain(self, function: Function) -> Function:
         if not is_async(function):

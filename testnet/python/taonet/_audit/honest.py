@@ -143,7 +143,7 @@ def take_survey(world: World) -> Survey:
         hint = "Call `miner.ask(...)` in the scoring function and make sure miners answer, or give them `commit()`."
         raise invalid(f"no miner has answered or committed anything in {run.epoch} epochs", hint)
 
-    survey = Survey(exchanges, run.epoch * len(world.incumbents))
+    survey = Survey(exchanges, run.epoch * len(world.incumbents), world.design.commit_takes_miner)
     survey.miners_use_rng = miners_use_rng(run, survey.samples)
     return survey
 

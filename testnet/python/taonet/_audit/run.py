@@ -52,7 +52,7 @@ class Run:
         self.world = world
         self.design = world.design
         self.seed = seed
-        self.calls = Calls(world.design, world.loop_of_miners)
+        self.calls = Calls(world.design, world.loop_of_miners, world.loop_of_scorings)
 
         # How far the run has got. In a round, one validator scores the miners.
         self.epoch = 0
@@ -105,7 +105,7 @@ class Run:
         # The initial miners all come from the genesis. In a real subnet, their ages differ and do not follow the UIDs.
         self._registered_at = {name: block for block, name in enumerate(random.sample(world.incumbents, count), 1)}
         self._scorings = {name: self.design.new_scoring() for name in world.validators}
-        world.reset(sorted(self._new_commitments(), key=lambda commitment: self._registered_at[commitment[0]]))
+        world.reset(self._first_commitments())
 
     def reseed(self, occasion: str) -> None:
         """Runs with the same seed get the same random numbers on the same occasion, whatever happened before.
@@ -176,8 +176,8 @@ class Run:
 
     def epochs(self, count: int = 1) -> None:
         for _ in range(count):
-            if commitments := self._new_commitments():
-                self._publish(commitments)
+            if self.commits:
+                self._commit()
 
             self.paid.append(self.world.epoch(self._round))
             self.present = self.paid[-1]
@@ -204,14 +204,47 @@ class Run:
         scores = self.last_scores()
         return max(self.levels, key=lambda name: (self.levels[name], scores.get(name, 0)))
 
-    def _new_commitments(self) -> list[tuple[str, bytes]]:
-        """Asks each miner for its commitment, and returns those that have changed."""
-        new = []
-        if self.commits:
-            self.reseed("commitments")
+    def _first_commitments(self) -> list[tuple[str, bytes]]:
+        """The commitments of the initial miners, oldest miner first. Each goes into a block of its own."""
+        if not self.commits:
+            return []
 
-        for name, commit in self.commits.items():
-            data = commit()
+        self.reseed("commitments")
+        if not self.design.commit_takes_miner:
+            return sorted(self._new_commitments(self.commits), key=lambda one: self._registered_at[one[0]])
+
+        self.world.reset([])
+        start = self.world.now()
+        first: list[tuple[str, bytes]] = []
+        for name in sorted(self.commits, key=self._registered_at.__getitem__):
+            first += self._new_commitments([name], start._replace(block=start.block + len(first)))
+        return first
+
+    def _commit(self) -> None:
+        """Publishes the new commitments of an epoch."""
+        self.reseed("commitments")
+        if not self.design.commit_takes_miner:
+            self._publish(self._new_commitments(self.commits))
+            return
+
+        # As on a `Sim`, a commitment goes into the block after the one that its miner has seen.
+        for is_honest in True, False:
+            if names := [name for name in self.commits if (name in self.levels) == is_honest]:
+                self._publish(self._new_commitments(names, self.world.now()))
+
+    def _new_commitments(self, names: Iterable[str], now: Round | None = None) -> list[tuple[str, bytes]]:
+        """Asks these miners for their commitments, and returns the changed ones. `now` is for `commit(me)`."""
+        new = []
+        neurons = {neuron.name: neuron for neuron in now.neurons} if now else {}
+
+        for name in names:
+            if now:
+                if name not in neurons:
+                    continue
+                neuron = aged(neurons[name], self._registered_at.get(name, neurons[name].registered_at))
+                self.calls.committing = miner_of(neuron, self._ask(name), now.block, now.stakes)
+
+            data = self.commits[name]()
             if data is not None and not isinstance(data, (str, bytes)):
                 raise invalid(f"a miner tried to commit {data!r:.80}", "Return a str, bytes or None from `commit`.")
 
@@ -291,7 +324,7 @@ class Run:
         self.reseed(validator)
 
         try:
-            result = self.world.loop_of_scorings.result(self._scorings[validator](miners))
+            result = self.world.loop_of_scorings.call(self._scorings[validator], miners)
         except Exception as error:
             if not self.calls.failure:
                 raise Crash(described(error)) from error
@@ -304,7 +337,8 @@ class Run:
     def _checked(self, result: Any) -> Scores:
         """The scores by UID. One that is no valid weight, such as NaN, is noted in `bad_score` and counts as 0."""
         if result is not None and not isinstance(result, Mapping):
-            raise invalid(f"the scoring function returned {result!r:.80}", "Return a dict of scores by UID, or None.")
+            hint = "Return a dict of scores by UID, or None. Audit several mechanisms one at a time."
+            raise invalid(f"the scoring function returned {result!r:.80}", hint)
 
         scores = {}
         uids = self._keys

@@ -486,8 +486,9 @@ class Download(NamedTuple):
 class Survey:
     """What an honest run shows about the questions and answers of a design. A question's *number* is its position."""
 
-    def __init__(self, exchanges: list[Exchange], miner_epochs: int) -> None:
+    def __init__(self, exchanges: list[Exchange], miner_epochs: int, commit_takes_miner: bool) -> None:
         """`miner_epochs` is the number of the miners times that of the epochs."""
+        self._commit_takes_miner = commit_takes_miner
         self.answers_per_epoch = len(exchanges) / miner_epochs
 
         # Whether the honest miners use random numbers. `honest.py` finds that out, and overwrites this default.
@@ -543,6 +544,9 @@ class Survey:
             files = {one.miner: one.answer for one in exchanges if one.answer is not None}
             submissions = [Submission(commitments[name], file) for name, file in files.items() if name in commitments]
             if hash_format := find_hash_format(submissions):
+                # What surrounds the hash may be one miner's hotkey or block, which would spoil every forgery.
+                if self._commit_takes_miner and (hash_format.prefix or hash_format.suffix):
+                    return None
                 return Download(number, exchanges[0].question, hash_format)
         return None
 

@@ -20,7 +20,7 @@ from typing import Any, NamedTuple, Optional
 from .._coroutines import Loop
 from .._description import entries, invalid, names_of, plain
 from .._rows import Commitment
-from .._sim import DueValidator, Round, Sim, Stakes, Votes, no_answer
+from .._sim import DueValidator, Round, Sim, Stakes, Votes, no_answer, stakes_of
 from .._units import Value
 from .batching import BatchingSim, Refused, refusals
 from .design import Design
@@ -79,6 +79,10 @@ class World(ABC):
     @abstractmethod
     def reset(self, commitments: Commitments) -> None:
         """Goes back to the start. Then each of these miners commits, in a block of its own."""
+
+    @abstractmethod
+    def now(self) -> Round:
+        """The subnet after the latest block."""
 
     @abstractmethod
     def epoch(self, weights_of: WeightsOf) -> Rewards:
@@ -348,6 +352,14 @@ class ChainWorld(World):
         self._sim.epochs(1, self._netuid, wait=False)
         return self._sim.subnet(self._netuid).epochs
 
+    def now(self) -> Round:
+        now: Round = self.steps.take(self._step_now)
+        return now
+
+    def _step_now(self) -> Round:
+        metagraph = self._sim.metagraph(self._netuid)
+        return Round(metagraph.height, metagraph.neurons, stakes_of(metagraph))
+
     def epoch(self, weights_of: WeightsOf) -> Rewards:
         self._epochs += 1
 
@@ -356,7 +368,7 @@ class ChainWorld(World):
         result: list[DueValidator] | Rewards = self.steps.take(self._step_advance, self._epochs, None)
         while isinstance(result, list):
             weights = {validator.number: weights_of(validator.name, validator.round) for validator in result}
-            votes = {number: list(own.items()) for number, own in weights.items() if own is not None}
+            votes = {number: {0: list(own.items())} for number, own in weights.items() if own is not None}
             result = self.steps.take(self._step_advance, self._epochs, votes)
         return result
 
@@ -439,16 +451,18 @@ class OffChainWorld(World):
         for commitment in commitments:
             self.commit([commitment], may_fail=False)
 
-    def epoch(self, weights_of: WeightsOf) -> Rewards:
-        self._block += self._tempo
-
+    def now(self) -> Round:
         # The largest stakes get a validator permit, if they are above 0 and reach the threshold.
         ranked = sorted(self._stakes, reverse=True)[: int(self.settings["max_allowed_validators"])]
         least = max(ranked[-1], float(self.settings["stake_threshold"]), math.ulp(0))
         stakes = Stakes(self._stakes, [stake >= least for stake in self._stakes])
+        return Round(self._block, self._neurons, stakes)
+
+    def epoch(self, weights_of: WeightsOf) -> Rewards:
+        self._block += self._tempo
 
         # If the validator sets no weights, its last ones stay.
-        self._weights = weights_of(self.validators[0], Round(self._block, self._neurons, stakes)) or self._weights
+        self._weights = weights_of(self.validators[0], self.now()) or self._weights
 
         # Dividing by the highest weight first keeps the sum from overflowing.
         highest = max(self._weights.values(), default=0) or 1

@@ -343,6 +343,12 @@ impl Sim {
         self.now.history.explain_epoch(&self.view(), subnet)
     }
 
+    /// Like [`Sim::explain_epoch`], with the weights and shares of one mechanism.
+    #[doc(hidden)]
+    pub fn explain_mechanism(&self, subnet: &str, mechanism: u8) -> Result<String, HarnessError> {
+        self.now.history.explain_mechanism(&self.view(), subnet, mechanism)
+    }
+
     /// The explanation of [`Sim::explain_epoch`] as data.
     ///
     /// # Errors

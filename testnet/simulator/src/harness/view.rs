@@ -339,8 +339,18 @@ impl History {
 
     /// The text of `taonet explain epoch`, as of the block of `view`.
     pub(super) fn explain_epoch(&self, view: &View<'_>, subnet: &str) -> Result<String, HarnessError> {
+        self.explain_mechanism(view, subnet, 0)
+    }
+
+    /// The same with `--mechanism`.
+    pub(super) fn explain_mechanism(
+        &self,
+        view: &View<'_>,
+        subnet: &str,
+        mechanism: u8,
+    ) -> Result<String, HarnessError> {
         let EpochBlock { record, before, after } = self.epoch_block(view, subnet)?;
-        view.explain_epoch(subnet, record, &before, &after)
+        view.explain_mechanism(subnet, mechanism, record, &before, &after)
     }
 
     /// The block of a subnet's most recent epoch.
@@ -378,7 +388,7 @@ impl View<'_> {
     /// # Errors
     /// The subnet does not exist, or it had no epoch in this block.
     pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
-        self.traced(subnet, block, before).map(|(epoch, _)| epoch)
+        self.traced(subnet, 0, block, before).map(|(epoch, _)| epoch)
     }
 
     /// The height of a subnet's most recent epoch.
@@ -401,8 +411,19 @@ impl View<'_> {
         before: &dyn StateRead,
         after: &dyn StateRead,
     ) -> Result<String, HarnessError> {
+        self.explain_mechanism(subnet, 0, record, before, after)
+    }
+
+    fn explain_mechanism(
+        &self,
+        subnet: &str,
+        mechanism: u8,
+        record: &Record,
+        before: &dyn StateRead,
+        after: &dyn StateRead,
+    ) -> Result<String, HarnessError> {
         let then = View { state: after, height: record.block.header.height, ..*self };
-        let (epoch, trace) = then.traced(subnet, record, before)?;
+        let (epoch, trace) = then.traced(subnet, mechanism, record, before)?;
 
         let last = Some((&epoch, &trace, before));
         let pay = Pay::new(epoch.netuid, last, (self.state, self.height), &self.directory.names);
@@ -413,6 +434,7 @@ impl View<'_> {
     fn traced(
         &self,
         subnet: &str,
+        mechanism: u8,
         block: &Record,
         before: &dyn StateRead,
     ) -> Result<(Epoch, BlockTrace), HarnessError> {
@@ -430,7 +452,7 @@ impl View<'_> {
 
         let network = Network { genesis: settings(self.state).genesis, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
-        Ok((epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?, trace))
+        Ok((epoch(&trace, before, self.netuid(subnet)?, mechanism.into(), &self.directory.names)?, trace))
     }
 }
 

@@ -11,6 +11,7 @@
 //!    set its weights. Its weights are these scores, without an average over epochs.
 //! 3. A validator with a policy runs the built-in state machine. If the policy needs scores, as `late:1` does, they
 //!    come from Python too.
+//! 4. Python may return scores for each mechanism. A policy changes only those of mechanism 0.
 
 use super::answers::DueValidator;
 use std::{
@@ -59,8 +60,15 @@ struct Validator {
     round: Option<(u64, Vec<Uid>)>,
 }
 
-/// A validator and the weights that it wants to set.
-pub(super) type Vote = (Member, Weights);
+/// The weights that a validator wants to set for one mechanism.
+pub(super) struct Vote {
+    pub(super) member: Member,
+    pub(super) mechanism: u8,
+    pub(super) weights: Weights,
+}
+
+/// A validator's scores by mechanism. It sets no weights for a mechanism that is missing.
+pub(super) type ByMechanism = BTreeMap<u8, Weights>;
 
 impl Functions {
     pub(super) fn add_miner(&mut self, member: Member) {
@@ -166,9 +174,14 @@ impl Functions {
     }
 
     /// Ends the rounds of all validators. A validator that is not in `scores` sets no weights.
-    pub(super) fn answer(&mut self, mut scores: BTreeMap<usize, Weights>) -> Vec<Vote> {
-        let all = self.validators.iter_mut().enumerate();
-        all.filter_map(|(number, validator)| validator.answer(scores.remove(&number))).collect()
+    pub(super) fn answer(&mut self, mut scores: BTreeMap<usize, ByMechanism>) -> Vec<Vote> {
+        let mut votes = Vec::new();
+        for (number, validator) in self.validators.iter_mut().enumerate() {
+            let mut own = scores.remove(&number).unwrap_or_default();
+            votes.extend(validator.answer(own.remove(&0)));
+            votes.extend(own.into_iter().filter_map(|(mechanism, scores)| validator.vote(mechanism, scores)));
+        }
+        votes
     }
 }
 
@@ -207,20 +220,25 @@ impl Validator {
         self.step(ValidatorEvent::Committed(view))
     }
 
-    /// Ends the open round with Python's scores, and returns the weights to set. `None` means that there are no scores.
+    /// Uses scores as weights, unless they are empty.
+    fn vote(&self, mechanism: u8, weights: Weights) -> Option<Vote> {
+        (!weights.is_empty()).then(|| Vote { member: self.member.clone(), mechanism, weights })
+    }
+
+    /// Ends the open round with Python's scores for mechanism 0, if there are any, and returns the weights to set.
     fn answer(&mut self, scores: Option<Weights>) -> Option<Vote> {
         let (round, uids) = self.round.take()?;
         if self.role.is_none() {
-            return scores.filter(|scores| !scores.is_empty()).map(|scores| (self.member.clone(), scores));
+            return self.vote(0, scores?);
         }
 
         let by_uid: BTreeMap<Uid, u16> = scores.iter().flatten().copied().collect();
         let answers = uids.iter().map(|uid| by_uid.get(uid).copied()).collect();
-        let (member, mut weights) = self.step(ValidatorEvent::Answered { round, answers })?;
+        let mut vote = self.step(ValidatorEvent::Answered { round, answers })?;
 
         // Drop the zero weights of UIDs that Python did not score.
-        weights.retain(|(uid, weight)| *weight > 0 || by_uid.contains_key(uid));
-        scores.map(|_| (member, weights))
+        vote.weights.retain(|(uid, weight)| *weight > 0 || by_uid.contains_key(uid));
+        scores.map(|_| vote)
     }
 
     /// Feeds an event to the validator's state machine, and returns the weights if it decides to set any.
@@ -237,7 +255,7 @@ impl Validator {
                     // The role is told at once that its weights were accepted. `sim.rs` sends them, and deals with
                     // a refusal.
                     role.step(ValidatorEvent::WeightsSettled { accepted: true }, &mut Vec::new());
-                    vote = Some((self.member.clone(), weights));
+                    vote = Some(Vote { member: self.member.clone(), mechanism: 0, weights });
                 }
             }
         }

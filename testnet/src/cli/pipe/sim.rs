@@ -18,7 +18,7 @@
 
 use super::{
     answers::{Answer, Rewards, ScoreRequest, Stakes, encode},
-    function_neurons::{self, Functions, Member, Vote},
+    function_neurons::{self, ByMechanism, Functions, Member, Vote},
     mechanisms,
     neuron_details::{self, Commitment},
     of_harness,
@@ -42,9 +42,9 @@ use std::{
     sync::Arc,
 };
 use taonet_chain::{
-    AccountId, Call, CallError, Event, Hash, Keypair,
+    AccountId, Body, Call, CallError, Event, Hash, Keypair, check_execution,
     event::EventKind,
-    ledger::{neurons, subnets},
+    ledger::{accounts, neurons, subnets},
     query, roles,
 };
 use taonet_node::ApiError;
@@ -61,7 +61,10 @@ use taonet_simulator::{
     },
     scenario::{BackendKind, record::Recording, report::html},
 };
-use taonet_subnets::neurons::{Policy, Uid};
+use taonet_subnets::{
+    amount::Tao,
+    neurons::{Policy, Uid},
+};
 
 /// The last block of a simulated network. The limit bounds the memory of its events and its journal.
 const MAX_HEIGHT: u64 = 1_000_000;
@@ -83,7 +86,14 @@ type Scores = Vec<(Uid, f64)>;
 #[derive(Deserialize)]
 pub(super) struct ValidatorScores {
     number: usize,
-    scores: Scores,
+    /// By mechanism.
+    scores: Vec<(u8, Scores)>,
+}
+
+impl ValidatorScores {
+    fn scaled(&self) -> ByMechanism {
+        self.scores.iter().map(|(mechanism, scores)| (*mechanism, function_neurons::scaled(scores))).collect()
+    }
 }
 
 /// A request that only a simulated network answers.
@@ -135,6 +145,7 @@ pub(super) enum Control {
     },
     Explain {
         netuid: u16,
+        mechanism: u8,
     },
     /// The names of the neurons, each with the alpha that it has received in the last epoch.
     Pay {
@@ -252,6 +263,7 @@ impl Simulation {
         }
         // These come last, so that an owner is shown under its own name.
         for DescribedNeuron { name, owner, .. } in described_neurons(first.setup()) {
+            names.learn(&format!("{name}.hot"), &uri(name, KeyName::Hot)?)?;
             if owner != name {
                 names.learn(&format!("{name}.cold"), &uri(owner, KeyName::Cold)?)?;
             }
@@ -382,9 +394,9 @@ impl Simulation {
                 *now = self.checkpoints.get(&name).ok_or_else(unknown)?.clone();
                 encode(())
             }
-            Control::Explain { netuid } => {
+            Control::Explain { netuid, mechanism } => {
                 let subnet = query::subnet(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
-                encode(now.sim.explain_epoch(&subnet.name).map_err(of_harness)?)
+                encode(now.sim.explain_mechanism(&subnet.name, mechanism).map_err(of_harness)?)
             }
             Control::Pay { netuid } => {
                 let last = now.epochs_of(netuid).next();
@@ -427,7 +439,7 @@ impl Simulation {
     fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<ValidatorScores>>) -> Answer {
         let now = &mut self.now;
         if let Some(scores) = scores {
-            let scores = scores.iter().map(|own| (own.number, function_neurons::scaled(&own.scores)));
+            let scores = scores.iter().map(|own| (own.number, own.scaled()));
             let votes = now.functions.answer(scores.collect());
             now.vote(&self.genesis, votes)?;
         }
@@ -561,9 +573,13 @@ impl World {
 
     /// Sends the validators' weights. [`World::make_block`] checks their results.
     fn vote(&mut self, genesis: &Hash, votes: Vec<Vote>) -> Result<(), ApiError> {
-        for (Member { name, netuid, key, .. }, weights) in votes {
+        for Vote { member: Member { name, netuid, key, .. }, mechanism, weights } in votes {
             let call = function_neurons::weights_call(&self.sim, genesis, netuid, key.account(), weights);
-            match self.send(key, call) {
+            let call = mechanisms::weights_for(mechanism, call);
+
+            // The mempool tries only a signer's first call. A later one that fails would vanish, and hold up the rest.
+            let tried = if mechanism > 0 { self.try_call(genesis, key.account(), &call) } else { Ok(()) };
+            match tried.and_then(|()| self.send(key, call)) {
                 Ok(id) => self.votes.push((name, id)),
                 Err(error) if PASSING_ERRORS.iter().any(|passing| passing.name() == error.name) => {}
                 Err(error) => {
@@ -573,6 +589,21 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    /// Fails as the mempool would if this call were its signer's only one.
+    fn try_call(&self, genesis: &Hash, signer: AccountId, call: &Call) -> Result<(), ApiError> {
+        let height = self.sim.height() + 1;
+        let body = Body {
+            signer,
+            nonce: accounts::nonce(self.sim.state(), &signer),
+            genesis: *genesis,
+            valid_from: height,
+            valid_until: height,
+            tip: Tao::ZERO,
+            call: call.clone(),
+        };
+        Ok(check_execution(self.sim.state(), height, &body)?)
     }
 
     fn has_reached(&self, until: Until) -> Result<bool, ApiError> {

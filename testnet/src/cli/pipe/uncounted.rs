@@ -73,6 +73,8 @@ pub(super) struct Warning {
     text: String,
     /// The block of a cause that is harmless once. The warning is shown only if it recurs in another block.
     excused_at: Option<u64>,
+    /// Whether the chain has accepted the weights. Then the warning does not fail a test under `-W error`.
+    is_advice: bool,
 }
 
 /// A validator on one subnet.
@@ -92,6 +94,7 @@ impl Voter {
             key: format!("{netuid} {name} {cause}"),
             text: format!("on subnet {netuid}, {sentence}"),
             excused_at: None,
+            is_advice: false,
         }
     }
 
@@ -116,7 +119,7 @@ impl Voter {
                 "the weights of {name} are all zero and reward no miner. SDK 11 refuses to send such weights, \
                  so any earlier ones would stay in effect. To pay nobody, put all weight on the subnet owner."
             );
-            return Some(self.warning("all zero", &sentence));
+            return Some(Warning { is_advice: true, ..self.warning("all zero", &sentence) });
         }
 
         let minimum = params::subnet(state, self.netuid).min_allowed_weights;
@@ -127,7 +130,7 @@ impl Voter {
             "{name} has fewer non-zero weights than min_allowed_weights = {minimum}, so SDK 11 would refuse to \
              send them. Give more miners a score above zero."
         );
-        Some(self.warning("too few", &sentence))
+        Some(Warning { is_advice: true, ..self.warning("too few", &sentence) })
     }
 }
 
@@ -301,7 +304,8 @@ fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Warnin
 fn unscored(netuid: u16, mechanism: u8) -> Warning {
     let text = format!(
         "on subnet {netuid}, no validator scores mechanism {mechanism}, so no miner gets that mechanism's \
-         share of the emission. Call set_weights with mechanism={mechanism}, or lower mechanism_count."
+         share of the emission. Call set_weights with mechanism={mechanism}, let a Sim's scoring function \
+         return a list with one dict for each mechanism, or lower mechanism_count."
     );
-    Warning { key: text.clone(), text, excused_at: None }
+    Warning { key: text.clone(), text, excused_at: None, is_advice: false }
 }
