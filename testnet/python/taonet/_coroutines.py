@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import threading
 from collections.abc import Callable
-from inspect import isawaitable, iscoroutinefunction
+from inspect import isawaitable, iscoroutinefunction, isfunction
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
@@ -27,6 +27,14 @@ def running_loop() -> object:
         return None
 
 
+def uses_asyncio(frame: FrameType) -> bool:
+    """Whether a function's code names asyncio, a function that was imported from it, or an event loop's method."""
+    names = frame.f_code.co_names
+    functions = [value for value in map(frame.f_globals.get, names) if isfunction(value)]
+    is_imported = any(str(function.__module__).startswith("asyncio.") for function in functions)
+    return is_imported or "asyncio" in names or "run_until_complete" in names
+
+
 def caller_starts_loop() -> bool:
     """Whether the code that `Loop.call` has called runs coroutines itself, as in `asyncio.run(miner.ask())`.
 
@@ -34,9 +42,8 @@ def caller_starts_loop() -> bool:
     """
     frame: FrameType | None = sys._getframe()
     while frame and frame.f_code is not Loop.call.__code__:
-        names = frame.f_code.co_names
         is_ours = frame.f_globals.get("__name__", "").startswith("taonet.")
-        if not is_ours and ("run_until_complete" in names or "asyncio" in names and "run" in names):
+        if not is_ours and uses_asyncio(frame):
             return True
         frame = frame.f_back
     return False

@@ -1,6 +1,7 @@
 """Every kind of scoring function gets the answer of an async miner."""
 
 import asyncio
+from asyncio import run
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -47,6 +48,10 @@ def runs_each_answer(miners):
     return {one.name: asyncio.run(one.ask()) for one in miners}
 
 
+def imports_run(miners):
+    return {one.name: run(one.ask()) for one in miners}
+
+
 def network(judge, **more):
     miners = [{"name": name, "function": one} for name, one in {"three": three, "one": One(), **more}.items()]
     validators = [{"name": "judge", "stake": 1000, "function": judge}]
@@ -54,7 +59,7 @@ def network(judge, **more):
 
 
 @pytest.mark.parametrize(
-    "judge", [plain, with_a_limit, in_threads, awaits, awaits_threads, runs_a_loop, runs_each_answer]
+    "judge", [plain, with_a_limit, in_threads, awaits, awaits_threads, runs_a_loop, runs_each_answer, imports_run]
 )
 def test_the_answer_arrives(taonet: Taonet, judge):
     sim = taonet.sim(network(judge))
