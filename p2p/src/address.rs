@@ -15,12 +15,11 @@ use libp2p::{
     multiaddr::Protocol,
 };
 use std::{
-    fmt, io,
+    fmt,
     net::{Ipv4Addr, SocketAddr},
     str::FromStr,
 };
 use taonet_consensus::NodeId;
-use tokio::net::lookup_host;
 
 /// The multihash code of the identity hash. With this hash, the digest in a peer id is the encoded key itself.
 const IDENTITY_HASH: u64 = 0;
@@ -108,15 +107,6 @@ impl Address {
     /// The node that is expected at this address, if the address names one.
     pub fn node(&self) -> Option<NodeId> {
         self.node
-    }
-
-    /// The IP addresses that this address stands for, each with the port.
-    #[doc(hidden)]
-    pub async fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
-        let Some(host) = &self.host else { return Ok(vec![self.socket]) };
-
-        let sockets = lookup_host((host.name(), self.socket.port())).await?;
-        Ok(sockets.filter(|socket| host.accepts(socket)).collect())
     }
 
     /// The libp2p address, without the suffix `/p2p/PEER`.

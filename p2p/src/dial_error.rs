@@ -9,7 +9,8 @@ use std::{
 
 /// Why there is no connection to a peer, in the order of the steps of a dial.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Cause {
+#[allow(missing_docs)]
+pub enum Cause {
     #[error("its host name is still being resolved")]
     SlowLookup,
     #[error("its host name could not be resolved")]
@@ -78,7 +79,7 @@ impl Cause {
     }
 
     /// Why a TCP connection could not be opened.
-    pub(crate) fn of_socket(error: &io::Error) -> Cause {
+    pub fn of_socket(error: &io::Error) -> Cause {
         match error.kind() {
             ErrorKind::ConnectionRefused => Cause::PortClosed,
             ErrorKind::ConnectionReset => Cause::OtherProtocol,

@@ -91,6 +91,14 @@ pub use {
     shaped_stream::{PIECE_BYTES, PIPE_BYTES},
 };
 
+// A host that is not yet a node reaches its peers in the same way.
+#[doc(hidden)]
+pub use {
+    dial_error::Cause,
+    resolver::{LOOKUP_TIME, Resolver},
+    tcp::connect,
+};
+
 // The names that the first release had.
 #[doc(hidden)]
 pub use {

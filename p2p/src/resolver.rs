@@ -2,22 +2,27 @@
 //!
 //! Rules:
 //! 1. A lookup cannot be cancelled. So each name has at most one at a time, on its own thread, and its answer is kept
-//!    however late it comes. Only the dialer's targets have names, which limits the threads.
+//!    however late it comes. Only configured addresses have names, which limits the threads. They belong to no
+//!    runtime, so a process that stops does not wait for them.
 //! 2. A dial starts a lookup unless one is running, because a host's IP address can change.
 //! 3. If the lookup fails, or has taken [`DNS_WAIT`], the dial uses the last addresses that the name had.
 
-use crate::{Address, config::DNS_WAIT, dial_error::Cause, shaped_stream::lock};
+use crate::{Address, address::Host, config::DNS_WAIT, dial_error::Cause, shaped_stream::lock};
 use std::{
     collections::HashMap,
     io,
     net::{SocketAddr, ToSocketAddrs},
     sync::{Arc, Mutex},
+    thread,
+    time::Duration,
 };
 use tokio::{
     sync::watch,
-    task::spawn_blocking,
     time::{Instant, timeout_at},
 };
+
+/// How long to wait for a name that is needed only once. glibc gives a silent server five seconds, and tries twice.
+pub const LOOKUP_TIME: Duration = Duration::from_secs(12);
 
 /// A blocking function that returns the addresses of a host name, with any port.
 type Lookup = dyn Fn(&str) -> io::Result<Vec<SocketAddr>> + Send + Sync;
@@ -31,9 +36,20 @@ struct Entry {
     running_since: Option<Instant>,
 }
 
+impl Entry {
+    fn sockets_of(&self, host: &Host, port: u16) -> Option<Vec<SocketAddr>> {
+        let mut sockets = self.sockets.clone()?;
+        sockets.retain(|socket| host.accepts(socket));
+        for socket in &mut sockets {
+            socket.set_port(port);
+        }
+        Some(sockets)
+    }
+}
+
 /// Clones share their lookups and answers.
 #[derive(Clone)]
-pub(crate) struct Resolver {
+pub struct Resolver {
     lookup: Arc<Lookup>,
     entries: Arc<Mutex<HashMap<String, watch::Sender<Entry>>>>,
 }
@@ -51,7 +67,7 @@ impl Resolver {
     }
 
     /// The sockets to dial for an address. There are none if its name is unknown.
-    pub(crate) async fn resolve(&self, address: &Address) -> Result<Vec<SocketAddr>, Cause> {
+    pub async fn resolve(&self, address: &Address) -> Result<Vec<SocketAddr>, Cause> {
         let Some(host) = &address.host else { return Ok(vec![address.socket()]) };
 
         let mut entry = self.refresh(host.name());
@@ -61,12 +77,16 @@ impl Resolver {
             let _ = timeout_at(start + DNS_WAIT, entry.wait_for(|entry| entry.running_since.is_none())).await;
         }
 
-        let mut sockets = entry.borrow().sockets.clone().ok_or(Cause::SlowLookup)?;
-        sockets.retain(|socket| host.accepts(socket));
-        for socket in &mut sockets {
-            socket.set_port(address.socket().port());
-        }
-        Ok(sockets)
+        entry.borrow().sockets_of(host, address.socket().port()).ok_or(Cause::SlowLookup)
+    }
+
+    /// Like [`Resolver::resolve`], but waits until the first lookup of the name has ended.
+    pub async fn first_answer(&self, address: &Address) -> Vec<SocketAddr> {
+        let Some(host) = &address.host else { return vec![address.socket()] };
+
+        let mut entry = self.refresh(host.name());
+        let answered = entry.wait_for(|entry| entry.sockets.is_some()).await;
+        answered.ok().and_then(|entry| entry.sockets_of(host, address.socket().port())).unwrap_or_default()
     }
 
     /// Starts a lookup of `name`, unless one is running.
@@ -81,7 +101,7 @@ impl Resolver {
 
         let lookup = Arc::clone(&self.lookup);
         let name = name.to_owned();
-        spawn_blocking(move || {
+        thread::spawn(move || {
             let answer = lookup(&name);
             entry.send_modify(|entry| {
                 let previous = entry.sockets.take().unwrap_or_default();

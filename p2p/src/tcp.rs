@@ -119,7 +119,7 @@ impl Transport for Tcp {
 }
 
 /// Connects to the first of a host's addresses that answers.
-async fn connect(sockets: Vec<SocketAddr>) -> Result<TcpStream, Cause> {
+pub async fn connect(sockets: Vec<SocketAddr>) -> Result<TcpStream, Cause> {
     let mut attempts = FuturesUnordered::new();
     for (index, socket) in (0u32..).zip(sockets) {
         attempts.push(async move {

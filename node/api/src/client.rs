@@ -42,7 +42,7 @@ use futures::future::BoxFuture;
 use std::{
     collections::BTreeMap,
     fmt::{self, Display},
-    net::IpAddr,
+    net::{IpAddr, SocketAddr},
     ops::{Range, RangeInclusive},
     path::PathBuf,
     time::Duration,
@@ -506,14 +506,24 @@ fn is_local(uri: &Uri) -> bool {
 impl Access {
     /// Connects to a node at `host:port`, `http://host:port` or `https://host:port`.
     pub async fn connect(&self, address: &str) -> Result<Client, ApiError> {
-        let (endpoint, address) = self.endpoint(address)?;
+        self.open(address, None).await
+    }
+
+    /// Like [`Access::connect`], for an address whose host name has already been resolved to `socket`.
+    #[doc(hidden)]
+    pub async fn connect_at(&self, address: &str, socket: SocketAddr) -> Result<Client, ApiError> {
+        self.open(address, Some(socket)).await
+    }
+
+    async fn open(&self, address: &str, socket: Option<SocketAddr>) -> Result<Client, ApiError> {
+        let (endpoint, address) = self.endpoint(address, socket)?;
         let channel = endpoint.connect().await.map_err(|error| connect_error(&error, &address))?;
         self.client(channel, address)
     }
 
     /// Returns a client that connects on its first request, and reconnects whenever the connection is lost.
     pub fn lazy(&self, address: &str) -> Result<Client, ApiError> {
-        let (endpoint, address) = self.endpoint(address)?;
+        let (endpoint, address) = self.endpoint(address, None)?;
         self.client(endpoint.connect_lazy(), address)
     }
 
@@ -533,7 +543,7 @@ impl Access {
     }
 
     /// Checks an address, and returns the settings for connecting to it together with its full URL.
-    fn endpoint(&self, address: &str) -> Result<(Endpoint, String), ApiError> {
+    fn endpoint(&self, address: &str, socket: Option<SocketAddr>) -> Result<(Endpoint, String), ApiError> {
         let address = address.trim();
         if ["ws://", "wss://"].iter().any(|scheme| address.starts_with(scheme)) {
             let sentence = format!("{address} is an endpoint for the official SDK, not a node's gRPC API");
@@ -547,16 +557,27 @@ impl Access {
             ApiError::invalid(format!("invalid address `{address}`: {error}"), remedy)
         };
 
-        let mut endpoint = Endpoint::from_shared(address.clone())
-            .map_err(|error| invalid(&error))?
+        let mut endpoint = Endpoint::from_shared(address.clone()).map_err(|error| invalid(&error))?;
+        let uri = endpoint.uri().clone();
+        if let Some(socket) = socket {
+            // The requests and the certificate still have the host's name.
+            let resolved = format!("{}://{socket}", uri.scheme_str().unwrap_or("http"));
+            endpoint = Endpoint::from_shared(resolved).map_err(|error| invalid(&error))?.origin(uri.clone());
+        }
+
+        let mut endpoint = endpoint
             .connect_timeout(CONNECT_TIME)
             .http2_keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_TIMEOUT)
             .tcp_nodelay(true);
 
-        if endpoint.uri().scheme_str() == Some("https") {
-            endpoint = endpoint.tls_config(self.tls()?).map_err(|error| invalid(&error))?;
-        } else if self.token.is_some() && !self.insecure && !is_local(endpoint.uri()) {
+        if uri.scheme_str() == Some("https") {
+            let mut tls = self.tls()?;
+            if socket.is_some() {
+                tls = tls.domain_name(uri.host().unwrap_or_default());
+            }
+            endpoint = endpoint.tls_config(tls).map_err(|error| invalid(&error))?;
+        } else if self.token.is_some() && !self.insecure && !is_local(&uri) {
             let sentence = format!("the token would be sent to {address} unencrypted");
             let remedy = "Use https:// and pass the node's certificate with --ca. Alternatively, use an SSH tunnel, or \
                           pass --insecure to send the token unencrypted.";

@@ -4,12 +4,9 @@ use crate::{
     Error,
     config::{FILE_NAME, NodeConfig},
 };
-use std::{net::SocketAddr, time::Duration};
-use taonet_p2p::Address;
+use std::net::SocketAddr;
+use taonet_p2p::{Address, LOOKUP_TIME, Resolver};
 use tokio::time::timeout;
-
-/// How long the lookup of a host name may delay the node's start.
-const LOOKUP_TIME: Duration = Duration::from_secs(5);
 
 /// The address that peers are told to dial. They accept no host name from another node, so a name is resolved here.
 pub(super) async fn read(config: &NodeConfig) -> Result<Option<SocketAddr>, Error> {
@@ -28,7 +25,7 @@ pub(super) async fn read(config: &NodeConfig) -> Result<Option<SocketAddr>, Erro
     }
 
     // More hosts can dial IPv4 than IPv6.
-    if let Ok(Ok(sockets)) = timeout(LOOKUP_TIME, address.resolve()).await
+    if let Ok(sockets) = timeout(LOOKUP_TIME, Resolver::default().first_answer(&address)).await
         && let Some(socket) = sockets.into_iter().min_by_key(SocketAddr::is_ipv6)
     {
         return Ok(Some(socket));

@@ -35,7 +35,11 @@ impl Background {
         let log = tempfile::NamedTempFile::new_in(home.0.path()).expect("a file").keep().expect("kept").1;
         let mut command = Command::new(TAONET);
         command.args(words).envs(variables).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
-        let child = command.stderr(File::create(&log).expect("a log")).spawn().expect("taonet runs");
+        let child = command
+            .stdout(Stdio::null())
+            .stderr(File::create(&log).expect("a log"))
+            .spawn()
+            .expect("taonet runs");
         Background { child, log }
     }
 

@@ -8,3 +8,5 @@ mod guests;
 pub(crate) mod joining;
 #[cfg(target_os = "linux")]
 mod rejoining;
+#[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
+mod slow_dns;

@@ -20,6 +20,8 @@
 //! 6. If the file names no revision, it is that of the chain which this computer has stored, or else which another
 //!    host is running, or else the newest.
 
+mod others;
+
 use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     network::{
@@ -37,42 +39,23 @@ use crate::{
     },
     screen::Screen,
 };
+use others::{ATTEMPT_TIME, HostChain, Hosts, NO_BLOCKS};
 use std::{
-    collections::BTreeSet,
     fs,
     future::pending,
     io,
-    net::{IpAddr, SocketAddr},
+    net::SocketAddr,
     path::{Path, PathBuf},
     process::Command,
-    time::Duration,
 };
-use taonet_chain::{Code, DevOptions, Genesis};
-use taonet_node::{
-    ApiError, ErrorName,
-    client::Access,
-    config::create_never_signed,
-    files,
-    health::{AskFacts, Facts},
-    last_signed_in,
-};
+use taonet_chain::{DevOptions, Genesis};
+use taonet_node::{client::Access, config::create_never_signed, files, last_signed_in};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpStream},
-    task::JoinSet,
-    time::{sleep, timeout},
-};
+use tokio::{io::AsyncWriteExt, net::TcpListener, time::sleep};
 
 /// The environment variable that holds the path of the network file.
 pub const SETUP: &str = "TAONET_SETUP";
-
-/// What a node without a data folder sends on its peer-to-peer port while it waits for the other nodes.
-const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
-
-/// How long a host may take to answer. This is also the pause before all hosts are asked again.
-const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// Converts a network file to options. If a program uses the official SDK, the file must mark the program with
 /// `sdk = true`. The mark is needed because such a program gets sr25519 keys instead of ed25519 keys. Every computer
@@ -118,9 +101,10 @@ pub async fn command_with(
     access: &Access,
     screen: &mut Screen,
 ) -> io::Result<Command> {
+    let hosts = &mut Hosts::new(hosts, screen);
     let mut record = record(home, options, hosts, access).await?;
     if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
-        return node_command(home, &record, node, hosts, access, screen).await;
+        return node_command(home, &record, node, hosts, access).await;
     }
 
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
@@ -137,12 +121,12 @@ pub async fn command_with(
     }
 
     if neuron.program.is_some() && options.setup.as_ref().is_some_and(|setup| setup.network.is_isolated()) {
-        screen.line("`isolate` has no effect on `taonet start`: the program uses your own files");
+        hosts.screen.line("`isolate` has no effect on `taonet start`: the program uses your own files");
     }
 
     // Others can reach the axon at the address from which this computer reaches the nodes.
-    screen.line(format!("{name} is waiting for a node at {}", hosts.join(", ")));
-    let ip = own_address(hosts).await;
+    hosts.screen.line(format!("{name} is waiting for a node at {}", hosts.names.join(", ")));
+    let ip = hosts.own_address().await;
     let mut command = neurons::command(&record, index)?;
     command.env("TAONET_LISTEN", SocketAddr::new(ip, port).to_string());
     command.envs(["BT_AXON_IP", "BT_AXON_EXTERNAL_IP"].map(|name| (name, ip.to_string())));
@@ -185,7 +169,7 @@ fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
 /// The first of `all` whose chain is stored here, or else the one that a host is running.
 async fn existing<'a>(
     home: &Home,
-    hosts: &[String],
+    hosts: &mut Hosts<'_>,
     access: &Access,
     all: &'a [Genesis],
 ) -> Option<&'a Genesis> {
@@ -193,25 +177,20 @@ async fn existing<'a>(
         return Some(stored);
     }
 
-    let ask = |host: String, access: Access| async move {
-        timeout(ATTEMPT_TIME, facts_of(&host, &access)).await.ok()?.ok()
-    };
-    let running =
-        JoinSet::from_iter(hosts.iter().map(|host| ask(host.clone(), access.clone()))).join_all().await;
-
-    all.iter().find(|genesis| running.iter().flatten().any(|facts| facts.genesis == genesis.hash()))
+    let running = hosts.running(access).await;
+    all.iter().find(|genesis| running.iter().any(|facts| facts.genesis == genesis.hash()))
 }
 
 /// Writes the genesis, and returns the record of the network.
 async fn record(
     home: &Home,
     options: &Options,
-    hosts: &[String],
+    hosts: &mut Hosts<'_>,
     access: &Access,
 ) -> io::Result<NetworkRecord> {
-    if hosts.len() != usize::from(options.node_count()) {
+    if hosts.names.len() != usize::from(options.node_count()) {
         let nodes = options.node_count();
-        let hosts = hosts.len();
+        let hosts = hosts.names.len();
         return Err(invalid(format!(
             "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
         )));
@@ -260,7 +239,7 @@ async fn record(
         binary: options.binary.clone(),
         supervisor: None,
         slot_ms: genesis.timing().slot_ms,
-        nodes: (0..).zip(hosts).map(node).collect::<io::Result<_>>()?,
+        nodes: (0..).zip(hosts.names).map(node).collect::<io::Result<_>>()?,
         neurons,
         accounts: Vec::new(),
         dir,
@@ -271,9 +250,8 @@ async fn node_command(
     home: &Home,
     record: &NetworkRecord,
     index: usize,
-    hosts: &[String],
+    hosts: &mut Hosts<'_>,
     access: &Access,
-    screen: &mut Screen,
 ) -> io::Result<Command> {
     let node = &record.nodes[index];
     check_stopped(&node.dir)?;
@@ -282,19 +260,19 @@ async fn node_command(
         let which = if node.folder().key().exists() { "an earlier" } else { "a new" };
         let new = record.dir.display();
         let old = old.display();
-        screen.line(format!(
+        hosts.screen.line(format!(
             "the network file now describes {which} chain, in {new}; the previous one stays in {old}"
         ));
     }
 
     fs::create_dir_all(&node.dir)?;
-    let file = settings::write(record, index, hosts, last.as_deref())?;
+    let file = settings::write(record, index, hosts.names, last.as_deref())?;
 
     // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
     // The key is written once that is known, so its absence marks a first start.
     if !node.folder().key().exists() && last_signed_in(&node.dir).is_none() {
-        let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
-        screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
+        let listener = TcpListener::bind((settings::own_ip(&hosts.names[index]), P2P_PORT)).await?;
+        hosts.screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
         // Meanwhile, tell other new nodes that this one has no blocks either.
         let tell = async {
             let words = [&NO_BLOCKS[..], record.genesis.as_bytes()].concat();
@@ -311,7 +289,7 @@ async fn node_command(
         let Access { token, ca, .. } = access.clone();
         let access = Access { token: token.or(own.token), ca: ca.or(own.ca), insecure: true };
 
-        let asking = is_new(hosts, index, &record.genesis, &access, screen);
+        let asking = is_new(hosts, index, &record.genesis, &access);
         if tokio::select! { is_new = asking => is_new, never = tell => never } {
             create_never_signed(&node.dir)?;
         }
@@ -327,94 +305,24 @@ async fn node_command(
 }
 
 /// Asks the other nodes until it is clear whether the chain of `genesis` is new. See rule 4.
-async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, screen: &mut Screen) -> bool {
-    let mut shown = BTreeSet::new();
+async fn is_new(hosts: &mut Hosts<'_>, own: usize, genesis: &str, access: &Access) -> bool {
+    let names = hosts.names;
     loop {
         // This node counts too.
         let mut new_hosts = 1;
-        for host in hosts.iter().filter(|host| **host != hosts[own]) {
-            let obstacle = match timeout(ATTEMPT_TIME, chain_of(host, access)).await {
-                Ok(Ok(theirs)) if theirs.genesis != genesis => {
-                    format!(
-                        "{host} has a different genesis; it is ignored until it is started with the same network file"
-                    )
-                }
-                Ok(Ok(HostChain { is_new: true, .. })) => {
-                    new_hosts += 1;
-                    continue;
-                }
-                Ok(Ok(_)) => return false,
-                Ok(Err(error)) if error.code == Code::NotAuthorized => {
-                    format!("ignoring {host}: {}. {}", error.sentence, error.remedy)
-                }
-                Ok(Err(_)) | Err(_) => continue,
-            };
-
-            if shown.insert(obstacle.clone()) {
-                screen.line(obstacle);
+        for name in names.iter().filter(|name| **name != names[own]) {
+            match hosts.chain_of(name, access).await {
+                Ok(theirs) if theirs.genesis != genesis => hosts.show_once(format!(
+                    "{name} has a different genesis; it is ignored until it is started with the same network file"
+                )),
+                Ok(HostChain { is_new: true, .. }) => new_hosts += 1,
+                Ok(_) => return false,
+                Err(silence) => hosts.show_silence(name, &silence),
             }
         }
 
-        if Quorum::count((0..hosts.len()).map(|host| (1, host < new_hosts))).suffices() {
+        if Quorum::count((0..names.len()).map(|host| (1, host < new_hosts))).suffices() {
             return true;
-        }
-        sleep(ATTEMPT_TIME).await;
-    }
-}
-
-/// Asks a host about itself, with TLS if it insists and a certificate is known.
-async fn facts_of(host: &str, access: &Access) -> Result<Facts, ApiError> {
-    let ask = async |scheme| {
-        let client = access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?;
-        Ok::<_, ApiError>(client.facts(false).await?.nodes.pop().unwrap_or_default())
-    };
-
-    match ask("http").await {
-        Err(error) if error.is(ErrorName::TlsNeeded) && access.ca.is_some() => {
-            ask("https").await.map_err(|failed| ApiError { sentence: failed.sentence, ..error })
-        }
-        answer => answer,
-    }
-}
-
-/// What a host says about its chain.
-struct HostChain {
-    /// The hash of its genesis.
-    genesis: String,
-    is_new: bool,
-}
-
-async fn chain_of(host: &str, access: &Access) -> Result<HostChain, ApiError> {
-    let error = match facts_of(host, access).await {
-        Ok(facts) => {
-            // A node that has lost its database has no blocks either, but it does not vote.
-            let is_new = !facts.has_blocks() && facts.may_vote;
-            return Ok(HostChain { genesis: facts.genesis.to_string(), is_new });
-        }
-        Err(error) if error.code == Code::NotAuthorized => return Err(error),
-        Err(error) => error,
-    };
-
-    // A node that is still waiting has no API yet, but answers on its peer-to-peer port.
-    let waiting = async {
-        // The hash has 64 hex digits.
-        let mut sent = [0; NO_BLOCKS.len() + 64];
-        TcpStream::connect((host, P2P_PORT)).await.ok()?.read_exact(&mut sent).await.ok()?;
-        let genesis = String::from_utf8_lossy(sent.strip_prefix(&NO_BLOCKS)?).into_owned();
-        Some(HostChain { genesis, is_new: true })
-    };
-    waiting.await.ok_or(error)
-}
-
-/// Waits until a node accepts a connection, and returns the local IP address of that connection.
-async fn own_address(hosts: &[String]) -> IpAddr {
-    loop {
-        for host in hosts {
-            if let Ok(Ok(stream)) = timeout(ATTEMPT_TIME, TcpStream::connect((host.as_str(), RPC_PORT))).await
-                && let Ok(address) = stream.local_addr()
-            {
-                return address.ip();
-            }
         }
         sleep(ATTEMPT_TIME).await;
     }
@@ -433,7 +341,9 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let home = Home::at(folder.path());
         home.create(STORED).expect("a folder");
-        let record = record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
+        let names = [String::new(), String::new()];
+        let screen = &mut Screen::new(true);
+        let record = record(&home, &Options::of(setup), &mut Hosts::new(&names, screen), &Access::default())
             .await
             .expect("a record");
         assert_eq!(record.id, STORED);
