@@ -1,8 +1,11 @@
 //! Errors that end a process. Each error has a message, a suggestion of what to try, and an exit code.
 
-use crate::api_error::{ApiError, ErrorName};
+use crate::{
+    api_error::{ApiError, ErrorName},
+    streams,
+};
 use std::{
-    io,
+    io::{self, Write},
     net::SocketAddr,
     path::{Path, PathBuf},
     process::ExitCode,
@@ -21,7 +24,7 @@ pub use taonet_api::error::{
 /// Prints the error that ends a process, if there is one, and returns the exit code.
 pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
-    eprint!("{}", report(&error.to_string(), &error.remedy()));
+    let _ = write!(streams::stderr(), "{}", report(&error.to_string(), &error.remedy()));
     ExitCode::from(error.exit_code())
 }
 

@@ -43,7 +43,7 @@ pub use operations::{calls::inner::find_call, directory, health, neuron_links, t
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
 #[doc(hidden)]
-pub use system::{log_marks, network_id::NetworkId, pid_note, ports};
+pub use system::{log_marks, network_id::NetworkId, pid_note, ports, streams};
 
 /// The errors of the API.
 pub mod api_error {

@@ -1,7 +1,7 @@
 //! Safe access to files, ports and connections, which a node shares with neurons.
 
 pub(crate) use taonet_api::system::{connections, network_id, signals};
-pub use taonet_api::system::{log_marks, pid_note, ports};
+pub use taonet_api::system::{log_marks, pid_note, ports, streams};
 
 /// Reads and writes files safely, and within limits.
 pub mod files {

@@ -2,10 +2,10 @@
 
 use crate::{
     api_error::{ApiError, ErrorName},
-    system::log_marks,
+    system::{log_marks, streams},
 };
 use std::{
-    io,
+    io::{self, Write},
     net::SocketAddr,
     path::{Path, PathBuf},
     process::ExitCode,
@@ -101,7 +101,7 @@ pub const CHECK_THE_LIMITS: &str = "check your permissions and resource limits, 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
 pub fn exit_code(result: Result<(), Error>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
-    eprint!("{}", report(&error.to_string(), error.remedy()));
+    let _ = write!(streams::stderr(), "{}", report(&error.to_string(), error.remedy()));
     ExitCode::from(error.exit_code())
 }
 

@@ -9,6 +9,7 @@
 #[doc(hidden)]
 pub mod log_file;
 
+use crate::system::streams;
 use std::{
     env,
     fs::File,
@@ -84,14 +85,14 @@ struct LogWriter;
 impl io::Write for LogWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         match WRAP.get() {
-            Some(wrap) => io::stderr().write_all(wrap(&String::from_utf8_lossy(line)).as_bytes())?,
-            None => io::stderr().write_all(line)?,
+            Some(wrap) => streams::stderr().write_all(wrap(&String::from_utf8_lossy(line)).as_bytes())?,
+            None => streams::stderr().write_all(line)?,
         }
         Ok(line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
+        streams::stderr().flush()
     }
 }
 

@@ -23,7 +23,7 @@ use super::{
 use crate::cli::{
     input::{lookup, names::Names, spellings},
     networks::stall_reports,
-    output::{CommandResult, EXIT_INTERRUPTED, Output, block_on, reader_gone},
+    output::{CommandResult, EXIT_INTERRUPTED, Output, block_on, reader_gone, stdout},
 };
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
@@ -260,13 +260,13 @@ impl ChainCommand {
         let interrupted = async {
             if let Action::Query(_) = self.action {
                 tokio::select! {
-                    _ = tokio::signal::ctrl_c() => {}
+                    () = stdout::ctrl_c() => {}
                     () = reader_gone() => {}
                 }
                 return ExitCode::SUCCESS;
             }
 
-            let _ = tokio::signal::ctrl_c().await;
+            stdout::ctrl_c().await;
             if let Some(id) = submitted.get() {
                 let reply = SubmitTransactionReply { id: id.to_string() };
                 let text =

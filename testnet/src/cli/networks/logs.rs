@@ -35,7 +35,7 @@ use taonet_orchestrator::{
     },
 };
 use taonet_simulator::scenario::file::nearest;
-use tokio::{signal::ctrl_c, time::sleep};
+use tokio::time::sleep;
 
 /// How often `taonet logs --follow` reads the files.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
@@ -70,7 +70,7 @@ impl Logs {
                 tokio::select! {
                     ended = printer.follow(record) => ended,
                     () = reader_gone() => Ok(()),
-                    _ = ctrl_c() => Ok(()),
+                    () = stdout::ctrl_c() => Ok(()),
                 }
             })?;
 

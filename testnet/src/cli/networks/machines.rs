@@ -82,8 +82,9 @@ impl Start {
             // Process 1 of a container gets only the signals that it catches.
             let mut signals = Signals::listen()?;
             tokio::select! {
-                error = self.exec(global) => error.map(|never| match never {}),
+                biased;
                 _ = signals.next() => Ok(ExitCode::SUCCESS),
+                error = self.exec(global) => error.map(|never| match never {}),
             }
         })
     }
@@ -105,7 +106,9 @@ impl Start {
             check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or omit it."))?;
             let dir = guest_node::prepare(&home, (name, address), &access, &mut screen).await?;
             let mut command = Command::new(env::current_exe().map_err(failed)?);
-            return Err(failed(command.arg("node").arg("--dir").arg(dir).args(origins).exec()));
+            return Err(failed(
+                replace_process(command.arg("node").arg("--dir").arg(dir).args(origins)).await,
+            ));
         }
 
         // Otherwise, run one node or neuron of a network file.
@@ -127,8 +130,14 @@ impl Start {
         }
 
         let command = hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
-        Err(failed(command.map_err(failed)?.args(origins).env(hosts::SETUP, file).exec()))
+        Err(failed(replace_process(command.map_err(failed)?.args(origins).env(hosts::SETUP, file)).await))
     }
+}
+
+/// First lets the caller see a signal that has been caught, because the new program would never learn of it.
+async fn replace_process(command: &mut Command) -> io::Error {
+    tokio::task::yield_now().await;
+    command.exec()
 }
 
 #[derive(Debug, Subcommand)]

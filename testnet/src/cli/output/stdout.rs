@@ -12,19 +12,25 @@ use std::{
     process::ExitCode,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
-use taonet_node::telemetry::wants_color;
-use taonet_orchestrator::screen::wrapping::{stderr_width, stdout_width};
+use taonet_node::{
+    streams::{catch, stderr, stdout},
+    telemetry::wants_color,
+};
+use taonet_orchestrator::{
+    network::programs::wrapper::received,
+    screen::wrapping::{stderr_width, stdout_width},
+};
 use taonet_simulator::layout;
+use tokio::signal::unix::SignalKind;
 
 static HAS_FAILED: AtomicBool = AtomicBool::new(false);
 
 /// Prints a text with a final newline. Returns `false` if nothing more can be printed.
 pub(crate) fn print(text: &str) -> bool {
-    let mut out = io::stdout().lock();
     let end = if text.ends_with('\n') { "" } else { "\n" };
 
     // After a failure, later results would leave a gap in the output.
-    !has_failed() && is_written(write!(out, "{text}{end}").and_then(|()| out.flush()))
+    !has_failed() && is_written(write!(stdout(), "{text}{end}"))
 }
 
 /// Whether a write has succeeded. Reports its error, unless the reader has only closed the pipe.
@@ -40,8 +46,7 @@ fn is_written(result: io::Result<()>) -> bool {
 pub(super) fn fail(cause: impl Display, remedy: &str) {
     HAS_FAILED.store(true, Relaxed);
     let remedy = format!("{remedy} The command's changes were not rolled back.");
-    let _ =
-        write!(io::stderr(), "{}", CliError::new(format!("failed to write the result: {cause}"), &remedy));
+    let _ = write!(stderr(), "{}", CliError::new(format!("failed to write the result: {cause}"), &remedy));
 }
 
 /// Whether a result was lost.
@@ -65,7 +70,7 @@ pub(crate) fn exit_with(error: &clap::Error) -> ! {
 
     if error.use_stderr() {
         let Some(width) = stderr_width() else { error.exit() };
-        let _ = write!(io::stderr(), "{}", fitted(width));
+        let _ = write!(stderr(), "{}", fitted(width));
         std::process::exit(error.exit_code());
     }
 
@@ -74,4 +79,9 @@ pub(crate) fn exit_with(error: &clap::Error) -> ! {
         None => is_written(error.print().and_then(|()| io::stdout().flush())),
     };
     std::process::exit(i32::from(has_failed()))
+}
+
+/// Completes at Ctrl-C, even if nobody reads the output. If that signal cannot be caught, it ends the process.
+pub(crate) async fn ctrl_c() {
+    received(&mut catch(SignalKind::interrupt()).ok()).await;
 }

@@ -15,3 +15,5 @@ mod resources;
 pub(crate) mod resume;
 pub(crate) mod time;
 mod topologies;
+#[cfg(target_os = "linux")]
+mod unread_output;

@@ -11,6 +11,7 @@
 use crate::network::process::Process;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, wait};
 use std::{io, os::unix::process::ExitStatusExt, process::ExitStatus, time::Duration};
+use taonet_node::streams::print_line;
 use tokio::{
     signal::unix::{self, SignalKind},
     time::{Instant, timeout},
@@ -109,7 +110,7 @@ impl ProcessTree {
             if started.elapsed() > 2 * grace {
                 let groups = Process::this().groups_of_descendants();
                 let groups = Vec::from_iter(groups.iter().map(|group| group.as_raw_pid().to_string()));
-                eprintln!("warning: SIGKILL did not stop process groups {}", groups.join(" "));
+                print_line(format!("warning: SIGKILL did not stop process groups {}", groups.join(" ")));
                 return false;
             } else if started.elapsed() > grace {
                 self.signal(Signal::KILL);

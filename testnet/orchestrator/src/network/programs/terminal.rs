@@ -17,6 +17,7 @@ use std::{
     os::unix::process::CommandExt,
     process::{Command, Stdio},
 };
+use taonet_node::streams;
 use tokio::signal::unix::{self, SignalKind};
 
 /// Set in the environment of a launcher.
@@ -77,7 +78,7 @@ pub fn listen_for_hangup() -> io::Result<Option<unix::Signal>> {
     if is_ignored {
         return Ok(None);
     }
-    unix::signal(SignalKind::hangup()).map(Some)
+    streams::catch(SignalKind::hangup()).map(Some)
 }
 
 /// Linux shows the ignored signals as a mask, whose lowest bit is SIGHUP.

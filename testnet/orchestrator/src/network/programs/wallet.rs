@@ -33,7 +33,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
-use taonet_node::{ApiError, ErrorName};
+use taonet_node::{ApiError, ErrorName, streams::print_line};
 use tokio::{
     net::unix::pipe::Receiver,
     time::{Instant, sleep},
@@ -210,10 +210,10 @@ impl Watch {
         }
 
         let events = opens(dir).inspect_err(|error| {
-            eprintln!(
+            print_line(format!(
                 "cannot detect whether the program uses the SDK ({error}); if it does, set `sdk = true` for \
                  this neuron"
-            );
+            ));
         });
         Some(Watch { dir: dir.into(), events: events.ok()? })
     }
@@ -228,9 +228,9 @@ impl Watch {
     /// Leaves the marker if the wallet was opened.
     pub(crate) fn end(mut self) {
         if self.events.read(&mut [0; 1_024]).is_ok_and(|bytes| bytes > 0) {
-            eprintln!("note about this program: {DECLARE}");
+            print_line(format!("note about this program: {DECLARE}"));
             if let Err(error) = NeuronDir::at(&self.dir).opened_wallet().set() {
-                eprintln!("failed to write to {}: {error}", self.dir.display());
+                print_line(format!("failed to write to {}: {error}", self.dir.display()));
             }
         }
     }

@@ -36,7 +36,7 @@ use std::{
     path::{Path, PathBuf},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
-use taonet_node::files;
+use taonet_node::{files, streams::print_line};
 use tokio::time::sleep;
 
 /// The variable that tells the shim where to put its note.
@@ -336,7 +336,7 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
                 None => fs::remove_file(report),
             };
             if let Err(error) = written {
-                eprintln!("failed to write to {}: {error}", dir.display());
+                print_line(format!("failed to write to {}: {error}", dir.display()));
             }
             reported = found;
         }

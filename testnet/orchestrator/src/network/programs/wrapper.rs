@@ -30,7 +30,10 @@ use std::{
     process::{ExitCode, ExitStatus},
     time::Duration,
 };
-use taonet_node::telemetry::{self, log_file};
+use taonet_node::{
+    streams::{self, print_line},
+    telemetry::{self, log_file},
+};
 use tokio::{
     signal::unix::{SignalKind, signal},
     time::sleep,
@@ -67,7 +70,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     if let Some(Err(error)) =
         env::var_os(telemetry::LOG_FILE_VARIABLE).map(|log| log_file::end_line(log.as_ref()))
     {
-        eprintln!("\nfailed to read the log: {error}");
+        print_line(format!("\nfailed to read the log: {error}"));
     }
 
     match ended {
@@ -76,10 +79,10 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
             if status.success()
                 && let Some(Err(error)) = dir.map(|dir| NeuronDir::at(dir).finished().set())
             {
-                eprintln!("failed to mark the neuron as finished: {error}");
+                print_line(format!("failed to mark the neuron as finished: {error}"));
             }
 
-            eprintln!("{ENDED}, {status}");
+            print_line(format!("{ENDED}, {status}"));
             let code = status.code().and_then(|code| u8::try_from(code).ok());
             ExitCode::from(code.unwrap_or(u8::MAX))
         }
@@ -89,19 +92,20 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
 
 fn cannot_run(folder: &Path, command: &str, error: &io::Error) -> ExitCode {
     let folder = folder.display();
-    eprintln!(
+    print_line(format!(
         "error: failed to run `{command}` in {folder}: {error}\n\
          try:   check that the folder exists and that `sh` is installed"
-    );
+    ));
     ExitCode::FAILURE
 }
 
 /// Runs the program, and forwards signals to it. Returns its exit status, or `None` if the wrapper was stopped first.
 async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Option<ExitStatus>> {
-    let all = [Signal::TERM, Signal::INT, Signal::USR1, Signal::CONT, Signal::USR2];
     // Without a handler, a signal ends the wrapper immediately.
-    let [terminate, interrupt, pause, resume, kill] =
-        &mut all.map(|number| signal(SignalKind::from_raw(number.as_raw())).ok());
+    let [terminate, interrupt] =
+        &mut [SignalKind::terminate(), SignalKind::interrupt()].map(|kind| streams::catch(kind).ok());
+    let [pause, resume, kill] = &mut [Signal::USR1, Signal::CONT, Signal::USR2]
+        .map(|number| signal(SignalKind::from_raw(number.as_raw())).ok());
     let hangup = &mut terminal::listen_for_hangup()?;
 
     // A validator may be held back until the miners are ready. A signal must be able to end that wait.

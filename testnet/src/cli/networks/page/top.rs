@@ -180,7 +180,8 @@ fn keep_polling(live: &Live, mut overview: Overview, chosen: &Receiver<u16>, mes
 fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     let (sender, messages) = sync_channel(16);
     let (choose, chosen) = channel();
-    let mut terminal = HideCursor::from(io::stdout().into_raw_mode()?.into_alternate_screen()?);
+    let mut terminal =
+        HideCursor::from(taonet_node::streams::stdout().into_raw_mode()?.into_alternate_screen()?);
 
     // The keyboard, the signals and the polling each have a thread.
     let keys = sender.clone();

@@ -6,10 +6,8 @@ use crate::cli::{
     output::{CliError, Output, failure_if},
 };
 use serde_json::json;
-use std::{
-    io::{self, Write},
-    process::ExitCode,
-};
+use std::{io::Write, process::ExitCode};
+use taonet_node::streams;
 use taonet_orchestrator::{
     network::{epochs::Report, record::Record},
     screen::{program, wrapping::print_even_if_quiet},
@@ -37,7 +35,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
     value["reasons"] = json!(reasons);
     output.line(&value, || report.to_string());
 
-    let mut stderr = io::stderr();
+    let mut stderr = streams::stderr();
     for problem in &report.problems {
         let hint = format!(
             "to inspect an epoch, start with -d instead of --until-epoch, then run: {} explain epoch",
