@@ -83,17 +83,18 @@ pub(crate) fn mark_ignored(words: Vec<OsString>) -> Vec<OsString> {
 }
 
 impl Localnet {
-    fn host(&self) -> Result<IpAddr, CliError> {
+    fn host(&self, output: Output) -> IpAddr {
         match self.listen {
-            Some(Listen { host, .. }) if self.insecure || host.is_loopback() => Ok(host),
-            Some(Listen { host, .. }) => Err(CliError::usage(
-                format!(
-                    "anyone who can reach {host} can sign as any account, because the network's keys are public"
-                ),
-                "Share it only on a private network, and pass --insecure to accept the risk.",
-            )),
-            None if self.insecure => Ok(Ipv4Addr::UNSPECIFIED.into()),
-            None => Ok(Ipv4Addr::LOCALHOST.into()),
+            Some(Listen { host, .. }) if self.insecure || host.is_loopback() => host,
+            Some(Listen { host, .. }) => {
+                output.warn(format!(
+                    "warning: listening only on 127.0.0.1. To listen on {host}, pass --insecure: the keys are public, \
+                     so anyone who connects can sign as any account."
+                ));
+                Ipv4Addr::LOCALHOST.into()
+            }
+            None if self.insecure => Ipv4Addr::UNSPECIFIED.into(),
+            None => Ipv4Addr::LOCALHOST.into(),
         }
     }
 
@@ -111,6 +112,7 @@ impl Localnet {
             "--nodes" | "--blocks" | "--detach" | "-d" | "--consensus" | "--sdk-port" | "--no-sync" => {
                 "`taonet up --preset localnet` starts nearly the same chain and supports this option"
             }
+            "--archive" => "a localnet keeps all history anyway",
             "--preset" | "--setup" | "--subnets" | "--bare" | "--fork" | "--state" => {
                 "to use this option, run `taonet up`"
             }
@@ -120,7 +122,15 @@ impl Localnet {
 
     /// Runs the network until a signal comes, or until its node ends.
     pub(crate) fn run(self, output: Output) -> CommandResult {
+        let mut continues = self.no_purge;
         for word in &self.ignored {
+            // Ignoring this word would replace a chain that the user wants to keep.
+            if arguments::misspells_no_purge(word) {
+                output.warn(format!("note: the argument {word:?} is read as --no-purge"));
+                continues = true;
+                continue;
+            }
+
             let alternative = self.alternative(word).map(|text| format!("; {text}")).unwrap_or_default();
             output.warn(format!(
                 "note: the argument {word:?} is ignored, as it is by subtensor-localnet{alternative}"
@@ -133,8 +143,8 @@ impl Localnet {
 
         let choices = Choices {
             has_fast_blocks: self.fast == "True",
-            continues: self.no_purge,
-            host: self.host()?,
+            continues,
+            host: self.host(output),
             allows_all_origins: self.insecure || self.rpc_cors.is_some(),
             port: self.listen.and_then(|listen| listen.port).unwrap_or(self.port),
             runtime: self.runtime,

@@ -297,7 +297,8 @@ impl Up {
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
 
-        self.remark(&network.record, &options, screen);
+        self.note_taken_port(&network.record, false, screen);
+        self.remark(&options, screen);
         announce_subnets(&network.record, &options, &names, screen);
 
         if let Some(epoch) = self.until_epoch {

@@ -1,6 +1,9 @@
 //! `taonet localnet` listens where it is told to, and says what it does differently.
 
-use crate::support::home::{Home, TAONET, interrupt, refused, run, said, until};
+use crate::{
+    sharing::joining::{Background, free_address},
+    support::home::{Home, TAONET, interrupt, refused, run, said, until},
+};
 use std::{
     fs::{self, File},
     io::{Read, Write},
@@ -76,12 +79,86 @@ fn a_balance_that_causes_a_halving_gets_a_warning() {
 #[test]
 fn an_option_that_does_not_work_names_the_one_that_does() {
     let home = Home::new();
-    refused(&home, "localnet --listen 0.0.0.0", "pass --insecure");
-
-    for (option, instead) in
-        [("--nodes=4", "taonet up"), ("--host", "--listen"), ("--rpc-external", "--insecure")]
-    {
+    for (option, instead) in [
+        ("--nodes=4", "taonet up"),
+        ("--host", "--listen"),
+        ("--rpc-external", "--insecure"),
+        ("--archive", "keeps all history"),
+    ] {
         let output = home.taonet(&["localnet", "--build-only", option]);
         assert!(output.status.success() && said(&output).contains(instead), "{output:?}");
     }
+}
+
+/// Runs a localnet until it listens and `check` has returned. Returns what it has printed on stderr.
+fn run_once(home: &Home, line: &str, check: impl FnOnce()) -> String {
+    let mut localnet = Background::start(home, &Vec::from_iter(line.split(' ')));
+    localnet.after("on ports");
+    check();
+
+    interrupt(&localnet.child);
+    localnet.child.wait().expect("it exits");
+    localnet.said()
+}
+
+#[test]
+fn without_insecure_it_listens_on_loopback_and_warns() {
+    let home = Home::new();
+    // This listener keeps the localnet from starting on all addresses.
+    let is_free = |port| TcpListener::bind(("127.0.0.1", port)).is_ok();
+    let taken = (3_100..4_000).filter(|port| is_free(*port) && is_free(port + 1));
+    let taken = taken.filter_map(|port| TcpListener::bind(("127.0.0.77", port)).ok()).next().expect("a port");
+    let address = SocketAddr::from(([127, 0, 0, 1], taken.local_addr().expect("an address").port()));
+
+    let said = run_once(&home, &format!("localnet --listen 0.0.0.0 --port {}", address.port()), || {
+        assert!(answer(address, "Host: localhost").contains("200 OK"));
+    });
+    assert!(
+        said.contains("warning: listening only on 127.0.0.1. To listen on 0.0.0.0, pass --insecure"),
+        "{said}"
+    );
+}
+
+#[test]
+fn neither_a_taken_port_nor_a_misspelled_flag_replaces_the_chain() {
+    let home = Home::new();
+    let address: SocketAddr = free_address(170).parse().expect("an address");
+    let line = format!("localnet --listen {address}");
+    run_once(&home, &line, || drop(run(&home, "dev mine 50")));
+
+    for port in [address.port(), address.port() + 1] {
+        let _taken = TcpListener::bind((address.ip(), port)).expect("a port");
+        let said = said(&home.taonet(&Vec::from_iter(line.split(' '))));
+        assert!(said.contains(&format!("port {port} is taken")) && said.contains("--port"), "{said}");
+    }
+
+    let said = run_once(&home, &format!("{line} --nopurge"), || assert!(home.height() >= 50));
+    assert!(!said.contains("Replacing"), "{said}");
+
+    let is_read_as_no_purge = |word| {
+        let output = home.taonet(&["localnet", "--build-only", word]);
+        String::from_utf8_lossy(&output.stderr).contains("is read as --no-purge")
+    };
+    for word in ["--no_purge", "-no-purge", "no-purge", "--No-Purge", "--no-pruge", "--no-purge=true"] {
+        assert!(is_read_as_no_purge(word), "{word}");
+    }
+    for word in ["--purge", "purge", "--no-purge=false", "--no-mdns", "--no-prometheus", "--pruning"] {
+        assert!(!is_read_as_no_purge(word), "{word}");
+    }
+}
+
+#[test]
+fn up_says_that_local_reaches_the_program_on_the_default_port() {
+    // Every `Home` holds that port.
+    let home = Home::new();
+    let up = |options: &str| {
+        let line = format!("up -d --preset localnet --nodes 1 --blocks manual --no-sync {options}");
+        let output = home.taonet(&Vec::from_iter(line.split(' ')));
+        assert!(output.status.success(), "{output:?}");
+        said(&output)
+    };
+
+    let said = up("--name a");
+    assert!(said.contains("port 9944 is taken") && said.contains("`local` will reach the other"), "{said}");
+    assert!(!up("--name a --sdk-port 0").contains("is taken"));
 }

@@ -8,8 +8,8 @@
 //! Rules:
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
 //!    Only if it is running on other ports, a second one starts beside it, and is named after its port.
-//! 2. If one of the first two ports is taken, the start fails, because the clients know no other. The third port is
-//!    served if it is free.
+//! 2. If one of the first two ports is taken, the start fails before it changes anything, because the clients know no
+//!    other. The third port is served if it is free.
 //! 3. Like the image, a start replaces the last chain unless it continues it. That chain goes to the trash. A network
 //!    of `taonet up` is never replaced.
 
@@ -83,14 +83,17 @@ pub async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
     let url = format!("ws://{}", SocketAddr::new(reachable, choices.port));
     let id = name(&records, &url, choices.port);
 
+    let last = records.into_iter().find(|record| record.id == id);
+    if last.as_ref().is_some_and(NetworkRecord::is_running) {
+        return refuse(
+            "the localnet is already running",
+            &format!("Choose another --port, or stop it with: taonet down --keep {id}"),
+        );
+    }
+    let addresses = addresses(choices)?;
+
     // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
-    let (mut record, unfinished) = match records.into_iter().find(|record| record.id == id) {
-        Some(last) if last.is_running() => {
-            return refuse(
-                "the localnet is already running",
-                &format!("Choose another --port, or stop it with: taonet down --keep {id}"),
-            );
-        }
+    let (mut record, unfinished) = match last {
         // Only a network that `taonet up` has made under a name has this file.
         Some(last) if !choices.continues && last.folder().creation_options().exists() => {
             return refuse(
@@ -142,7 +145,6 @@ pub async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
 
     let record = &mut network.record;
     let is_new = unfinished.is_some();
-    let addresses = addresses(choices);
     node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices)).map_err(unwritable)?;
     record.nodes[0].substrate = Some(url);
 
@@ -196,13 +198,25 @@ fn create(
 }
 
 /// The addresses to serve: the first two ports always, and the third if it is free.
-fn addresses(Choices { host, port, .. }: Choices) -> Vec<SocketAddr> {
-    let is_free = |address| {
-        taonet_node::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address)).is_ok()
+fn addresses(Choices { host, port, .. }: Choices) -> Result<Vec<SocketAddr>, ApiError> {
+    let try_to_listen = |address| {
+        taonet_node::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address).map(drop))
     };
 
-    let third = port.checked_add(2).filter(|third| is_free(SocketAddr::from((host, *third))));
-    [port, port + 1].into_iter().chain(third).map(|port| SocketAddr::from((host, port))).collect()
+    // The node reports any other failure.
+    let mut addresses = vec![SocketAddr::new(host, port), SocketAddr::new(host, port + 1)];
+    let is_taken =
+        |address| try_to_listen(address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse);
+    if let Some(taken) = addresses.iter().find(|address| is_taken(**address)) {
+        let sentence = format!("port {} is taken by another program", taken.port());
+        let remedy = "Stop that program, which may be a container or another network. Or choose another port with \
+                      --port; a localnet also needs the port after it.";
+        return Err(ApiError::named(Code::Unknown, ErrorName::CommandFailed, sentence, remedy));
+    }
+
+    let third = port.checked_add(2).map(|third| SocketAddr::new(host, third));
+    addresses.extend(third.filter(|third| try_to_listen(*third).is_ok()));
+    Ok(addresses)
 }
 
 /// The further arguments for `taonet node`.

@@ -6,11 +6,13 @@
 //! 3. Set-ups pass the flags of a Substrate node, whose `--port` is for peers. So beside ignored words or
 //!    `--rpc-cors`, a `--port` in [`PEER_PORTS`] is ignored too.
 //! 4. A Substrate node's `--rpc-cors` also takes a list of sites. Any value but `all` is ignored.
+//! 5. A misspelled `--no-purge` counts as that option, because ignoring it would replace the chain.
 
 use clap::{Arg, Args, Command};
 use std::{ffi::OsString, ops::Range};
 use taonet_node::cli::Global;
 use taonet_orchestrator::network::node::ALL_ORIGINS;
+use taonet_simulator::scenario::file::nearest;
 
 /// Where Substrate nodes listen for peers by convention.
 const PEER_PORTS: Range<u16> = 30_300..30_400;
@@ -65,7 +67,8 @@ fn split_known_options<Own: Args>(words: &[OsString]) -> (Vec<&[OsString]>, Vec<
         let option = length.map(|length| &rest[..length.min(rest.len())]);
 
         match option {
-            Some(option) if !lists_origins(option) => {
+            // `-no-purge` would pass for `-n` with a value.
+            Some(option) if !lists_origins(option) && !misspells_no_purge(&word.to_string_lossy()) => {
                 if !options.contains(&option) {
                     options.push(option);
                 }
@@ -99,6 +102,23 @@ fn length_of(option: &Arg, word: &str) -> Option<usize> {
     };
 
     Some(1 + usize::from(takes_value && rest.is_empty()))
+}
+
+/// Whether a word is probably a misspelling of `--no-purge`.
+pub(super) fn misspells_no_purge(word: &str) -> bool {
+    if word == "--no-purge" {
+        return false;
+    }
+
+    let word = word.to_lowercase();
+    let (name, value) = word.split_once('=').unwrap_or((&word, ""));
+    if matches!(value, "false" | "no" | "0") {
+        return false;
+    }
+
+    // `purge` is close to `nopurge`, but means the opposite.
+    let meant = nearest(name, ["--no-purge", "nopurge", "--purge", "purge"]);
+    name.starts_with("--no-purge") || matches!(meant, Some("--no-purge" | "nopurge"))
 }
 
 /// An option in the form `--name=value`.

@@ -19,9 +19,9 @@ use crate::cli::{
     output::{CliError, CommandResult, Output, system},
 };
 use clap::{ArgMatches, parser::ValueSource};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, net::Ipv4Addr};
 use taonet_consensus::Production as Stored;
-use taonet_node::{Permission, cli::Global, files, proto::Production};
+use taonet_node::{Permission, cli::Global, files, ports, proto::Production};
 use taonet_orchestrator::{
     network::{
         Running,
@@ -105,18 +105,34 @@ impl Up {
     }
 
     /// Says where the new network differs from what the options ask for.
-    pub(super) fn remark(&self, record: &NetworkRecord, options: &plan::Options, screen: &mut Screen) {
-        let url = substrate(record).unwrap_or_default();
-        if self.has("sdk_port") && self.sdk_port != 0 && !url.ends_with(&format!(":{}", self.sdk_port)) {
-            screen.line(format!(" port {} is taken, so the SDK's endpoint is {url}", self.sdk_port));
-        }
-
+    pub(super) fn remark(&self, options: &plan::Options, screen: &mut Screen) {
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
             screen.line(" --workdir has no effect: no programs from the --setup file are being started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
             screen.line(" the file's `link` only applies to scenarios; use `taonet net link`");
+        }
+    }
+
+    /// Says that the SDK's endpoint is not on the wanted port, because that port is taken.
+    pub(super) fn note_taken_port(&self, record: &NetworkRecord, is_resumed: bool, screen: &mut Screen) {
+        let port = self.sdk_port;
+        let Some(url) = substrate(record) else { return };
+        if port == 0 || url.ends_with(&format!(":{port}")) {
+            return;
+        }
+
+        // A resumed network keeps its earlier port, even if the default one has become free.
+        let is_free = || ports::check_unanswered((Ipv4Addr::LOCALHOST, port).into()).is_ok();
+        // A network that runs only until an epoch is not meant for clients.
+        if !self.has("sdk_port") && (self.until_epoch.is_some() || is_resumed && is_free()) {
+            return;
+        }
+
+        screen.line(format!(" port {port} is taken, so the SDK's endpoint is {url}"));
+        if port == plan::Options::default().sdk_port {
+            screen.line(" the SDK's network `local` will reach the other program, not this network");
         }
     }
 
@@ -349,7 +365,8 @@ impl Up {
             screen.line(" the chain already exists, so --setup only sets which programs run");
         }
         screen.done("resumed", if was_running { "it was already running" } else { "from where it stopped" });
-        self.remark(&network.record, &options, screen);
+        self.note_taken_port(&network.record, true, screen);
+        self.remark(&options, screen);
         self.present_again(network, true, screen, output).await
     }
 
@@ -392,7 +409,8 @@ impl Up {
             Running::restore(&home, file, name, &options, self.syncs(), self.opening(), screen).await?;
 
         self.remember(&network.record)?;
-        self.remark(&network.record, &options, screen);
+        self.note_taken_port(&network.record, false, screen);
+        self.remark(&options, screen);
         self.present_again(network, false, screen, output).await
     }
 
