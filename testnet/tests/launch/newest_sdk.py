@@ -1,4 +1,4 @@
-"""Runs a program with the `http_auth.py` of SDK 11.3.11, whose other files need a library that is not published.
+"""Runs a program with the `http_auth.py` of SDK 11.3.11, whose other files need a library that pip could not install.
 
 `scripts/test/launch.sh` downloads that release into the folder that `NEWEST_SDK` names.
 """

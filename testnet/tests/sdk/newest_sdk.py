@@ -1,6 +1,6 @@
 """Loads SDK 11.3.11, which `scripts/test/sdk.sh` downloads into the folder that `NEWEST_SDK` names.
 
-That release needs a `bittensor-core` that is not published. So its Python code runs on the pinned one, with
+That release needs a `bittensor-core` that could not be installed. So its Python code runs on the pinned one, with
 placeholders for the types of keys that the pinned one lacks. This is a plugin for pytest. As a script, it runs btcli.
 """
 
