@@ -8,12 +8,12 @@ pub mod wrapping;
 use std::{
     env,
     fmt::Display,
-    io::{IsTerminal, Write, stderr, stdout},
+    io::{self, IsTerminal, Write, stdout},
     path::PathBuf,
     time::{Duration, Instant},
 };
 use taonet_chain::text::{printable, printable_lines, quoted};
-use taonet_node::telemetry::wants_color;
+use taonet_node::{streams::stderr, telemetry::wants_color};
 use taonet_simulator::layout;
 use tokio::time::timeout;
 use wrapping::{fit_stderr, progress_width, stderr_width};
@@ -89,7 +89,7 @@ pub struct Screen {
 impl Screen {
     /// Creates a screen. A `quiet` screen prints nothing, and neither does any screen of a command with `--quiet`.
     pub fn new(quiet: bool) -> Screen {
-        let terminal = stderr().is_terminal();
+        let terminal = io::stderr().is_terminal();
         let color = terminal && wants_color();
         Screen {
             started: Instant::now(),
@@ -162,7 +162,6 @@ impl Screen {
             }
 
             let _ = write!(stderr(), "{}", rewritten(text, width));
-            let _ = stderr().flush();
             self.status = true;
         }
     }

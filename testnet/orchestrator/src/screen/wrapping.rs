@@ -1,11 +1,9 @@
 //! Measures the terminal, and wraps the text of stderr and of `taonet top` for it. The rules are in [`layout`].
 
 use super::WIDTH;
-use std::{
-    io::{Write, stderr, stdout},
-    os::fd::AsFd,
-};
+use std::{io::Write, os::fd::AsFd};
 use taonet_chain::text::printable_lines;
+use taonet_node::streams::{stderr, stdout};
 use taonet_simulator::layout;
 
 /// The width of the narrowest common terminal. The screen of `taonet up` fits it.

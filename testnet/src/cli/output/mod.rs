@@ -39,7 +39,7 @@ use std::{
 };
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
-use taonet_node::{ApiError, cli::Global, log_marks};
+use taonet_node::{ApiError, cli::Global, log_marks, streams};
 use taonet_orchestrator::network::connections;
 use taonet_orchestrator::{
     network::programs::{terminal, wrapper::received},
@@ -52,7 +52,7 @@ use taonet_simulator::layout;
 use tokio::{
     io::Interest,
     net::unix::pipe::Sender,
-    signal::unix::{Signal, SignalKind, signal},
+    signal::unix::{Signal, SignalKind},
 };
 
 /// Formats the error for the terminal. The lines after the first are excerpts of a log, so they keep their spacing,
@@ -169,7 +169,7 @@ impl Output {
             }
             self.result(&document, String::new);
         } else {
-            let _ = write!(io::stderr(), "{error}");
+            let _ = write!(streams::stderr(), "{error}");
         }
         ExitCode::from(error.exit_code)
     }
@@ -224,7 +224,7 @@ pub(crate) fn remark(text: &str) {
 
     let is_new = REMARKS.lock().is_ok_and(|mut made| made.insert(text.to_owned()));
     if is_new {
-        let _ = write!(io::stderr(), "{}", for_stderr("note: ", text));
+        let _ = write!(streams::stderr(), "{}", for_stderr("note: ", text));
     }
 }
 
@@ -294,8 +294,8 @@ pub(crate) struct Signals {
 impl Signals {
     pub(crate) fn listen() -> Result<Signals, CliError> {
         let listen = || {
-            let interrupt = signal(SignalKind::interrupt())?;
-            let terminate = signal(SignalKind::terminate())?;
+            let interrupt = streams::catch(SignalKind::interrupt())?;
+            let terminate = streams::catch(SignalKind::terminate())?;
             Ok(Signals { interrupt, terminate, hangup: terminal::listen_for_hangup()? })
         };
         listen().map_err(|error: io::Error| system("failed to watch for signals", &error).into())
@@ -323,7 +323,7 @@ pub(crate) fn ask(question: &str) -> Option<bool> {
     }
 
     let prompt = fit_stderr(&format!("{} [y/N]", printable_lines(question)));
-    let _ = write!(io::stderr(), "{prompt} ");
+    let _ = write!(streams::stderr(), "{prompt} ");
     let mut answer = String::new();
     let _ = io::stdin().read_line(&mut answer);
     Some(matches!(answer.trim(), "y" | "Y" | "yes"))
