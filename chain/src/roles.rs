@@ -38,7 +38,7 @@ use taonet_subnets::{
 /// The official SDK lets its weights be revealed this many blocks after an epoch.
 const SDK_REVEAL_DELAY: u64 = 3;
 
-/// The number of blocks of a warp between two checks for weights that must be renewed.
+/// A warp looks for weights that must be renewed whenever the height is a multiple of this.
 const RENEWAL_INTERVAL: u64 = 25;
 
 /// The state of a subnet after a given block.
@@ -265,15 +265,11 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
     published
 }
 
-/// The calls that renew the weights of `validators` when a warp has made `mined` blocks, with the keys that sign them.
+/// The calls that renew the weights of `validators` in the block after `height`, with the keys that sign them. A warp
+/// asks before each of its blocks, so it does not matter at which heights one warp ends and the next begins.
 #[doc(hidden)]
-pub fn renewals(
-    state: &dyn StateRead,
-    height: u64,
-    mined: u64,
-    validators: &[AccountId],
-) -> Vec<(Keypair, Call)> {
-    if mined == 0 || !mined.is_multiple_of(RENEWAL_INTERVAL) {
+pub fn renewals(state: &dyn StateRead, height: u64, validators: &[AccountId]) -> Vec<(Keypair, Call)> {
+    if !height.is_multiple_of(RENEWAL_INTERVAL) {
         return Vec::new();
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Subnet validators cannot set weights at that pace, so their weights would expire at the activity cutoff. To prevent
 //! this, the client sends a list of validators. The node impersonates each of these validators and resubmits its
-//! weights.
+//! weights, also if it mines a single block. A client whose validators can follow must send an empty list.
 //!
 //! The node waits for authorities that fall behind, unless they have stopped. If the node did not wait, it would prune
 //! blocks that those authorities still need, and they could catch up only by snapshot sync.
@@ -121,6 +121,7 @@ impl Driver {
     pub(super) async fn mine(&mut self) -> Result<(), Error> {
         // `self.mining` is put back below, unless this block is the last.
         let Some(mut mining) = self.mining.take() else { return Ok(()) };
+        self.repeat_weights(&mining.validators).await?;
 
         let mut out = Vec::new();
         let mined = self.replica.mine(self.clock.now(), &DEVELOPMENT_KEYS, &mut out);
@@ -136,7 +137,6 @@ impl Driver {
         }
 
         if mined.is_ok() && !mining.is_over(self.replica.store()) {
-            self.repeat_weights(&mining).await?;
             self.mining = Some(mining);
             return Ok(());
         }
@@ -150,10 +150,10 @@ impl Driver {
     }
 
     /// Resubmits the validators' weights if they are due. The transactions are valid only for the next block.
-    async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
+    async fn repeat_weights(&mut self, validators: &[AccountId]) -> Result<(), Error> {
         let height = self.replica.head().height;
 
-        for (key, call) in renewals(self.replica.store(), height, mining.blocks, &mining.validators) {
+        for (key, call) in renewals(self.replica.store(), height, validators) {
             let genesis = settings(self.replica.store()).genesis;
             let signer = key.account();
             let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);

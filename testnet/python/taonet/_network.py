@@ -148,7 +148,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. With `wait`, each waits until the validators have sent a transaction, for one slot at most."""
-        self._wait(["dev", "mine", positive(count), *["--with-neurons"] * wait], timeout)
+        words = ["mine", positive(count), "--with-neurons"] if wait else ["warp", "--blocks", positive(count)]
+        self._wait(["dev", *words], timeout)
         self._check_weights("blocks" if wait else "warp")
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:

@@ -2,7 +2,8 @@
 
 `SEEDS=0..200` or `SEEDS=17` selects the sequences. A failure prints the description and the steps that led to it.
 
-A program decides for itself in which block it acts. So here the validators run, but the test sets their weights.
+A program decides for itself in which block it acts. So in the sequences the validators run, but the test sets their
+weights. A separate test has validators that act on their own, and compares only what the miners are paid.
 """
 
 import dataclasses
@@ -18,7 +19,7 @@ import warnings
 from pathlib import Path
 
 import pytest
-from taonet import Metagraph, Network, Sim, TaonetError
+from taonet import Metagraph, Network, Sim, Taonet, TaonetError
 
 # The rows of the manual's table, and how this test avoids each.
 DIFFERENCES = {
@@ -448,7 +449,7 @@ for metagraph in chain.blocks():
 
 
 @pytest.mark.parametrize("commit_reveal", [False, True])
-def test_a_function_and_a_program_pay_the_same_across_a_long_warp(taonet, tmp_path, commit_reveal):
+def test_a_function_and_a_program_pay_the_same_across_long_and_short_warps(taonet, tmp_path, commit_reveal):
     program = tmp_path / "validator.py"
     program.write_text(VALIDATOR)
     validator = {"name": "ref", "stake": 5000, "command": shlex.join([sys.executable, str(program)])}
@@ -467,13 +468,54 @@ def test_a_function_and_a_program_pay_the_same_across_a_long_warp(taonet, tmp_pa
     sim.epochs(net.subnet().epochs)
 
     def payments(backend):
+        # The long warp outlasts the activity cutoff, and so do the short ones together.
         backend.epochs(30, wait=False)
         backend.epochs(1)
-        return [row for row in backend.payments(epochs=31) if row.kind == "incentive"]
+        for length in [1, 2] * 6:
+            backend.epochs(length, wait=False)
+        backend.epochs(1)
+        return [row for row in backend.payments(epochs=50) if row.kind == "incentive"]
 
     on_sim = payments(sim)
     assert payments(net) == on_sim
-    assert [row.neuron for row in on_sim] == ["Alice", "m3", "rig"] * 31
+    assert [row.neuron for row in on_sim] == ["Alice", "m3", "rig"] * 50
+
+
+@pytest.mark.parametrize("commit_reveal", [False, True])
+def test_only_warps_renew_weights_and_their_length_does_not_matter(taonet: Taonet, commit_reveal: bool) -> None:
+    """The validator runs, but sets no weights after the first, so that every later update is a renewal."""
+    validator = {"name": "ref", "stake": 5000, "command": False, "sdk": False, "function": lambda _: None}
+    miners = [{"name": name, "command": False, "sdk": False} for name in ("m3", "rig")]
+    params = {"commit_reveal_enabled": commit_reveal, "activity_cutoff_factor": 6.0}
+    subnet = {"name": "warped", "tempo": 10, "params": params, "validators": [validator], "miners": miners}
+    description = {"network": {"authorities": 1}, "subnet": [subnet]}
+
+    net = taonet.up(description)
+    net.run("net", "remove", "ref")
+    net.run("net", "add", "ref", "--validator", "--run", SLEEP, "--no-wait")
+
+    outcomes = []
+    for backend in taonet.sim(description), net:
+        backend.blocks(20 - backend.height, wait=False)
+        backend.set_weights("ref", {"m3": 3, "rig": 1})
+        backend.checkpoint("voted")
+
+        # A renewal is due after block 75. Some of these warps end there, and one begins there.
+        for lengths in [129], [9] + [10] * 12, [24, 24, 5, 1, 1, 24, 25, 25]:
+            for length in lengths:
+                backend.blocks(length, wait=False)
+            assert backend["ref"].active
+            outcomes.append([backend["ref"].last_update, backend.stake("m3"), backend.stake("rig")])
+            backend.revert("voted")
+
+        # Neither the block of a transaction nor one that validators can follow is a warp.
+        for make_block in lambda one: one.fund("whale", 1), lambda one: one.blocks(1):
+            backend.blocks(75 - backend.height, wait=False)
+            make_block(backend)
+            assert (backend.height, backend["ref"].last_update) == (76, 21)
+            backend.revert("voted")
+
+    assert outcomes == [outcomes[0]] * 6
 
 
 def test_a_neuron_that_returns_in_another_role_leaves_the_old_one(taonet):

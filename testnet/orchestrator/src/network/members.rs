@@ -363,7 +363,9 @@ impl Chain {
         }
 
         if is_manual {
-            self.mine(1).await.map_err(stays_pending)?;
+            self.while_held(async |control| control.mine_step(1).await.map(drop))
+                .await
+                .map_err(stays_pending)?;
         }
 
         let limit = node::TIMEOUT + Duration::from_millis(SLOTS * self.record.slot_ms);
@@ -376,15 +378,26 @@ impl Chain {
         Ok(())
     }
 
-    /// Mines blocks on the node that has the transactions, and restores the way in which blocks are made.
+    /// Skips blocks, as a warp does.
     async fn mine(&self, blocks: u64) -> Result<(), ApiError> {
+        self.while_held(async |control| {
+            let mined = control.mine(Until::Blocks(blocks), |_| {}).await?;
+            control.wait_for_all(mined.height, TimeControl::time_limit(blocks), |_| {}).await
+        })
+        .await
+    }
+
+    /// Mines on the node that has the transactions, and restores the way in which blocks are made.
+    async fn while_held(
+        &self,
+        mine: impl AsyncFnOnce(&TimeControl) -> Result<(), ApiError>,
+    ) -> Result<(), ApiError> {
         let control = TimeControl { turn: self.turn.clone(), ..TimeControl::of(&self.record).await? };
         let holding = control.will_restore().await?;
 
         let mined = async {
             control.hold().await?;
-            let mined = control.mine(Until::Blocks(blocks), |_| {}).await?;
-            control.wait_for_all(mined.height, TimeControl::time_limit(blocks), |_| {}).await
+            mine(&control).await
         };
 
         // Restore the mode even if mining has failed.

@@ -121,6 +121,10 @@ impl Dev {
                 None => (None, TimeControl::of(&record).await?),
             };
 
+            // Users and the Python package mine a single block to execute a transaction, so that is no warp.
+            let is_step = matches!(self, Dev::Mine { blocks: 1, .. });
+            let time_control = if is_step { time_control.without_renewals() } else { time_control };
+
             let work = Box::pin(self.execute(&time_control, turn, &record, &mut screen, names));
             let result = naming_paused_nodes(&record, output, work).await;
             screen.end_status();
@@ -311,7 +315,7 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
     // `TimeControl` mines on the first node in `record.nodes`. Move the node at `address` to the front, because the
     // other nodes may not have the transaction yet.
     record.nodes.sort_by_key(|node| !is_there(node));
-    let time_control = TimeControl::in_turn(&record, &turn).await?;
+    let time_control = TimeControl::in_turn(&record, &turn).await?.without_renewals();
 
     let work = async {
         let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;

@@ -444,8 +444,8 @@ impl Simulation {
             now.vote(&self.genesis, votes)?;
         }
 
-        let start = now.sim.height();
-        let working = Vec::from_iter(now.functions.working(start).map(|member| member.key.account()));
+        let working = now.functions.working(now.sim.height());
+        let working = Vec::from_iter(working.map(|member| member.key.account()));
 
         while !now.has_reached(until)? {
             // If Python has ended, this process has a new parent, and nobody waits for the result.
@@ -463,7 +463,7 @@ impl Simulation {
             if !ask {
                 // End any open rounds without scores.
                 now.functions.answer(BTreeMap::new());
-                for (key, call) in roles::renewals(now.sim.state(), height, height - start, &working) {
+                for (key, call) in roles::renewals(now.sim.state(), height, &working) {
                     // As on a node, a refusal does not end the warp. The test is warned if the weights expire.
                     let _ = now.send(key, call);
                 }

@@ -362,6 +362,12 @@ impl TimeControl {
         Err(ApiError::named(Code::Internal, ErrorName::StillHeld, sentence, &remedy))
     }
 
+    /// Makes [`TimeControl::mine`] renew no weights, which it otherwise may do in any block.
+    #[must_use]
+    pub fn without_renewals(self) -> TimeControl {
+        TimeControl { validators: Vec::new(), ..self }
+    }
+
     /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
     pub async fn mine(&self, until: Until, progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
         self.mine_for(&self.validators, until, progress).await
