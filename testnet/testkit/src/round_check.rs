@@ -10,7 +10,7 @@ use taonet_chain::{
     query::{self, EpochInfo},
     roles::Subnet,
 };
-use taonet_simulator::harness::{View, unscored};
+use taonet_simulator::harness::{View, dropped_commits, unscored};
 use taonet_subnets::neurons::validator::lead;
 
 /// A validator gets half a tempo for its first round, within these limits. Miners first need a few blocks to publish
@@ -45,11 +45,8 @@ struct Dropped {
 
 impl Dropped {
     /// Whether a change of the rules or of the permits may have overtaken sound weights.
-    fn is_excused(&self) -> bool {
-        use CallError::{IncorrectWeightVersionKey, NeuronNoValidatorPermit, TimelockExpired};
-
-        self.first_block == self.last_block
-            && matches!(self.error, IncorrectWeightVersionKey | NeuronNoValidatorPermit | TimelockExpired)
+    const fn is_excused(&self) -> bool {
+        self.first_block == self.last_block && dropped_commits::is_excused_once(self.error)
     }
 
     fn sentence(&self) -> String {

@@ -92,6 +92,16 @@ def new_version_key(sim):
     sim.epochs(3)
 
 
+def shorter_tempo(sim: Sim) -> None:
+    """The pending commit's round now comes after its reveal epoch."""
+    sim.epochs(2)
+    sim.set_param("reveal_period", 2)
+    sim.epochs(2)
+    sim.set_param("tempo", 5)
+    sim.epochs(8)
+    assert "TimelockExpired" in str(sim.events("TimelockedWeightsDropped"))
+
+
 def failed_check(sim):
     sim._check_weights("no such occasion")
 
@@ -111,7 +121,7 @@ CASES = {
     "no permit": (network(both, stake=0), epochs, "ref is not setting weights.*permit"),
     "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late is not setting weights.*rate limit"),
     "unscored": (network(both, TWO_MECHANISMS), epochs, "no validator scores mechanism 1"),
-    "expired": (network(both), short_warps, "ref have expired.*Omit wait=False"),
+    "expired": (network(both, {"activity_cutoff_factor": 1.0}), short_warps, "ref have expired.*Omit wait=False"),
     "empty": (network(then({"a": 1}, {})), epochs, "ref returned no scores"),
     "zeros for newcomers": (
         network(lambda miners: {miner.uid: 0 for miner in miners}, HIDDEN),
@@ -125,12 +135,14 @@ CASES = {
     ),
     "failed check": (network(both), failed_check, "failed to check"),
     "overtaken once": (network(both, HIDDEN, sdk_reveal_timing=True), new_version_key, None),
+    "expired once": (network(both, HIDDEN), shorter_tempo, None),
     "empty at first": (network(then({}, {"a": 1})), epochs, None),
     "zeros at first": (network(then({"a": 0}, {"a": 1})), epochs, None),
     "a loser": (network(lambda _: {"a": 1, "b": 0}), epochs, None),
     "abstains": (network(lambda _: None), epochs, None),
     "no weights at all": (network(None, TWO_MECHANISMS), epochs, None),
     "renewed": (network(both), long_warp, None),
+    "renewed in short warps": (network(both), short_warps, None),
     "renewed and hidden": (network(both, HIDDEN, sdk_reveal_timing=True), long_warp, None),
     "killed": (network(both), warp_after_a_kill, None),
     "newcomer": (network(both, HIDDEN), newcomer, None),

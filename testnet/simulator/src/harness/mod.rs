@@ -46,6 +46,8 @@ use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict}
 
 mod cluster;
 #[doc(hidden)]
+pub mod dropped_commits;
+#[doc(hidden)]
 pub mod joining;
 pub mod keys;
 mod own_consensus;

@@ -19,7 +19,7 @@ use taonet_chain::{
     state::StateRead,
 };
 use taonet_node::ApiError;
-use taonet_simulator::harness::unscored;
+use taonet_simulator::harness::{dropped_commits, unscored};
 use taonet_subnets::neurons::Uid;
 
 /// The next epoch may give a validator what it lacks with these errors.
@@ -178,9 +178,8 @@ impl Check {
             if let Event::TimelockedWeightsDropped { netuid, hotkey, error, .. } = event
                 && let Some(voter) = known_voter(hotkey, *netuid, names)
             {
-                // A new version key overtakes the pending commit of a sound validator, which then commits again.
-                let may_recover = *error == CallError::IncorrectWeightVersionKey
-                    && facts.working.contains(&(*netuid, *hotkey));
+                let may_recover =
+                    dropped_commits::is_excused_once(*error) && facts.working.contains(&(*netuid, *hotkey));
                 let warning = voter.refused("were dropped when revealed", &(*error).into());
                 warnings.push(Warning { excused_at: may_recover.then_some(*block), ..warning });
             }
