@@ -66,8 +66,8 @@ const MAX_MESSAGES: usize = 64;
 /// The maximum number of messages from one IP address that are answered concurrently. The limit keeps one client's
 /// batches from blocking other clients.
 const MAX_MESSAGES_PER_ADDRESS: usize = 4;
-/// The maximum number of JSON values in a message: enough for a batch of a few hundred calls.
-const MAX_VALUES: usize = 4_096;
+/// The maximum number of JSON values in a message: enough for a batch with a contract call for each of 256 UIDs.
+const MAX_VALUES: usize = 8_192;
 /// Once the answers to a batch add up to this many bytes, the remaining requests of the batch are refused.
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// Reading a block or a receipt with at least this many events counts as a slow read.
@@ -137,9 +137,8 @@ impl Endpoint {
     }
 
     async fn answer_all(self: &Arc<Self>, body: Body) -> Answer<Vec<u8>> {
-        let bytes = to_bytes(body, MAX_MESSAGE_BYTES).await.map_err(|_| {
-            RpcError::new(-32600, format!("the message is incomplete or exceeds {MAX_MESSAGE_BYTES} bytes"))
-        })?;
+        let bytes =
+            to_bytes(body, MAX_MESSAGE_BYTES).await.map_err(|_| RpcError::unread_body(MAX_MESSAGE_BYTES))?;
 
         // Wait for a turn before parsing, because a parsed message takes much more memory than its text.
         let _permits = (self.addresses.enter().await, self.messages.acquire().await);

@@ -58,6 +58,16 @@ impl RpcError {
         RpcError::new(-32602, message)
     }
 
+    /// A message exceeds a limit, so none of its requests is answered.
+    fn too_large(reason: &str) -> RpcError {
+        RpcError::new(-32600, format!("request too large: {reason}; send smaller batches"))
+    }
+
+    /// The body of a POST could not be read within `max_bytes`.
+    pub(crate) fn unread_body(max_bytes: usize) -> RpcError {
+        RpcError::too_large(&format!("the message exceeds {max_bytes} bytes, or is incomplete"))
+    }
+
     /// An answer would exceed its limit.
     pub(crate) fn too_long() -> RpcError {
         RpcError::new(-32000, "the response is too long; request less data at a time")
@@ -104,14 +114,14 @@ pub(crate) fn hex_text(bytes: &[u8]) -> String {
 pub(crate) fn parse(text: &str, max_values: usize) -> Answer<(Vec<Value>, bool)> {
     // Counting separators bounds the number of values before any memory is spent on parsing.
     if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > max_values {
-        return Err(RpcError::new(
-            -32700,
-            format!("Parse error: the message has more than {max_values} values"),
-        ));
+        return Err(RpcError::too_large(&format!("the message has more than {max_values} values")));
     }
 
     match serde_json::from_str(text) {
-        Ok(Value::Array(requests)) if (1..=MAX_BATCH).contains(&requests.len()) => Ok((requests, true)),
+        Ok(Value::Array(requests)) if requests.len() > MAX_BATCH => {
+            Err(RpcError::too_large(&format!("the batch has more than {MAX_BATCH} requests")))
+        }
+        Ok(Value::Array(requests)) if !requests.is_empty() => Ok((requests, true)),
         Ok(request @ Value::Object(_)) => Ok((vec![request], false)),
         Ok(_) => Err(RpcError::new(-32600, "Invalid Request")),
         Err(error) => Err(RpcError::new(-32700, format!("Parse error: {error}"))),

@@ -12,7 +12,7 @@ const folder = fs.mkdtempSync(`${require('node:os').tmpdir()}/taonet-contracts-`
 const project = `${folder}/examples/contracts`;
 const [TAO, RAO] = [10n ** 18n, 10n ** 9n];
 const existential = { value: 500n * RAO };
-let url, page, provider, alice, bob, hotkey;
+let url, sdkUrl, page, provider, alice, bob, hotkey;
 
 const run = (program, words, env) => new Promise((resolve, reject) =>
   execFile(program, words, { env: { ...process.env, ...env } }, (error, out, talk) =>
@@ -63,6 +63,7 @@ describe('contracts', () => {
     await run('node_modules/.bin/forge', ['build']);
     const { ethereum, ...started } = await taonet('up', '-d', '--bare', '--nodes', '2', '--sdk-port', '0');
     [url, page] = [ethereum.url, started.page];
+    sdkUrl = started.network.nodes[0].substrate.replace('ws', 'http');
     provider = new ethers.JsonRpcProvider(url, ethereum.chain_id, { cacheTimeout: -1, pollingInterval: 100 });
     [alice, bob] = ethereum.accounts.map(account => new ethers.Wallet(account.key, provider));
     Object.assign(process.env, { ETH_RPC_URL: url, KEY: alice.privateKey });
@@ -236,8 +237,28 @@ describe('contracts', () => {
     const hash = await client.deployContract({ abi, bytecode: bytecode.object, args: ['V', 5n] });
     const token = { abi, address: (await client.waitForTransactionReceipt({ hash })).contractAddress };
     assert.equal((await client.getContractEvents({ ...token, fromBlock: 0n }))[0].args.value, 5n);
+    const { blockNumber, blockTimestamp } = await provider.send('eth_getTransactionByHash', [hash]);
+    assert.equal(BigInt(blockTimestamp), (await client.getBlock({ blockNumber: BigInt(blockNumber) })).timestamp);
     const tooMuch = client.writeContract({ ...token, functionName: 'transfer', args: [bob.address, 6n] });
     await assert.rejects(tooMuch, /ERC20InsufficientBalance/);
+  });
+
+  it('viem reads 256 values in one batch on both ports, and learns that a batch is too large', async () => {
+    const viem = require('viem');
+    const abi = viem.parseAbi(['function getEmission(uint16, uint16) view returns (uint64)']);
+    const call = { abi, address: ethers.toBeHex(0x802, 20), functionName: 'getEmission', account: alice.address };
+    for (const port of [url, sdkUrl]) {
+      const client = viem.createPublicClient({ transport: viem.http(port, { batch: { batchSize: 5000 } }) });
+      const batch = (length, one) => Promise.all(Array.from({ length }, (_, index) => one(index)));
+      const emission = uid => client.readContract({ ...call, args: [1, uid] });
+      const listening = () => client.request({ method: 'net_listening' });
+      const isTooLarge = error => /too large.*smaller batches/.test(error.message)
+        && error.walk().code === -32600;
+
+      assert.equal((await batch(256, emission)).length, 256);
+      await assert.rejects(batch(1000, emission), isTooLarge);
+      await assert.rejects(batch(1025, listening), isTooLarge);
+    }
   });
 
   it('web3.py deploys, calls and reads events', async () => {

@@ -60,7 +60,7 @@ def test_broken_extrinsics_are_refused(ask, localnet):
 
 
 def test_broken_messages_are_refused(ask, localnet):
-    for message, code in [("{", -32700), ("[" * 100_000, -32700), ("[]", -32600), ("7", -32600), ('{"id": 1}', -32601)]:
+    for message, code in [("{", -32700), ("[" * 100_000, -32600), ("[]", -32600), ("7", -32600), ('{"id": 1}', -32601)]:
         ask.socket.send(message)
         assert json.loads(ask.socket.recv())["error"]["code"] == code, message[:20]
     assert "more than 16384 values" in str(ask("system_name", *[{"": 0}] * 50_000))

@@ -234,7 +234,7 @@ pub(super) fn waiting(transaction: &Transaction) -> Value {
         "nonce": quantity(transaction.body.nonce), "from": message.from, "to": message.to,
         "value": quantity(message.value), "input": hex_text(&message.input), "gas": quantity(message.gas_limit),
         "gasPrice": quantity(message.max_fee), "v": quantity(message.v()), "r": long_quantity(r), "s": long_quantity(s),
-        "blockHash": null, "blockNumber": null, "transactionIndex": null,
+        "blockHash": null, "blockNumber": null, "blockTimestamp": null, "transactionIndex": null,
     });
 
     // Each newer type of transaction has more fields.
@@ -258,6 +258,7 @@ impl Included<'_> {
         if self.message.kind == TransactionType::DynamicFee {
             fields["gasPrice"] = quantity(self.gas_price);
         }
+        fields["blockTimestamp"] = quantity(self.timestamp_ms / 1_000);
         self.with_position(fields)
     }
 

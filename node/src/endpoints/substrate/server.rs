@@ -17,6 +17,7 @@
 use super::{Endpoint, finality, session::Session};
 use crate::{
     api_error::ErrorName,
+    endpoints::json_rpc::{self, RpcError},
     operations::neuron_links::Port,
     rpc::{self, MAX_ANSWER_BYTES, neurons},
     system::connections::{CLIENT, Connection, Limits, Stream},
@@ -30,6 +31,7 @@ use axum::{
 };
 use futures::future::{OptionFuture, join_all};
 use hyper_util::rt::TokioIo;
+use serde_json::Value;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 use tokio_tungstenite::{
@@ -128,8 +130,9 @@ pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Req
             match to_bytes(request.into_body(), MAX_MESSAGE_BYTES).await {
                 Ok(message) => json(session.respond(&message, None).await.concat()),
                 Err(_) => {
-                    let text = format!("The message is incomplete or exceeds {MAX_MESSAGE_BYTES} bytes.\n");
-                    (StatusCode::PAYLOAD_TOO_LARGE, text).into_response()
+                    let text =
+                        json_rpc::response(&Value::Null, Err(RpcError::unread_body(MAX_MESSAGE_BYTES)));
+                    (StatusCode::PAYLOAD_TOO_LARGE, json(text.to_vec())).into_response()
                 }
             }
         }
