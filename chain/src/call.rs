@@ -485,6 +485,8 @@ calls! {
     181 disable_voting_power_tracking DisableVotingPowerTracking { netuid: u16 } costs 200, by BROAD, Governing;
     /// Lets the sudo account set the free balance of an account. The difference is minted or destroyed.
     182 force_set_balance ForceSetBalance { who: AccountId, amount: Tao } costs 100, by NON_CRITICAL, Governing;
+    /// Moves TAO to the signer from its deposit address: the Ethereum address that is the first 20 bytes of its key.
+    183 evm_withdraw EvmWithdraw { address: Address, amount: Tao } costs 100, by ONLY_ANY;
 
     // Choices of a subnet under runtime 495 (miners.md).
 

@@ -160,7 +160,7 @@ impl Call {
             | EnableVotingPowerTracking { .. } | DisableVotingPowerTracking { .. } | ForceSetBalance { .. }
             | AddCollateral { .. } | SetMinCollateral { .. } | PowRegister { .. } | TrimNullUids { .. }
             | ClaimRootWithHotkey { .. } | StakeIntoBasket { .. } | DevRegisterAt { .. }
-            | DevRestrict { .. } => return None,
+            | DevRestrict { .. } | EvmWithdraw { .. } => return None,
         })
     }
 

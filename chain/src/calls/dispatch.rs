@@ -23,7 +23,9 @@ use crate::{
     NetworkKind,
     call::{BatchMode, Inner},
     extensions::{
-        baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
+        baskets, channels, collateral,
+        evm::deposits,
+        for_contracts, null, proposals, protection, proxies, restrictions,
         substrate::storage,
         swaps::{
             coldkey as swap_coldkey,
@@ -164,6 +166,10 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         // `contracts`. A message that arrives here is therefore nested in another call. It is rejected, because no
         // signature proves its sender.
         Call::Ethereum { .. } => Err(CallError::BadOrigin),
+        Call::EvmWithdraw { address, amount } => {
+            deposits::check_withdrawal(state, origin, *address, *amount)?;
+            transfer(state, &address.account(), origin, *amount)
+        }
 
         Call::AddStake { hotkey, netuid, amount } | Call::AddStakeLimit { hotkey, netuid, amount, .. } => {
             stake::add_stake(state, block, position(hotkey, netuid), *amount, limit())

@@ -3,6 +3,7 @@
 use super::{Row, account, id, row, stranger};
 use taonet_chain::{
     Call, Hash, Inner, ProxyType,
+    ethereum::Address,
     ledger::{
         evm_keys,
         proxies::{MAX_PENDING, MAX_PROXIES, Pure, call_hash},
@@ -69,12 +70,15 @@ fn single_calls() -> Vec<Row> {
     ));
     let others = ["//m1", "//m2", "//m3", "//m4", "//val-a", "//val-b", "//val-c"].map(account);
     associate.before.extend(others.map(|hotkey| (hotkey, association(hotkey))));
+    let address = Address::for_deposits(&account("//Two"));
+    let deposit = Call::Transfer { to: address.account(), amount: Tao::whole(1) };
     let enable = || Call::EnableVotingPowerTracking { netuid };
     vec![
         row("//val-a", Call::BatchSetWeights { netuids: netuids(), weights, version_keys: vec![0; 16] }),
         row("//val-a", Call::BatchCommitWeights { netuids: netuids(), commit_hashes: vec![Hash::ZERO; 16] })
             .after("//Alice", hide),
         associate,
+        row("//Two", Call::EvmWithdraw { address, amount: Tao::whole(1) }).after("//Alice", deposit),
         row("//Alice", enable()),
         row("//Alice", Call::DisableVotingPowerTracking { netuid }).after("//Alice", enable()),
         row("//Alice", Call::ForceSetBalance { who: account("//new"), amount: Tao::whole(1) }),

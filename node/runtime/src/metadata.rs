@@ -283,7 +283,7 @@ mod tests {
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "1e88f230b1d63823 98ad59d9c385e070", "{help}");
+        assert_eq!(hash.join(" "), "ebd7ddb8298d2404 13d2eae490759ea3", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -2,6 +2,7 @@
 
 import json
 import re
+from collections.abc import Callable
 from fnmatch import fnmatchcase
 from functools import partial
 
@@ -10,9 +11,9 @@ import pytest
 import test_localnet
 from bittensor.evm.precompiles import PRECOMPILES
 from bittensor.evm.rpc import EvmRpc, EvmRpcError
-from conftest import BOOK
+from conftest import BOOK, Network
 from eth_account import Account
-from eth_utils import function_abi_to_4byte_selector, get_abi_input_types, get_abi_output_types
+from eth_utils import function_abi_to_4byte_selector, get_abi_input_types, get_abi_output_types, to_checksum_address
 
 
 def plain(kind):
@@ -72,6 +73,37 @@ def test_btcli_finds_the_evm_and_sets_it_up(btcli):
     assert json.loads(btcli("evm doctor --json"))["chain id"] == 42
     btcli("evm setup-localnet --yes")
     assert json.loads(btcli("evm doctor --json"))["chain id"] == 945
+
+
+def test_btcli_claims_a_deposit_from_an_ethereum_wallet(btcli: Callable[[str], str], localnet: Network) -> None:
+    ask = partial(test_localnet.ask, localnet.url.rpartition(":")[2])
+    own = json.loads(btcli("evm deposit-address --json"))
+    address = to_checksum_address(own["evm_deposit_address"])
+
+    def balances() -> tuple[int, int]:
+        coldkey = localnet.taonet(f"wallet balance {own['coldkey']}")
+        return coldkey["balance"], int(ask("eth_getBalance", address, "latest"), 16) // 10**9
+
+    payer = Account.create()
+    localnet.taonet(f"dev fund {payer.address} 10")
+    fields = {"to": address, "value": 3 * 10**18, "gas": 21_000, "nonce": 0}
+    signed = payer.sign_transaction(fields | {"gasPrice": ask("eth_gasPrice"), "chainId": ask("eth_chainId")})
+    ask("eth_sendRawTransaction", signed.raw_transaction.to_0x_hex())
+    localnet.taonet("dev mine 1")
+    before, deposit = balances()
+    assert deposit == 3 * 10**9
+
+    btcli("evm claim-deposit --amount-tao 0.5 --yes")
+    assert balances()[1] == 25 * 10**8
+    localnet.taonet("tx evm-withdraw --amount 0.5 -k sdk://Alice")
+    with pytest.raises(AssertionError, match="FundsUnavailable"):
+        btcli("evm claim-deposit --amount-tao 2.1 --yes")
+    btcli("evm claim-deposit --all --yes")
+
+    after, left = balances()
+    assert left == 0
+    # The four calls pay fees.
+    assert deposit - 10**6 < after - before < deposit
 
 
 def test_a_log_and_its_receipt_outlive_the_empty_blocks(start):

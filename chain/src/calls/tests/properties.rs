@@ -237,6 +237,7 @@ const RARE: &[&str] = &[
     "KillPure",
     "ProxyAnnounced",
     "AssociateEvmKey",
+    "EvmWithdraw",
     "BatchSetWeights",
     "Propose",
     "Vote",

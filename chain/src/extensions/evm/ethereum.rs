@@ -53,6 +53,12 @@ impl Address {
         AccountId(Blake2b::<U32>::new_with_prefix("evm:").chain_update(self.0).finalize().into())
     }
 
+    /// The address from which `account` can withdraw TAO: its first 20 bytes.
+    #[doc(hidden)]
+    pub fn for_deposits(account: &AccountId) -> Address {
+        Address(account.0.first_chunk().copied().unwrap_or_default())
+    }
+
     /// Reads `0x` and 40 hex digits. If the text mixes upper and lower case, it must have a valid EIP-55 checksum.
     pub fn from_hex(text: &str) -> Option<Address> {
         let digits = text.strip_prefix("0x")?;

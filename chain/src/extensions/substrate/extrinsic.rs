@@ -52,7 +52,7 @@ pub use scale_info;
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes. A network whose extrinsics have the signed
 /// extension `CheckMetadataHash` has other metadata, and reports this number plus 100.
-pub const SPEC_VERSION: u32 = 12;
+pub const SPEC_VERSION: u32 = 13;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
@@ -67,6 +67,7 @@ const METADATA_HASHES: &[(u32, &str)] = &[
     (110, "ca5f2c1557abc50e42749573587b1aaf75a564ca47f2aeeca6d401b72254d9ee"),
     (111, "0c83de43abe3353b23a10db8e72d709d44a91f8278c429fdfbdd5eacfe132dc8"),
     (112, "8c972a7dddd69514f49a4826c4e517b64081c7b401fafc3962bcc79bea52c7c2"),
+    (113, "166f9b91322549aca75f7b2e60619cd7be6513e3e94ed24ac1d52936b59aaf77"),
 ];
 
 /// The version of the format that signatures cover.

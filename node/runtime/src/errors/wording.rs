@@ -54,21 +54,10 @@ pub(super) fn docs(name: &str) -> Vec<&'static str> {
 
 fn lines(error: CallError) -> Vec<String> {
     let message = format!("{}. {}", heading(error.name()), error.sentence());
-    let mut lines = vec![message, hint(error).to_owned()];
+    let mut lines = vec![message, error.remedy().to_owned()];
 
     lines.extend(stricter::note(error).map(str::to_owned));
     lines
-}
-
-/// The hint of an error in the metadata. Changed metadata needs a new `SPEC_VERSION`, so a remedy that was reworded
-/// keeps its earlier text here until that version is raised.
-fn hint(error: CallError) -> &'static str {
-    match error {
-        CallError::UnreadableTimelock => {
-            "Encrypt the weights with the SDK, for the hotkey that signs the commit."
-        }
-        _ => error.remedy(),
-    }
 }
 
 fn find(table: &[(&str, &'static str)], name: &str) -> Option<&'static str> {

@@ -562,6 +562,8 @@ pallets! {
     }
 
     22 EVM {
+        0 withdraw { address: H160, value: u64 }
+            => Call::EvmWithdraw { address: Address(address.0), amount: Tao::new(value) };
         // Anybody may deploy, so these accounts may too.
         4 set_whitelist { new: Vec<H160> } => NO_CHANGE;
         5 disable_whitelist { disabled: bool } sets evm_whitelist_disabled;
@@ -581,14 +583,15 @@ pallets! {
 /// What a call of root becomes if it asks for something that always holds here. This parameter has only one value.
 const NO_CHANGE: Call = Call::SetParam { netuid: None, param: ParamId::evm_whitelist_disabled, value: 1 };
 
-/// The calls of root that only an extrinsic can make. The proxy precompile has never decoded them, and stored blocks
-/// must keep their results.
-pub(super) const ONLY_IN_EXTRINSICS: [[u8; 2]; 7] = [
+/// The calls that only an extrinsic can make. The proxy precompile has never decoded them, and stored blocks must keep
+/// their results.
+pub(super) const ONLY_IN_EXTRINSICS: [[u8; 2]; 8] = [
     Balances::force_transfer,
     Sudo::sudo_unchecked_weight,
     Sudo::sudo_as,
     AdminUtils::sudo_toggle_evm_precompile,
     AdminUtils::sudo_set_commit_reveal_version,
+    EVM::withdraw,
     EVM::set_whitelist,
     BaseFee::set_elasticity,
 ];

@@ -112,7 +112,7 @@ pub(super) fn netuid(call: &Call) -> Option<u16> {
         | Call::AcceptColdkeySwap { .. } | Call::SwapColdkey { .. } | Call::JoinAuthorities { .. }
         | Call::LeaveAuthorities { .. } | Call::UnjailAuthority { .. } | Call::SetConsensusMode { .. }
         | Call::DevFund { .. } | Call::DevImpersonate { .. } | Call::DevSetStorage { .. }
-        | Call::DevRestrict { .. }
+        | Call::DevRestrict { .. } | Call::EvmWithdraw { .. }
         | Call::Proxy { .. } | Call::AddProxy { .. } | Call::RemoveProxy { .. } | Call::RemoveProxies
         | Call::CreatePure { .. } | Call::KillPure { .. } | Call::Announce { .. }
         | Call::RemoveAnnouncement { .. } | Call::RejectAnnouncement { .. } | Call::ProxyAnnounced { .. }

@@ -1,10 +1,11 @@
-//! Transactions that publish something for contracts: the Ethereum address of a neuron, and voting power.
+//! Transactions around contracts: the Ethereum address of a neuron, deposits from Ethereum wallets, and voting power.
 
 use super::arguments::Subnet;
 use crate::cli::chain::commands::{ChainCommand, tx};
 use clap::Args;
 use taonet_chain::{Call, ethereum::Address};
 use taonet_node::ApiError;
+use taonet_subnets::amount::Tao;
 
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
@@ -15,6 +16,10 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             Ok(Call::AssociateEvmKey { netuid: subnet.netuid(), evm_key: address, block_number, signature })
         })
         .about("Associate an Ethereum address with a neuron (signed by the hotkey)"),
+        tx("evm-withdraw", |Withdraw { amount }, signer, _| {
+            Ok(Call::EvmWithdraw { address: Address::for_deposits(&signer), amount })
+        })
+        .about("Claim TAO from the Ethereum address that is the first 20 bytes of the signer's public key"),
         tx("enable-voting-power-tracking", |subnet: Subnet, _, _| {
             Ok(Call::EnableVotingPowerTracking { netuid: subnet.netuid() })
         })
@@ -39,6 +44,13 @@ struct Associate {
     /// The Ethereum key's EIP-191 signature over the hotkey followed by the block number's Keccak-256 hash
     #[arg(long, value_name = "HEX")]
     signature: String,
+}
+
+#[derive(Args)]
+struct Withdraw {
+    /// The amount, in TAO
+    #[arg(long, value_name = "TAO")]
+    amount: Tao,
 }
 
 fn parse_address(text: &str) -> Result<Address, &'static str> {

@@ -68,6 +68,9 @@ fn as_delegate(world: &mut World) {
     assert_eq!(proxy_call(world, real, &transfer), "");
     assert_eq!(accounts::balance(&world.chain.state, &new), Tao::new(1_000));
     assert!(proxy_call(world, real, &([7u8, 92], 1u16).encode()).starts_with("ProxyFiltered"));
+    // Released versions could not decode `EVM.withdraw`, and their blocks must keep their results.
+    let withdraw = ([22u8, 0], Address::for_deposits(&real).0, 0u64).encode();
+    assert!(proxy_call(world, real, &withdraw).starts_with("UndecodableCall"));
     assert!(proxy_call(world, real, &transfer[..20]).starts_with("UndecodableCall"));
     let register = ([7u8, 6], 1u16, [0u64; 2], vec![0u8; 32], new, real).encode();
     assert!(proxy_call(world, real, &register).starts_with("ProxyFiltered"));

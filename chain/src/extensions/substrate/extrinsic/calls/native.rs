@@ -13,8 +13,8 @@
 //! of `Arguments` below. `Id` wraps an account as a `MultiAddress`.
 
 use super::{
-    AdminUtils, Balances, Commitments, Ethereum, Proxy, SafeMode, SubtensorModule, System, Taonet, Utility,
-    first_call,
+    AdminUtils, Balances, Commitments, EVM, Ethereum, Proxy, SafeMode, SubtensorModule, System, Taonet,
+    Utility, first_call,
 };
 use crate::{
     call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity, Voucher},
@@ -193,6 +193,9 @@ shown! {
     SafeMode {
         force_enter = EnterSafeMode {};
         force_exit = LeaveSafeMode {};
+    }
+    EVM {
+        withdraw = EvmWithdraw { address, amount };
     }
     Taonet {
         register = Register { netuid, block_number, nonce, work, coldkey };

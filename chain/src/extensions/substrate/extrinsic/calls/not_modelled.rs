@@ -221,7 +221,6 @@ not_modelled! {
         0 transact { transaction: TransactionV3 };
     }
     22 EVM {
-        0 withdraw { address: H160, value: u64 };
         1 call {
             source: H160, target: H160, input: Vec<u8>, value: U256, gas_limit: u64, max_fee_per_gas: U256,
             max_priority_fee_per_gas: Option<U256>, nonce: Option<U256>, access_list: Vec<(H160, Vec<Hash>)>,
