@@ -147,7 +147,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return receipt
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. With `wait`, each waits until the validators have sent a transaction, for one slot at most."""
+        """Makes blocks. With `wait`, each gives the validators up to one slot, unless they use the SDK and sleep."""
         words = ["mine", positive(count), "--with-neurons"] if wait else ["warp", "--blocks", positive(count)]
         self._wait(["dev", *words], timeout)
         self._check_weights("blocks" if wait else "warp")

@@ -67,7 +67,7 @@ pub(crate) enum Dev {
         /// The number of blocks
         #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_BLOCKS))]
         blocks: u64,
-        /// Wait for miners and validators before each block, and for your validators' weights
+        /// Mine only as fast as miners and validators can follow, and wait for your validators' weights
         /// before each epoch
         #[arg(long)]
         with_neurons: bool,
@@ -468,7 +468,7 @@ pub(crate) struct Warp {
     /// Do not mint TAO to bring the halving closer; mine every block, even if it takes hours
     #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
     no_mint: bool,
-    /// Wait for miners and validators before each block, and for your validators' weights before each epoch
+    /// Mine only as fast as miners and validators can follow, and wait for your validators' weights before each epoch
     #[arg(long, conflicts_with = "until_halving")]
     with_neurons: bool,
 }
