@@ -16,7 +16,7 @@ use super::{
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use std::{collections::BTreeMap, fmt, path::Path};
-use taonet_chain::{AccountId, Call};
+use taonet_chain::{AccountId, Call, CallError};
 use taonet_node::{
     ApiError, Client,
     proto::{AccountCall, AccountCalls, ErrorDetail, ListCallsRequest},
@@ -201,9 +201,14 @@ impl Wanted {
 }
 
 impl Calls {
-    /// The first call with an error: it was refused or dropped, or it failed in its block or at its reveal.
-    pub fn first_refusal(&self) -> Option<&Row> {
-        self.calls.iter().find(|row| row.error.is_some())
+    /// The first call with an error that no later call has corrected. It was refused or dropped, or it failed in its
+    /// block or at its reveal. `netuid` is the subnet of interest: a success there also corrects a call that named
+    /// another subnet.
+    pub fn first_refusal(&self, netuid: u16) -> Option<&Row> {
+        let is_open = |(index, row): &(usize, &Row)| {
+            row.error.is_some() && !self.calls[index + 1..].iter().any(|later| later.corrects(row, netuid))
+        };
+        self.calls.iter().enumerate().find(is_open).map(|(_, row)| row)
     }
 
     /// The sentences that say which refused and dropped calls the list may lack.
@@ -236,6 +241,29 @@ impl Row {
     /// The mechanism of its weights. An opened commit has subtensor's name for it.
     pub(crate) fn mechanism(&self) -> u64 {
         self.arguments["mechanism"].as_u64().or(self.arguments["mecid"].as_u64()).unwrap_or(0)
+    }
+
+    /// Whether this call has done what `failed` tried to do, on the same subnet or on `netuid`.
+    fn corrects(&self, failed: &Row, netuid: u16) -> bool {
+        let successes = [CallOutcome::Executed, CallOutcome::Committed, CallOutcome::Revealed];
+        let has_succeeded = successes.contains(&self.result) && self.block >= failed.last_block;
+        let subnet = &self.arguments["netuid"];
+        if !has_succeeded || *subnet != failed.arguments["netuid"] && *subnet != netuid {
+            return false;
+        }
+
+        if !failed.is_about_weights() {
+            // An axon can be published with or without a certificate.
+            return self.call.trim_end_matches("_tls") == failed.call.trim_end_matches("_tls");
+        }
+
+        // A commit that is still hidden may fail at its reveal too.
+        let failed_at_reveal = failed.result == CallOutcome::FailedAtReveal || failed.call.contains("reveal");
+        let had_no_mechanism =
+            failed.error.as_ref().is_some_and(|error| error.name == CallError::MechanismDoesNotExist.name());
+        self.is_about_weights()
+            && (had_no_mechanism || self.mechanism() == failed.mechanism())
+            && (self.counted_in.is_some() || !failed_at_reveal)
     }
 
     pub fn is_in_block(&self) -> bool {

@@ -14,6 +14,8 @@ mod compute;
 pub(super) mod paid_as;
 #[doc(hidden)]
 pub mod pay;
+#[doc(hidden)]
+pub mod rate_limit;
 mod reasons;
 mod replay;
 mod root_advice;
@@ -94,6 +96,23 @@ impl Epoch {
     /// The alpha that a validator and its stakers received.
     pub(super) fn dividends_paid(&self, uid: usize) -> u64 {
         self.paid_for(Some(uid), &paid_as::DIVIDENDS)
+    }
+
+    /// The alpha that the hotkey `name` was paid for a `part` in [`ChildDividends`]. The chain uses these parts only as
+    /// proportions. The payments differ from them if a mechanism has no weights, or if root's alpha goes to others.
+    pub(super) fn paid_for_part(&self, name: &str, part: u64) -> u64 {
+        let Some(earned) = self.earned.iter().find(|earned| earned.name == name) else { return 0 };
+        let is_own = |paid: &&Paid| paid.hotkey == earned.hotkey && paid_as::DIVIDENDS.contains(&paid.reason);
+        let paid: u64 = self.payments.iter().filter(is_own).map(|paid| paid.amount).sum();
+
+        let for_part = u128::from(paid) * u128::from(part) / u128::from(earned.dividend.max(1));
+        u64::try_from(for_part).unwrap_or(u64::MAX)
+    }
+
+    /// The alpha that a validator's parent keys received from it.
+    pub(super) fn passed_on(&self, uid: usize) -> u64 {
+        let own = self.shared.iter().filter(|child| child.uid == Some(uid));
+        own.flat_map(|child| &child.parents).map(|(name, part)| self.paid_for_part(name, *part)).sum()
     }
 
     /// The part of [`Epoch::dividends_paid`] that was for stake on root.
@@ -283,7 +302,7 @@ pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     Some(reason)
 }
 
-/// The dividends of a child key.
+/// The dividends of a child key. They are parts of [`Neuron::validated`], and can differ from the payments.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ChildDividends {
     /// The child key's UID.

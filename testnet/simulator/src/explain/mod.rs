@@ -14,6 +14,8 @@
 
 pub mod baskets;
 pub mod collateral;
+#[doc(hidden)]
+pub mod dissolution;
 pub mod drift;
 pub mod emission;
 pub mod epoch;

@@ -142,15 +142,7 @@ pub fn stake(
     coldkey: &AccountId,
     names: &Names,
 ) -> Stake {
-    // Follow coldkey swaps backwards, to find the key that held the stake in the genesis.
-    let mut original = *coldkey;
-    for (_, event) in events.iter().rev() {
-        if let Event::ColdkeySwapped { old_coldkey, new_coldkey } = event
-            && *new_coldkey == original
-        {
-            original = *old_coldkey;
-        }
-    }
+    let original = key_in_block(events, coldkey, 0);
     let first = genesis.map(|genesis| query::account(genesis, &original).stakes).unwrap_or_default();
     let received = |stake: &StakeInfo| {
         trade(0, stake.netuid, original, Kind::Received, stake.alpha, stake.worth.units())
@@ -159,15 +151,17 @@ pub fn stake(
 
     // Replay the events. The list has the trades of all coldkeys, because they all move the price.
     let mut dissolved = Vec::new();
-    let mut events = events.iter();
-    while let Some((block, event)) = events.next() {
+    let mut remaining = events.iter();
+    while let Some((block, event)) = remaining.next() {
         if matches!(event, Event::PaymentCollected { alpha, .. } if !alpha.is_zero()) {
             // A miner has collected a customer's payment, and the next event converts that payment to alpha. Skip that
             // event, so that the alpha counts as a reward instead of a purchase.
-            events.next();
+            remaining.next();
         }
         if let Event::NetworkRemoved { netuid } = event {
-            let own = || trades.iter().filter(|trade| (trade.netuid, &trade.coldkey) == (*netuid, coldkey));
+            let keys = [*coldkey, key_in_block(events, coldkey, *block)];
+            let own =
+                || trades.iter().filter(|trade| trade.netuid == *netuid && keys.contains(&trade.coldkey));
             if own().next().is_some() {
                 dissolved.push((*netuid, *block, sum(own(), &[Kind::Bought, Kind::Received]).tao));
             }
@@ -192,6 +186,20 @@ pub fn stake(
 
     let subnets = netuids.into_iter().map(position).collect();
     Stake { name: names.of(coldkey), complete: genesis.is_some(), subnets, dissolved }
+}
+
+/// Follows coldkey swaps backwards, to the key that held the stake of `coldkey` at the start of a block.
+#[doc(hidden)]
+pub fn key_in_block(events: &[(u64, Event)], coldkey: &AccountId, block: u64) -> AccountId {
+    let mut key = *coldkey;
+    for (_, event) in events.iter().rev().take_while(|(height, _)| *height >= block) {
+        if let Event::ColdkeySwapped { old_coldkey, new_coldkey } = event
+            && *new_coldkey == key
+        {
+            key = *old_coldkey;
+        }
+    }
+    key
 }
 
 fn trade(block: u64, netuid: u16, coldkey: AccountId, kind: Kind, alpha: Alpha, tao: u64) -> StakeChange {

@@ -427,7 +427,7 @@ impl View<'_> {
 
         let last = Some((&epoch, &trace, before));
         let pay = Pay::new(epoch.netuid, last, (self.state, self.height), &self.directory.names);
-        Ok(screen::with_causes(&screen::epoch(&epoch, false), &screen::told(&pay.shortfalls(None))))
+        Ok(screen::with_causes(&screen::epoch(&epoch, false), &screen::told_of_epoch(&pay)))
     }
 
     /// Like [`View::epoch`], and also returns the trace of the block.

@@ -147,16 +147,22 @@ async fn list(names: &Names, client: &Client, wanted: Wanted) -> Result<Calls, A
     }
 }
 
-/// The first of a hotkey's calls that had an error, and a sentence about it. `until` is the last block of interest.
+/// The first of a hotkey's calls with an error that it has not corrected on `netuid`, and a sentence about it. `until`
+/// is the last block of interest.
 pub(super) async fn first_refusal(
     names: &Names,
     client: &Client,
     hotkey: AccountId,
+    netuid: u16,
     until: Option<u64>,
 ) -> Result<Option<(Row, String)>, ApiError> {
-    let calls =
+    let mut calls =
         list(names, client, Wanted { accounts: vec![hotkey], since: 0, until, last: MAX_CALLS }).await?;
-    let Some(first) = calls.first_refusal() else { return Ok(None) };
+    // A commit from before `until` may have been revealed after it.
+    for row in &mut calls.calls {
+        row.counted_in = row.counted_in.filter(|block| until.is_none_or(|until| *block <= until));
+    }
+    let Some(first) = calls.first_refusal(netuid) else { return Ok(None) };
 
     let counted =
         calls.calls.iter().filter(|row| row.block >= first.block).filter_map(|row| row.counted_in).max();
@@ -169,7 +175,8 @@ pub(super) async fn first_refusal(
     let among = if calls.is_cut { " in recent history" } else { "" };
     let name = names.show(&hotkey);
     let sentence = format!(
-        "Its first refused call{among} was at {first}.{since} `taonet calls {name}` lists its calls."
+        "Its first refused call{among} that it has not corrected was at {first}.{since} `taonet calls {name}` \
+         lists its calls."
     );
     Ok(Some((first.clone(), sentence)))
 }

@@ -7,11 +7,13 @@
 //! intermediate values, so `execute` runs the epoch's block again in this process and traces it.
 //!
 //! The submodules add more methods to `Node`: `shortfalls` finds rewards that a participant did not get, and why.
-//! `earlier_blocks` reads the past, `market` explains prices and stakers, and `first_epoch` waits for an epoch.
+//! `earlier_blocks` and `dissolutions` read the past, `market` explains prices and stakers, and `first_epoch` waits for
+//! an epoch.
 //!
 //! A `PastState` (from `state_after`) fetches its entries from the node as they are read. A failed request looks like a
 //! missing entry, and is reported only by `finish`. So call `finish` after the last read and before using the result.
 
+mod dissolutions;
 mod earlier_blocks;
 mod first_epoch;
 mod market;
@@ -44,6 +46,7 @@ use taonet_simulator::{
         epoch::{
             Epoch, Neuron, epoch,
             pay::{self, Role},
+            rate_limit::waiting_validators,
         },
         screen, stake,
     },
@@ -463,18 +466,39 @@ impl Node {
     fn epoch(&self, wanted: &EpochOptions, neuron: Option<&str>) -> Result<(), CliError> {
         let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
         let netuid = self.names.netuid(netuid);
-        let (subnet, last) = self.last_epoch(netuid, wanted.mechanism)?;
+        let with_wait = |error| self.with_rate_limit(error, netuid, wanted.mechanism, hotkey);
+        let (subnet, last) = self.last_epoch(netuid, wanted.mechanism).map_err(with_wait)?;
 
         if let Some(hotkey) = hotkey {
-            return self.neuron_in_epoch(wanted, netuid, &subnet, last, hotkey);
+            return self.neuron_in_epoch(wanted, netuid, &subnet, last, hotkey).map_err(with_wait);
         }
 
         let sentences =
-            self.with_rewards(netuid, self.height, Some(&last), |pay| screen::told(&pay.shortfalls(None)))?;
+            self.with_rewards(netuid, self.height, Some(&last), |pay| screen::told_of_epoch(&pay))?;
         self.output.result(&last.epoch, || {
             screen::with_causes(&screen::epoch(&last.epoch, wanted.formulas), &sentences)
         });
         Ok(())
+    }
+
+    /// A new validator may have had no epoch to explain. Adds to that error when it may set weights. Without a
+    /// `hotkey`, does so for all new validators.
+    fn with_rate_limit(
+        &self,
+        mut failure: CliError,
+        netuid: u16,
+        mechanism: usize,
+        hotkey: Option<AccountId>,
+    ) -> CliError {
+        let names = self.names.all();
+        let waiting = self.read(|state| waiting_validators((state, self.height), netuid, mechanism, &names));
+
+        for (validator, sentence) in waiting.unwrap_or_default() {
+            if hotkey.is_none_or(|hotkey| hotkey == validator) {
+                failure.error.remedy += &format!(" {sentence}");
+            }
+        }
+        failure
     }
 
     /// Explains one neuron's rewards in the epoch `last`, together with everything that may have caused them.
@@ -515,7 +539,8 @@ impl Node {
 
         // A refused call, such as one that sets weights, may be the cause. If the calls cannot be listed, only warn.
         let until = self.is_past.then_some(self.height);
-        let refusal = self.client.ask(|client| calls::first_refusal(&self.names, client, hotkey, until));
+        let refusal =
+            self.client.ask(|client| calls::first_refusal(&self.names, client, hotkey, netuid, until));
         let (refusal, about_refusal) = match refusal {
             Ok(refusal) => refusal.unzip(),
             Err(error) => {
@@ -626,6 +651,7 @@ impl Node {
         let earning = pay::of_coldkey(&state, coldkey);
         state.finish()?;
 
+        let dissolutions = self.dissolutions(&events, &coldkey, &explained);
         let missing = self.shortfalls(&earning);
         let note = self.read(|state| {
             explained.subnets.iter().find_map(|subnet| explain::worth::note(state, subnet.netuid))
@@ -633,6 +659,7 @@ impl Node {
 
         let mut json = json!(explained);
         json["shortfalls"] = json!(missing.shortfalls);
+        json["dissolutions"] = json!(dissolutions);
         json["baskets"] = json!(shares);
         json["collateral"] = json!(locked);
         json["note"] = note.into();
@@ -646,8 +673,8 @@ impl Node {
                 self.names.claim_command(hotkey, &coldkey)
             });
             let locked = screen::collateral(&locked);
-            let stake =
-                screen::with_causes(&screen::stake(&explained, (first, self.height)), &missing.sentences);
+            let stake = screen::stake_with(&explained, &dissolutions, (first, self.height));
+            let stake = screen::with_causes(&stake, &missing.sentences);
             format!("{stake}{gap}{shares}{locked}")
         });
         Ok(())

@@ -49,7 +49,7 @@ fn pay(tao: u64) -> Call {
 }
 
 #[test]
-fn a_commit_has_its_reveal_and_explain_names_the_first_refusal() {
+fn a_commit_has_its_reveal_and_explain_names_a_refusal_until_it_is_corrected() {
     let home = Home::new();
     up(&home, 1, "tempo = 10, commit_reveal_enabled = true, weights_version_key = 7");
     run(&home, "dev warp --epochs 1");
@@ -75,12 +75,12 @@ fn a_commit_has_its_reveal_and_explain_names_the_first_refusal() {
     assert_eq!([&failed["counted_in"], &revealed["counted_in"]], [&Value::Null, &revealed["reveal_block"]]);
     let older = run(&home, &format!("calls judge --last 1 --until {}", revealed["block"]));
     assert_eq!((&older["calls"], &older["is_cut"]), (&json!([revealed]), &json!(true)));
-    let explained = String::from_utf8(home.taonet(&["explain", "neuron", "judge"]).stdout).expect("text");
-    let summary = Vec::from_iter(explained.split("\n\n").take(1).flat_map(str::split_whitespace)).join(" ");
-    assert!(
-        summary.contains("failed when revealed") && summary.contains("IncorrectWeightVersionKey"),
-        "{explained}"
-    );
+
+    // A commit that is still hidden has corrected nothing yet.
+    let explained =
+        said(&home.taonet(&["explain", "neuron", "judge", "--block", &revealed["block"].to_string()]));
+    assert!(explained.contains("failed when revealed"), "{explained}");
+    assert_eq!(run(&home, "explain neuron judge")["first_refusal"], Value::Null);
     assert_eq!(run(&home, "explain neuron one")["first_refusal"], Value::Null);
 }
 

@@ -3,6 +3,7 @@
 
 mod bounds;
 mod causes;
+mod dissolutions;
 mod figures;
 mod market_note;
 mod mistakes;

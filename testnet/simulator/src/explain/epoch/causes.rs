@@ -198,7 +198,7 @@ impl<'e> Causes<'e> {
             } else if paid > 0 && role == Role::Validator {
                 sentences.push(format!(
                     "{name} earned dividends of {} α{}.",
-                    amount(paid),
+                    amount(epoch.dividends_paid(neuron.uid) + epoch.passed_on(neuron.uid)),
                     self.how_earned(neuron)
                 ));
             }

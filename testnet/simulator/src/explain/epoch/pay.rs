@@ -11,7 +11,7 @@
 
 pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
 
-use super::{Epoch, Neuron, causes::Causes, epoch, root_advice::root_advice};
+use super::{Epoch, Neuron, causes::Causes, epoch, rate_limit::waiting_validators, root_advice::root_advice};
 use crate::{
     HarnessError,
     explain::{BlockTrace, Names, grouped, trace::next_epoch},
@@ -140,21 +140,29 @@ impl<'s> Pay<'s> {
         self.last.iter().flat_map(|last| last.shortfalls(role, &|who| self.shortfall(who))).collect()
     }
 
+    /// Each new validator that the rate limit holds back, with a sentence about that.
+    pub(crate) fn waiting_validators(&self) -> Vec<(AccountId, String)> {
+        let mechanism = self.last.map_or(0, |last| last.epoch.mechanism);
+        waiting_validators((self.now, self.height), self.netuid, mechanism, self.names)
+    }
+
     /// The shortfalls of a hotkey that had a UID in the last epoch.
     pub fn of_neuron(&self, uid: usize) -> Vec<Shortfall> {
         let own = |last: &Causes<'_>| last.of_neuron(&last.epoch.neurons[uid], &|who| self.shortfall(who));
         self.last.iter().flat_map(own).collect()
     }
 
-    /// Like [`Neuron::summary`], with what has changed since, and how to earn root dividends.
+    /// Like [`Neuron::summary`], with what has changed since, when a new validator may set weights, and how to earn
+    /// root dividends.
     pub fn summary(&self, uid: usize) -> String {
         let Some(last) = self.last else { return String::new() };
-        let summary = last.summary(&last.epoch.neurons[uid], &self.of_neuron(uid));
+        let neuron = &last.epoch.neurons[uid];
+        let mut sentences = vec![last.summary(neuron, &self.of_neuron(uid))];
 
-        match root_advice(last.epoch, uid, self.now, self.names) {
-            Some(advice) => format!("{summary} {advice}"),
-            None => summary,
-        }
+        let own = self.waiting_validators().into_iter().find(|(hotkey, _)| *hotkey == last.hotkey(neuron));
+        sentences.extend(own.map(|(_, sentence)| sentence));
+        sentences.extend(root_advice(last.epoch, uid, self.now, self.names));
+        sentences.join(" ")
     }
 
     /// Says so if a weight that did not count in the last epoch counts in the next one.

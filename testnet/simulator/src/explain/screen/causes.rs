@@ -1,7 +1,7 @@
 //! Adds the causes of missing or low rewards to any text.
 
 use super::{MAX_ENTRIES, Page, epoch::first_names};
-use crate::explain::epoch::pay::Shortfall;
+use crate::explain::epoch::pay::{Pay, Shortfall};
 
 /// Shortfalls whose sentences differ only in the name of the hotkey.
 struct Group<'s> {
@@ -41,4 +41,11 @@ pub fn with_causes(text: &str, sentences: &[String]) -> String {
 
     let (first, rest) = text.split_at(text.find("\n\n").map_or(text.len(), |end| end + 1));
     format!("{first}{}{rest}", page.finish())
+}
+
+/// The sentences that lead the text about a whole epoch: all shortfalls, and the validators that must wait.
+pub fn told_of_epoch(pay: &Pay<'_>) -> Vec<String> {
+    let mut sentences = told(&pay.shortfalls(None));
+    sentences.extend(pay.waiting_validators().into_iter().map(|(_, sentence)| sentence));
+    sentences
 }

@@ -220,12 +220,13 @@ pub(super) fn new_bond(cell: &Weight) -> f64 {
 }
 
 /// Where the dividends of a child key went.
-fn shared(shared: &ChildDividends, tokens: fn(u64) -> String) -> String {
+fn shared(epoch: &Epoch, shared: &ChildDividends, tokens: fn(u64) -> String) -> String {
+    let paid = |name: &str, part| tokens(epoch.paid_for_part(name, part));
     let parents: Vec<String> =
-        shared.parents.iter().map(|(name, part)| format!("{} α to {name}", tokens(*part))).collect();
+        shared.parents.iter().map(|(name, part)| format!("{} α to {name}", paid(name, *part))).collect();
     let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", tokens(shared.recycled)));
     let name = &shared.name;
-    let kept = tokens(shared.kept);
+    let kept = paid(name, shared.kept);
     let recycled = recycled.unwrap_or_default();
     format!(
         "{name} votes with lent stake, so it passes on dividends: {}; it keeps {kept} α (the dividends for its own \
@@ -363,7 +364,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
 
     by_mechanism(page, epoch, &epoch.neurons);
     for child in epoch.shared.iter().take(MAX_ENTRIES) {
-        step!(page, "", "← {}", shared(child, tokens));
+        step!(page, "", "← {}", shared(epoch, child, tokens));
     }
     if sums.recycled_beside > 0 {
         step!(
@@ -465,7 +466,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
     for child in &epoch.shared {
         if child.uid == Some(uid) || child.parents.iter().any(|(name, _)| *name == neuron.name) {
-            step!(page, "", "← {}", shared(child, tokens));
+            step!(page, "", "← {}", shared(epoch, child, tokens));
         }
     }
 

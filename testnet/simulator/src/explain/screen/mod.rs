@@ -39,7 +39,7 @@ mod risks;
 pub use baskets::shares_with;
 pub use baskets::{baskets, shares};
 #[doc(hidden)]
-pub use causes::{told, with_causes};
+pub use causes::{told, told_of_epoch, with_causes};
 #[doc(hidden)]
 pub use change::change;
 pub use collateral::collateral;
@@ -47,7 +47,7 @@ pub use drift::drift;
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 #[doc(hidden)]
-pub use risks::alpha_halvings;
+pub use risks::{alpha_halvings, stake_with};
 pub use risks::{halving, removal, stake};
 
 /// The maximum width of a line, in columns.

@@ -3,6 +3,7 @@
 
 use super::{INDENT, MAX_ENTRIES, Page, amount, figures, grouped, price_of_whole, rounded};
 use crate::explain::{
+    dissolution::{Dissolution, Proceeds},
     emission::{AlphaHalving, Emission, Halving, SubnetEmission},
     removal::{Candidate, Ranking, Removal, Removed},
     stake::{Kind, Position, Stake, StakeChange},
@@ -14,6 +15,12 @@ const MAX_PAST: usize = 8;
 
 /// The text about a stake. `blocks` are the first and the last block whose events are known.
 pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
+    let unknown = |&(netuid, block, _): &(u16, u64, u64)| Dissolution { netuid, block, proceeds: None };
+    stake_with(stake, &Vec::from_iter(stake.dissolved.iter().map(unknown)), blocks)
+}
+
+/// Like [`stake`], with what each dissolution paid.
+pub fn stake_with(stake: &Stake, dissolutions: &[Dissolution], blocks: (u64, u64)) -> String {
     let mut page = Page::new(false);
     let name = &stake.name;
     page.line(&format!("Stake of {name} after block {}", grouped(blocks.1)));
@@ -29,14 +36,33 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         position(&mut page, held, (!stake.complete).then_some(blocks.0));
     }
 
-    for (netuid, block, paid) in &stake.dissolved {
-        let when = grouped(*block);
-        let paid = amount(*paid);
-        step!(page, " dissolved", "subnet {netuid} in block {when}, where {name} had paid {paid} τ");
-        let command = format!("taonet wallet balance {name} --block {block}");
-        step!(page, "", "the TAO in its pool was divided among the alpha holders: {command}");
+    for ended in dissolutions {
+        dissolution(&mut page, stake, ended);
     }
     page.finish()
+}
+
+/// Adds what the dissolution of a subnet paid to the coldkey, and who else had a claim.
+fn dissolution(page: &mut Page, stake: &Stake, &Dissolution { netuid, block, proceeds }: &Dissolution) {
+    let name = &stake.name;
+    let traded = stake.dissolved.iter().find(|traded| (traded.0, traded.1) == (netuid, block));
+    let cost = traded.map(|(.., paid)| format!(", where {name} had paid {} τ", amount(*paid)));
+    step!(page, " dissolved", "subnet {netuid} in block {}{}", grouped(block), cost.unwrap_or_default());
+
+    let rule = "the pool's TAO was divided in proportion to alpha";
+    let Some(Proceeds { received, recycled, pool_had_claim }) = proceeds else {
+        step!(page, "", "what {name} received is unknown without the state before that block");
+        step!(page, "", "{rule}. On most subnets the pool's own alpha claims a share too, which is recycled");
+        return;
+    };
+
+    let others = if pool_had_claim {
+        "The pool's own alpha claimed a share too, as did any alpha that the chain had bought"
+    } else {
+        "On a subnet from the genesis the pool's own alpha claims no share, but alpha that the chain has bought does"
+    };
+    step!(page, "", "{name} received {} τ", rounded(received));
+    step!(page, "", "{rule}. {others}, so {} τ was recycled", rounded(recycled));
 }
 
 /// An amount with its sign. An amount that is rounded to zero gets a plus.

@@ -1,6 +1,7 @@
 //! `explain neuron` names the first cause for which a neuron earned nothing, and not one of its consequences.
 
 use super::Net;
+use crate::support::home::number;
 
 impl Net {
     /// Checks the first sentences about a neuron.
@@ -190,4 +191,79 @@ fn an_epoch_is_explained_when_miners_get_all_its_alpha() {
         "explain epoch",
         &["more than their share: if no bond earns", "this mechanism pays no dividends"],
     );
+}
+
+#[test]
+fn a_new_validator_hears_the_first_block_in_which_it_may_set_weights() {
+    let net = Net::new();
+    net.set("weights_set_rate_limit 67");
+
+    for (hotkey, is_hidden) in [("//open", false), ("//hidden", true)] {
+        net.set(&format!("commit_reveal_enabled {is_hidden}"));
+        net.epoch();
+        net.run(&format!("subnets register -u 1 -k //Bob -H {hotkey}"));
+        let first = net.0.height() + 67;
+        net.run(&format!("stake add -u 1 -k //Bob -H {hotkey} --amount 10"));
+
+        let explain = format!("explain neuron {hotkey} -u 1");
+        let wait = format!("cannot set its first weights before block {first}: weights_set_rate_limit is 67");
+        net.refuses(&explain, &["registered after the last epoch", &wait, "also needs a validator permit"]);
+        net.says("explain epoch -u 1", &[&wait]);
+
+        net.run(&format!("dev mine {}", first - 2 - net.0.height()));
+        net.explains(hotkey, &wait);
+        let weights = format!("weights set -u 1 -k {hotkey} --uids m1 --weights 1");
+        net.refuses(&weights, &["WeightsTooFast"]);
+
+        net.run("dev mine 1");
+        assert!(!net.says(&explain, &[]).contains("Because of the rate limit"));
+        net.run(&weights);
+        assert_eq!(net.0.height(), first);
+    }
+
+    net.run("subnets register -u 1 -k //Bob -H //miner");
+    net.epoch();
+    assert!(!net.says("explain neuron //miner -u 1", &[]).contains("rate limit"));
+}
+
+#[test]
+fn a_refusal_is_left_out_once_the_same_call_has_succeeded() {
+    let net = Net::new();
+    net.epoch();
+    let refusal = || net.json("explain neuron val-a -u 1")["first_refusal"]["error"]["name"].take();
+
+    net.refuses("axon set -u 1 -k val-a --ip 192.0.2.1 --port 0", &[]);
+    net.refuses("weights set -u 1 -k val-a --uids 200 --weights 1", &[]);
+    net.run("axon prometheus -u 1 -k val-a --ip 192.0.2.1 --port 9");
+    assert_eq!(refusal(), "InvalidPort");
+
+    net.run("axon set -u 1 -k val-a --ip 192.0.2.1 --port 9");
+    assert_eq!(refusal(), "UidVecContainInvalidOne");
+
+    net.run("weights set -u 1 -k val-a --uids m1 --weights 1");
+    assert!(refusal().is_null());
+
+    net.refuses("weights set -u 1 -k val-a --uids 201 --weights 1", &[]);
+    assert!(refusal().is_string(), "an earlier success corrects nothing");
+}
+
+#[test]
+fn a_child_passes_on_what_its_parent_receives_while_a_mechanism_has_no_weights() {
+    let net = Net::with(&["--runtime", "495"]);
+    net.set("max_allowed_uids 128; mechanism_count 2");
+    net.run("subnets register -u 1 -k //Bob -H //new; stake add -u 1 -k //Bob -H //new --amount 500");
+    // This lends all its stake weight to the subnet's owner.
+    net.run("root register -k //Bob -H //new");
+    net.all_vote("--uids m1 --weights 1");
+    net.run("dev warp --epochs 3");
+
+    let stake = || number(&net.json("explain stake //Bob")["subnets"][0], "rewards_alpha");
+    let before = stake();
+    net.epoch();
+    let received = stake() - before;
+    assert!(received > 0);
+
+    let passed_on = format!("passes on dividends: {:.4} α", received as f64 / 1e9);
+    net.says("explain epoch -u 1", &[&passed_on]);
+    net.says("explain neuron val-a -u 1", &[&passed_on]);
 }
