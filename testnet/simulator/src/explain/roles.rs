@@ -80,6 +80,12 @@ pub(crate) fn facts_in_state(state: &dyn StateRead, netuid: u16) -> Vec<(Account
     neurons.iter().map(|neuron| (neuron.hotkey, facts(neuron))).collect()
 }
 
+/// The hotkey of the validator that has the most stake on a subnet.
+pub fn largest_validator(state: &dyn StateRead, netuid: u16) -> Option<AccountId> {
+    let validators = facts_in_state(state, netuid).into_iter().filter(|(_, facts)| facts.is_validator());
+    validators.max_by(|(_, a), (_, b)| a.stake_share.total_cmp(&b.stake_share)).map(|(hotkey, _)| hotkey)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -33,6 +33,7 @@ use taonet_orchestrator::network::neurons::TOUR;
 use taonet_simulator::explain;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
+    registry::AnyTask,
     task::{Order, Task},
     tour::{Challenge, Point, Tour},
 };
@@ -194,18 +195,11 @@ impl Ask {
             let output = Output::from(global);
 
             let subnets = market.subnets(&self.subnets).await?;
-            // Refuse a question that the miners cannot answer before anything is paid for it.
             let (first_netuid, first_name) = &subnets[0];
             let has_no_gap =
                 first_name == "text" && self.input.as_ref().is_some_and(|input| !input.contains(GAP));
-            if has_no_gap && has_only_word_counters(&client, *first_netuid, names).await? {
-                let remedy =
-                    format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
-                return Err(ApiError::invalid(
-                    "these miners only fill in missing words, so no request was sent",
-                    &remedy,
-                )
-                .into());
+            if has_no_gap {
+                check_question_without_gap(&client, *first_netuid, names).await?;
             }
 
             let start = client.status().await?.height;
@@ -299,18 +293,41 @@ impl Ask {
     }
 }
 
-/// Whether all miners that serve are known to fill gaps by counting words. A miner names its method only in a paid
-/// answer, so this is known only for the neurons of this computer's network.
-async fn has_only_word_counters(client: &Client, netuid: u16, names: &Names) -> Result<bool, ApiError> {
-    let Some(record) = lookup::record(names.global()) else { return Ok(false) };
-    let counts_words = |hotkey: &str| {
-        let neuron = record.neurons.iter().find(|neuron| neuron.hotkey == hotkey && neuron.netuid == netuid);
-        neuron.is_some_and(|neuron| matches!(neuron.method.as_deref(), Some("frequency" | "left" | "sides")))
-    };
-
+/// Keeps the user from paying for a text without a gap, which miners that count words cannot answer. Fails if all
+/// miners that serve are of that kind. Asks first if some are, and none is known to have a model of its own.
+///
+/// A miner names its method only in a paid answer, so it is known only for the neurons of this computer's network.
+async fn check_question_without_gap(client: &Client, netuid: u16, names: &Names) -> Result<(), ApiError> {
+    let Some(record) = lookup::record(names.global()) else { return Ok(()) };
     let mut serving = client.metagraph(netuid).await?.neurons;
     serving.retain(|neuron| neuron.axon.is_some());
-    Ok(!serving.is_empty() && serving.iter().all(|neuron| counts_words(&neuron.hotkey)))
+
+    let known = record.neurons.iter().filter(|neuron| {
+        neuron.netuid == netuid && serving.iter().any(|serves| serves.hotkey == neuron.hotkey)
+    });
+    let methods = Vec::from_iter(known.map(|neuron| neuron.method.as_deref().unwrap_or_default()));
+    let counters = methods.iter().filter(|method| ["frequency", "left", "sides"].contains(method)).count();
+    let (_, built_in) = AnyTask::methods_of("text");
+    if counters == 0 || !methods.iter().all(|method| built_in.contains(method)) {
+        return Ok(());
+    }
+
+    let remedy = format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
+    if counters == serving.len() {
+        return Err(ApiError::invalid(
+            "these miners only fill in missing words, so no request was sent",
+            &remedy,
+        ));
+    }
+    if !signing::may_ask_about_waste(names.global().into()) {
+        return Ok(());
+    }
+
+    let warning = format!(
+        "at least {counters} of the {} miners can only fill in missing words. {remedy}",
+        serving.len()
+    );
+    signing::ask_anyway(&format!("{}Pay anyway?", output::for_stderr("warning: ", &warning)))
 }
 
 /// A random number below `end`.

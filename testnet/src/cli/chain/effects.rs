@@ -3,7 +3,8 @@
 //! A remark is derived from the transaction's events, or from the states before and after its block. Remarks go to
 //! stderr and never change the command's result: if a state cannot be read, its remarks are left out.
 //!
-//! The dry run of a hotkey swap also prints remarks. It derives them from a copy of the state.
+//! The dry run of a hotkey swap also prints remarks. It derives them from a copy of the state, as
+//! `idle_stake` does for the question before signing.
 //!
 //! `signing.rs` calls `print` after the receipt, and `foresee` after a dry run. `remark_finders` decides which finders
 //! see which call. Some finders take their last match arm for the one remaining call, so a call that is added there
@@ -107,6 +108,29 @@ pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
         return;
     }
 
+    let find = |before: &dyn StateRead, after: &dyn StateRead, done: &ExecutedCall| {
+        [keys::before(before, done), keys::after(after, done)].concat()
+    };
+    print_remarks(session, &try_call(session, actor, call, find).await.unwrap_or_default());
+}
+
+/// If a call would put stake where it earns nothing, returns the remark about that.
+pub(crate) async fn idle_stake(session: &Session, signer: AccountId, call: &Call) -> Option<String> {
+    let (actor, call) = acting(signer, call);
+    // Stake that only changes its owner earns what it earned before.
+    call.stake_flow().filter(|flow| flow.to.is_some() && flow.to != flow.from)?;
+
+    try_call(session, actor, call, |_, after, done| stakes::useless(after, done)).await?
+}
+
+/// Executes a call on an overlay as if it were in the next block, and gives `examine` the states before and after it.
+/// Returns `None` if the call fails, or if the state cannot be read.
+async fn try_call<T: Send + 'static>(
+    session: &Session,
+    actor: AccountId,
+    call: &Call,
+    examine: fn(&dyn StateRead, &dyn StateRead, &ExecutedCall) -> T,
+) -> Option<T> {
     let mut done = ExecutedCall {
         names: session.names.clone(),
         actor,
@@ -114,16 +138,14 @@ pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
         executed: Default::default(),
     };
 
-    // Execute the call on an overlay as if it were in the next block, and examine the states before and after it.
     let read = move |before: &dyn StateRead, height: u64| {
         done.executed.height = height + 1;
         let mut after = Overlay::new(before);
         let block = BlockContext { number: height + 1, author: None, parent_hash: Hash::ZERO };
         dispatch(&mut after, &block, &actor, &done.call).ok()?;
-        Some([keys::before(before, &done), keys::after(&after, &done)].concat())
+        Some(examine(before, &after, &done))
     };
-
-    print_remarks(session, &session.read(read).await.ok().flatten().unwrap_or_default());
+    session.read(read).await.ok().flatten()
 }
 
 /// Unwraps proxy calls and an impersonation. Returns the account for which the inner call is made, and that call.

@@ -1,8 +1,8 @@
 //! Signs and submits the transaction of a command, and waits for its receipt.
 //!
 //! Rules:
-//! 1. A dry run precedes every transaction. Before signing, the user is warned if a trade has a large price impact.
-//!    Where a confirmation is needed, it shows what the transaction costs.
+//! 1. A dry run precedes every transaction. Before signing, a user in a terminal is asked if a trade has a large price
+//!    impact, or if money would be wasted. Where a confirmation is needed, it shows what the transaction costs.
 //! 2. If a call fails, `hints.rs` gives its error a hint for this call, its signer and the current state.
 //! 3. A command that waits for a block warns the user if blocks are made only on request.
 //! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
@@ -110,6 +110,16 @@ pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
         Some(false) => Err(not_confirmed("not signed")),
         None => Err(not_confirmed("cannot ask for the required confirmation without a terminal")),
     }
+}
+
+/// Whether the user wants to be asked before money is wasted. A program that reads JSON does not.
+pub(super) const fn may_ask_about_waste(output: Output) -> bool {
+    !output.yes && !output.json
+}
+
+/// Asks whether to go on despite a warning, and fails if the answer is no. Without a terminal the command goes on.
+pub(super) fn ask_anyway(question: &str) -> Result<(), ApiError> {
+    if ask(question) == Some(false) { Err(not_confirmed("not signed")) } else { Ok(()) }
 }
 
 /// Checks whether a call is a trade without a price limit. If so, returns the command-line option that sets the limit.
@@ -230,9 +240,9 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let (actor, call) = proxy_calls::innermost(signer.account(), &plan.call);
-        self.warn_of_lost_dividends(&actor, call).await?;
+        let loses_dividends = self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
-        self.warn_of_withheld_rewards(actor, call).await?;
+        let is_withheld = self.warn_of_withheld_rewards(actor, call).await?;
 
         // A failed dry run does not stop the command, because pending transactions may change the state so that the
         // call succeeds. But if nothing is pending, an `UnstakeAll` without events would only cost its fee.
@@ -255,11 +265,18 @@ impl Session {
             return Ok(());
         }
 
-        // `confirm` asks nothing on a development network, so ask here if there was a serious warning. Without a
-        // terminal the command goes on.
-        let question = if stops { "Sign anyway?" } else { "Trade anyway?" };
-        if (stops || loses_much) && status.dev && !self.names.global().yes && ask(question) == Some(false) {
-            return Err(not_confirmed("not signed"));
+        // A call that fails wastes only its fee.
+        let minds_waste = may_ask_about_waste(self.output) && forecast.is_ok();
+        let mut warning = String::new();
+        if minds_waste && let Some(remark) = effects::idle_stake(self, signer.account(), &plan.call).await {
+            warning = for_stderr("warning: ", &remark);
+        }
+        let wastes = minds_waste && (loses_dividends || is_withheld || !warning.is_empty());
+
+        // `confirm` asks nothing on a development network, so ask here if there was a serious warning.
+        if (stops || wastes || loses_much) && status.dev && !self.names.global().yes {
+            let question = if stops || wastes { "Sign anyway?" } else { "Trade anyway?" };
+            ask_anyway(&format!("{warning}{question}"))?;
         }
 
         let effect = match &forecast {
@@ -268,7 +285,10 @@ impl Session {
         };
         confirm(
             self.names.global().yes,
-            &format!("{effect}The signer is {}.", self.names.with_address(&signer.account().to_string())),
+            &format!(
+                "{effect}{warning}The signer is {}.",
+                self.names.with_address(&signer.account().to_string())
+            ),
             status,
         )?;
 
@@ -439,13 +459,13 @@ impl Session {
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those
-    /// dividends would be lost.
-    async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
+    /// dividends would be lost. Returns `true` if so.
+    async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<bool, ApiError> {
         let leaves_root = call
             .stake_flow()
             .is_some_and(|flow| flow.kind != Kind::Destroy && matches!(flow.from, Some((_, ROOT))));
         if !leaves_root || self.payout().await?.is_some_and(Payout::owes_former_stakers) {
-            return Ok(());
+            return Ok(false);
         }
 
         let stakes = self.client.account(signer).await?.stakes;
@@ -461,7 +481,7 @@ impl Session {
                 netuids.join(", ")
             ));
         }
-        Ok(())
+        Ok(!netuids.is_empty())
     }
 
     /// The network's `payout_rule`; `None` if this program does not know it.
@@ -469,25 +489,26 @@ impl Session {
         Ok(self.client.parameters(None).await?.value(ParamId::payout_rule).ok())
     }
 
-    /// Warns a subnet's owner who registers a hotkey there, because it cannot earn as a miner.
-    async fn warn_of_withheld_rewards(&self, actor: AccountId, call: &Call) -> Result<(), ApiError> {
+    /// Warns a subnet's owner who registers a hotkey there, because it cannot earn as a miner. Returns `true` if so.
+    async fn warn_of_withheld_rewards(&self, actor: AccountId, call: &Call) -> Result<bool, ApiError> {
         let (netuid, coldkey) = match *call {
             Call::BurnedRegister { netuid, .. }
             | Call::RegisterLimit { netuid, .. }
             | Call::PowRegister { netuid, .. } => (netuid, actor),
             Call::Register { netuid, coldkey, .. } => (netuid, coldkey),
-            _ => return Ok(()),
+            _ => return Ok(false),
         };
 
         let owner = self.read(move |state, _| subnets::subnet(state, netuid)?.owner).await?;
-        if netuid != subnets::ROOT && owner == Some(coldkey) {
+        let is_owner = netuid != subnets::ROOT && owner == Some(coldkey);
+        if is_owner {
             let name = self.names.show(&coldkey);
             self.output.note(format!(
                 "warning: {name} owns subnet {netuid}, so whatever this hotkey earns as a miner is withheld and \
                  destroyed. To mine, register with another coldkey (-k)"
             ));
         }
-        Ok(())
+        Ok(is_owner)
     }
 
     /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses mainnet's

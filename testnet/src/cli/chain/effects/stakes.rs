@@ -12,14 +12,17 @@ use crate::cli::{
     output::{figures, rounded},
 };
 use taonet_chain::{
-    AccountId, Call,
+    Call,
     call::stake_flow::{Kind, StakeFlow},
     calls::max_unstaked,
-    ledger::{neurons, stakes, subnets::ROOT},
+    ledger::{authorities, neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
 use taonet_node::ApiError;
-use taonet_simulator::explain::epoch::pay::{Pay, Role, of_stakers};
+use taonet_simulator::explain::{
+    epoch::pay::{Pay, Role, of_stakers},
+    roles::largest_validator,
+};
 
 /// A difference of at most this many base units comes from rounding.
 const ROUNDING: u64 = 1_000;
@@ -157,14 +160,12 @@ pub(super) fn before(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> 
     }))
 }
 
-/// Explains why stake with a hotkey earns nothing. Finding that out means simulating the next epoch, which is slow on a
-/// large subnet, so only a hotkey that has no UID on `netuid` is examined.
-fn why_stake_earns_nothing(
-    state: &dyn StateRead,
-    done: &ExecutedCall,
-    hotkey: AccountId,
-    netuid: u16,
-) -> Option<String> {
+/// Explains why the stake that a call buys or moves earns nothing. Finding that out means simulating the next epoch,
+/// which is slow on a large subnet, so only a hotkey that has no UID there is examined. `state` is the state after the
+/// call.
+pub(super) fn idle(state: &dyn StateRead, done: &ExecutedCall) -> Option<String> {
+    let flow = done.call.stake_flow().filter(|flow| matches!(flow.kind, Kind::Buy | Kind::Move(_)))?;
+    let (&hotkey, netuid) = flow.to?;
     if neurons::uid(state, netuid, &hotkey).is_some() {
         return None;
     }
@@ -182,7 +183,22 @@ fn why_stake_earns_nothing(
         }
     }
 
-    Some(format!("as things stand, this stake earns nothing: {}", causes.first()?.join("; ")))
+    let mut remark = format!("as things stand, this stake earns nothing: {}", causes.first()?.join("; "));
+    if let Some(validator) = largest_validator(state, netuid) {
+        remark += &format!(". The largest validator with a UID there is {}", done.names.show(&validator));
+    }
+    Some(remark)
+}
+
+/// Like [`idle`], but leaves out stake on root that has another use: it adds to the hotkey's vote on a subnet, or it
+/// elects authorities.
+pub(super) fn useless(state: &dyn StateRead, done: &ExecutedCall) -> Option<String> {
+    let (hotkey, netuid) = done.call.stake_flow()?.to?;
+    let votes = || {
+        !neurons::registrations(state, hotkey).is_empty()
+            || authorities::candidates(state).iter().any(|(candidate, _)| candidate == hotkey)
+    };
+    if netuid == ROOT && votes() { None } else { idle(state, done) }
 }
 
 /// Remarks about new stake that earns nothing, and about stake that a call to remove everything left behind. `state` is
@@ -191,8 +207,8 @@ pub(super) fn after(state: &dyn StateRead, done: &ExecutedCall) -> Vec<String> {
     let ExecutedCall { actor, call, .. } = done;
     let Some(flow) = call.stake_flow() else { return Vec::new() };
 
-    if let (Kind::Buy | Kind::Move(_), Some((&hotkey, netuid))) = (flow.kind, flow.to) {
-        return Vec::from_iter(why_stake_earns_nothing(state, done, hotkey, netuid));
+    if matches!(flow.kind, Kind::Buy | Kind::Move(_)) {
+        return Vec::from_iter(idle(state, done));
     }
 
     // A call without an amount takes all the stake. `SellAll` does so on every subnet, starting at `from`.
