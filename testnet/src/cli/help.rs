@@ -259,10 +259,6 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
             "To start a network on this computer, use `taonet up`. Otherwise, see `taonet start --help`.";
         return Some(CliError::usage(sentence, hint));
     }
-    if error.kind() != ErrorKind::InvalidSubcommand {
-        return None;
-    }
-    let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
 
     // The usage names the group in which the word stands: `Usage: taonet stake child [OPTIONS] <COMMAND>`.
     let usage = error.get(ContextKind::Usage)?.to_string();
@@ -273,6 +269,11 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
         group = inner;
         path = format!("{path}{name} ");
     }
+
+    if error.kind() != ErrorKind::InvalidSubcommand {
+        return usage_with_signer(group, &usage, error);
+    }
+    let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
 
     // The candidates are the group's commands. At the top, so are the words of other tools, and all commands one level
     // down.
@@ -302,6 +303,18 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
     };
 
     Some(CliError::usage(format!("there is no command `{path}{word}`"), &hint))
+}
+
+/// The error for a stray word in a command that signs, as in `wallet transfer me bob 5`. Clap's usage hides `-k` among
+/// the options, and whoever follows it spends the default key's TAO.
+fn usage_with_signer(command: &Command, usage: &str, error: &clap::Error) -> Option<CliError> {
+    let word = error.get(ContextKind::InvalidArg)?.to_string();
+    let is_stray = error.kind() == ErrorKind::UnknownArgument && !word.starts_with('-');
+    let signs = command.get_arguments().any(|argument| argument.get_id() == "tip");
+
+    let usage = usage.replace("[OPTIONS]", "-k <KEY> [OPTIONS]");
+    let hint = format!("{usage}. The key signs and pays; on a development network, it defaults to //Alice.");
+    (is_stray && signs).then(|| CliError::usage(format!("unexpected argument '{word}' found"), &hint))
 }
 
 /// Whether the error is about `taonet start` without --hosts or --join. Most people who type that mean `taonet up`.

@@ -234,7 +234,10 @@ pub(crate) struct Source {
 
 impl Source {
     pub(crate) fn invalid(&self, error: &HarnessError) -> CliError {
-        CliError::usage(format!("{}: {error}", self.name), "")
+        // A syntax error says little about a file of another format.
+        let is_other_format = !self.name.ends_with(".toml") && self.text.parse::<toml::Table>().is_err();
+        let hint = if is_other_format { "Pass a TOML network file, or a TOML scenario." } else { "" };
+        CliError::usage(format!("{}: {error}", self.name), hint)
     }
 
     pub(crate) fn new(name: &str, text: &str) -> Source {

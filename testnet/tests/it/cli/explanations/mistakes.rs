@@ -1,11 +1,12 @@
 //! Common mistakes get an error that names the real cause, and a step that works.
 
 use super::Net;
-use crate::support::home::{Home, TAONET, refused};
+use crate::support::home::{Home, TAONET, on_one_line, refused, run};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use std::{
     fs::{self, File},
-    io::Write,
+    io::{Read, Write},
+    net::TcpListener,
     process::{Command, Stdio},
 };
 
@@ -56,6 +57,11 @@ fn a_top_level_key_below_a_table_is_told_where_to_go() {
 
 /// Runs a command in a terminal in which `answer` is typed, and returns whether the command has succeeded.
 fn answering(net: &Net, line: &str, answer: &str) -> bool {
+    in_terminal(net, line, answer).is_ok()
+}
+
+/// Like [`answering`]. Both results have what the command wrote to the terminal, on one line.
+fn in_terminal(net: &Net, line: &str, answer: &str) -> Result<String, String> {
     let mut keyboard = File::from(openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal"));
     grantpt(&keyboard).and_then(|()| unlockpt(&keyboard)).expect("unlocked");
     let path = ptsname(&keyboard, Vec::new()).expect("a name").into_string().expect("text");
@@ -65,7 +71,79 @@ fn answering(net: &Net, line: &str, answer: &str) -> bool {
     command.args(line.split(' ')).env("TAONET_HOME", net.0.0.path());
     command.stdin(terminal()).stderr(terminal()).stdout(Stdio::null());
     writeln!(keyboard, "{answer}").expect("typed");
-    command.status().expect("it runs").success()
+    let mut child = command.spawn().expect("it runs");
+
+    // Reading ends with an error once nobody has the terminal open.
+    drop(command);
+    let mut shown = Vec::new();
+    let _ = keyboard.read_to_end(&mut shown);
+    let shown = on_one_line(&shown);
+    if child.wait().expect("it ends").success() { Ok(shown) } else { Err(shown) }
+}
+
+#[test]
+fn money_that_would_be_wasted_is_spent_only_after_a_question() {
+    let net = Net::new();
+    net.run("wallet associate-hotkey -H //idle -k //Bob; stake add -u 1 -k //Bob -H val-b --amount 5");
+    let advice = "The largest validator with a UID there is val-a";
+
+    for (line, reason) in [
+        ("subnets register -u 1 -H //own", "is withheld"),
+        ("stake add -u 1 -k //Bob -H //idle --amount 1", advice),
+        ("stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey //idle --amount 1", advice),
+    ] {
+        let height = net.0.height();
+        let shown = in_terminal(&net, line, "").expect_err(line);
+        assert!(shown.contains(reason) && shown.contains("Sign anyway?"), "{line}: {shown}");
+        assert_eq!(net.0.height(), height, "{line} was sent");
+        assert!(answering(&net, line, "y"), "{line}");
+    }
+
+    for line in [
+        "subnets register -u 1 -H //second --json",
+        "stake add -u 1 -k //Bob -H //idle --amount 1 --yes",
+        "stake add -u 1 -k //Bob -H //idle --amount 1 --dry-run",
+        "stake add -u 1 -k //Bob -H val-a --amount 1",
+        "subnets register -u 1 -k //Bob -H //miner",
+        "stake add -u 0 -k //Bob -H //miner --amount 1",
+        "stake remove -u 1 -k //Bob -H //idle --amount 1",
+    ] {
+        assert!(answering(&net, line, "n"), "{line}");
+    }
+    net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &[advice]);
+}
+
+#[test]
+fn a_text_without_a_gap_is_paid_for_only_after_a_question() {
+    let net = Net(Home::new());
+    net.0.up(&["--subnets", "text"]);
+    // The method of this miner is unknown, so the text is not refused outright. It is too new to be chosen.
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = silent.local_addr().expect("an address").port();
+    net.run("dev warp --epochs 1; subnets register -u 1 -k //Bob -H //other");
+    net.run(&format!("axon set -u 1 -k //other --ip 127.0.0.1 --port {port}"));
+
+    let balance = || net.json("wallet balance //Two")["balance"].take();
+    let before = balance();
+    let shown = in_terminal(&net, "ask text Why? -k //Two --miners 1", "").expect_err("not confirmed");
+    assert!(shown.contains("only fill in missing words") && shown.contains("Pay anyway?"), "{shown}");
+    assert_eq!(balance(), before);
+
+    for (rest, answer) in [("Why?", "y"), ("Why? --json", "n"), ("___", "n")] {
+        assert!(answering(&net, &format!("ask text {rest} -k //Two --miners 1"), answer), "{rest}");
+    }
+}
+
+#[test]
+fn input_of_the_wrong_form_is_told_the_right_one() {
+    let home = Home::new();
+    refused(&home, "wallet transfer me bob 5", "wallet transfer -k <KEY> [OPTIONS] --to");
+
+    let file = home.0.path().join("prices.csv");
+    fs::write(&file, "day,price\n1,2\n").expect("written");
+    refused(&home, &format!("up -d --setup {}", file.display()), "TOML network file");
+
+    assert_eq!(run(&home, "explain lock cost")[0]["term"], "lock cost");
 }
 
 #[test]
