@@ -156,7 +156,8 @@ impl Error {
             Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
                 let remedy = "Wait for earlier transactions to be included, or replace one by sending a \
-                              transaction with the same nonce and a 10 % higher tip.";
+                              transaction with the same nonce and a 10 % higher tip. On mainnet, a tip buys no \
+                              priority, so you can only wait there.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
             Error::Conflict => (
@@ -164,7 +165,11 @@ impl Error {
                 Code::AlreadyExists,
                 "Wait for it to be included. The next commit is also subject to weights_set_rate_limit.",
             ),
-            Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or raise the tip."),
+            Error::MempoolFull => (
+                "Full",
+                Code::LimitExceeded,
+                "Try again later, or raise the tip. On mainnet, a tip buys no priority.",
+            ),
             Error::NotDevelopment => cannot_mine(
                 "Start a development network with `taonet up`. To give it mainnet's limits, set `network.preset = \
                  \"mainnet\"` in a file and pass it to `taonet up --setup`.",
