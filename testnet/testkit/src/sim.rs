@@ -22,11 +22,11 @@ use std::{
 use taonet_api::api_error::ApiError;
 use taonet_chain::{
     AccountId, Call, Domain, Hash, Keypair, beacon,
-    ledger::{channels::Channel, children, identities, params::settings, stakes},
+    ledger::{channels::Channel, children, identities, params::settings, stakes, subnets},
     roles::{self, Rules, Subnet, payments::ChannelView},
     state::MemoryState,
 };
-use taonet_neuron::roles::chain::{Chain, Head, Standing};
+use taonet_neuron::roles::chain::{Chain, Head, Owners, Standing};
 use taonet_simulator::{
     HarnessError,
     explain::Record,
@@ -243,6 +243,12 @@ impl Chain for SimChain {
     async fn rows(&self, netuid: u16) -> Result<Vec<PublishedWeights>, ApiError> {
         let block = self.block();
         Ok(block.rows.get_or_init(|| roles::rows(&block.state, netuid)).clone())
+    }
+
+    async fn owners(&self, netuid: u16, hotkey: AccountId) -> Result<Owners, ApiError> {
+        let block = self.block();
+        let of_subnet = subnets::subnet(&block.state, netuid).and_then(|subnet| subnet.owner);
+        Ok(Owners { of_subnet, of_hotkey: stakes::owner(&block.state, &hotkey) })
     }
 
     async fn standings(&self, netuid: u16) -> Result<BTreeMap<AccountId, Standing>, ApiError> {

@@ -60,6 +60,20 @@ pub struct Standing {
     pub commitment: Option<Commitment>,
 }
 
+/// The coldkeys that own a subnet and a hotkey.
+#[derive(Clone, Copy, Default)]
+pub struct Owners {
+    pub of_subnet: Option<AccountId>,
+    pub of_hotkey: Option<AccountId>,
+}
+
+impl Owners {
+    /// Whether the subnet's owner owns the hotkey too. The chain withholds what such a miner earns.
+    pub(super) fn are_same(self) -> bool {
+        self.of_hotkey.is_some() && self.of_hotkey == self.of_subnet
+    }
+}
+
 /// A node of the network, with the key that signs calls.
 pub trait Chain {
     /// New blocks, until the connection to the node is lost.
@@ -83,6 +97,11 @@ pub trait Chain {
     /// The stake and the commitment of each neuron of a subnet.
     fn standings(&self, netuid: u16)
     -> impl Future<Output = Result<BTreeMap<AccountId, Standing>, ApiError>>;
+
+    /// Who owns a subnet and a hotkey. A mock need not know that.
+    fn owners(&self, _netuid: u16, _hotkey: AccountId) -> impl Future<Output = Result<Owners, ApiError>> {
+        std::future::ready(Ok(Owners::default()))
+    }
 
     /// Whether this is a development network.
     fn is_dev(&self) -> impl Future<Output = Result<bool, ApiError>>;
@@ -292,6 +311,13 @@ impl Chain for GrpcChain {
             Ok((hotkey, Standing { coldkey, stake: neuron.stake, commitment }))
         };
         metagraph.neurons.into_iter().map(standing).collect()
+    }
+
+    async fn owners(&self, netuid: u16, hotkey: AccountId) -> Result<Owners, ApiError> {
+        let client = self.client()?;
+        let subnet = in_time(client.subnet(netuid)).await?;
+        let hotkey = in_time(client.hotkey(&hotkey, Some(netuid))).await?;
+        Ok(Owners { of_subnet: subnet.owner.parse().ok(), of_hotkey: hotkey.owner.parse().ok() })
     }
 
     async fn is_dev(&self) -> Result<bool, ApiError> {

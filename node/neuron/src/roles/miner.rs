@@ -20,7 +20,7 @@ pub(super) use server::{Server, Source};
 
 use super::{
     activity::Activity,
-    chain::{Chain, HeadFollower, RoleArgs, Subnet, invalid, name, open, subnet_name},
+    chain::{Chain, HeadFollower, Owners, RoleArgs, Subnet, invalid, name, open, subnet_name},
     customer::Customer,
     own,
     protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, Job, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
@@ -40,7 +40,7 @@ use taonet_api::{
     error::Error,
     system::connections::{listen, locked},
 };
-use taonet_chain::{AccountId, Call, roles::axon_info};
+use taonet_chain::{AccountId, Call, Keypair, keys::DEV_ACCOUNTS, roles::axon_info};
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
 use tokio::{net::TcpListener, sync::mpsc};
 
@@ -239,7 +239,7 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
             head = follower.next() => match chain.subnet(server.netuid).await {
                 Ok(new) => {
                     if new.next_epoch != subnet.next_epoch {
-                        log_incentive(&new, server);
+                        log_incentive(chain, &new, server).await;
                     }
                     subnet = new;
 
@@ -295,12 +295,30 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
 }
 
 /// Logs the result of the last epoch.
-fn log_incentive(subnet: &Subnet, server: &Server) {
+async fn log_incentive<C: Chain>(chain: &C, subnet: &Subnet, server: &Server) {
     let netuid = server.netuid;
     let height = subnet.height;
-    let name = name(&server.key.account());
+    let hotkey = server.key.account();
+    let name = name(&hotkey);
 
-    match subnet.neuron(&server.key.account()) {
+    // Without the owners, the log only says less.
+    let owners = chain.owners(netuid, hotkey).await.unwrap_or_default();
+    let is_withheld = owners.are_same() || subnet.owner == Some(hotkey);
+
+    match subnet.neuron(&hotkey) {
+        // A test registers its miners itself.
+        None if server.is_under_test => tracing::info!("block {height}: {name} has no UID"),
+        neuron if is_withheld => {
+            let rewards = if neuron.is_some() {
+                "so its rewards are"
+            } else {
+                "so even with a UID its rewards would be"
+            };
+            tracing::warn!(
+                "block {height}: {name} belongs to the subnet's owner, {rewards} withheld; mine with a new hotkey \
+                 of another coldkey"
+            );
+        }
         Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
             tracing::info!(
                 "block {height}: {name} registered recently; its first epoch runs at block {}",
@@ -316,10 +334,28 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
             let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
             tracing::info!("block {height}: {name} earns {percent:.2} % of the miners' emissions");
         }
-        // A test registers its miners itself.
-        None if server.is_under_test => tracing::info!("block {height}: {name} has no UID"),
-        None => tracing::warn!("{name} has no UID: run `taonet subnets register -u {netuid} -H {name}`"),
+        None => {
+            let coldkey = coldkey_to_register(owners, chain.is_dev().await.unwrap_or(false));
+            tracing::warn!(
+                "{name} has no UID: run `taonet subnets register -u {netuid} -H {name} -k {coldkey}`"
+            );
+        }
     }
+}
+
+/// The `--key` with which to register a miner. The default key would not do, because it often owns the subnet.
+fn coldkey_to_register(owners: Owners, is_dev: bool) -> String {
+    const PLACEHOLDER: &str = "COLDKEY";
+
+    if let Some(owner) = owners.of_hotkey {
+        // An address cannot sign.
+        let name = name(&owner);
+        return if name == owner.to_string() { PLACEHOLDER.to_owned() } else { name };
+    }
+
+    let is_other =
+        |uri: &&str| Keypair::from_uri(uri).is_ok_and(|key| Some(key.account()) != owners.of_subnet);
+    DEV_ACCOUNTS.into_iter().find(is_other).filter(|_| is_dev).unwrap_or(PLACEHOLDER).to_owned()
 }
 
 /// Collects what one customer has paid through a payment channel, if the seller decides to.
