@@ -7,8 +7,10 @@ mod failed_call;
 #[doc(hidden)]
 pub mod fix;
 mod fixes;
+mod funds;
 #[doc(hidden)]
 pub mod hint;
+mod trials;
 
 use fix::Attempt;
 use serde::Serialize;

@@ -4,16 +4,19 @@
 //! a text for this call and error, or the error's general hint. Finally, `with_value` appends the current value to each
 //! word that is the name of a parameter. So a text must spell such a name exactly, and without backticks.
 
-use super::fix::hotkey_of;
+use super::{
+    fix::{Attempt, hotkey_of},
+    funds::{LACK_OF_TAO, needed},
+    trials::{NO_FREEZE, as_sudo, error_of, least},
+};
 use crate::explain::{amount, collateral, grouped, threshold};
 use taonet_chain::{
-    AccountId, BlockContext, Call, CallError, Code, Hash,
+    AccountId, Call, CallError, Code,
     call::stake_flow::Kind,
-    calls::{MAX_UIDS, check_revealed, errors_of_bounds, terms},
-    dispatch,
+    calls::{MAX_UIDS, errors_of_bounds, terms},
     ledger::{
+        accounts::balance,
         added_params,
-        epochs::Mechanism,
         governance::{HOLDERS, governance},
         neurons, null, params, stakes,
         subnets::{self, ROOT},
@@ -44,10 +47,7 @@ pub(super) fn limited_trade(call: &Call) -> Option<u16> {
     flow.from.xor(flow.to).map(|(_, netuid)| netuid)
 }
 
-/// The subnet on which a call acts. For a call that moves stake, `Call::stake_flow` has the subnets instead.
-///
-/// The match has no wildcard on purpose. A new call must be listed here, or it does not compile.
-#[rustfmt::skip]
+/// The subnet whose parameters limit a call. For a call that moves stake, `Call::stake_flow` has the subnets instead.
 pub(super) fn netuid(call: &Call) -> Option<u16> {
     match call {
         Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. } => *netuid,
@@ -84,72 +84,11 @@ pub(super) fn netuid(call: &Call) -> Option<u16> {
         | Call::StartCall { netuid }
         | Call::TriggerEpoch { netuid }
         | Call::TrimSubnet { netuid, .. } => Some(*netuid),
-
-        // These calls name subnets, but their advice uses only the parameters of the network.
-        Call::AddStake { .. } | Call::AddStakeLimit { .. } | Call::RemoveStake { .. }
-        | Call::RemoveStakeLimit { .. } | Call::RemoveStakeFullLimit { .. } | Call::MoveStake { .. }
-        | Call::TransferStake { .. } | Call::SwapStake { .. } | Call::SwapStakeLimit { .. }
-        | Call::AddStakeBurn { .. } | Call::RecycleAlpha { .. } | Call::BurnAlpha { .. }
-        | Call::DissolveNetwork { .. } | Call::ClaimRoot { .. } | Call::MoveLock { .. }
-        | Call::SetPerpetualLock { .. } | Call::SwapHotkey { .. } | Call::SwapHotkeyV2 { .. }
-        | Call::CollectPayment { .. } | Call::CloseChannel { .. } | Call::DevSetMovingPrice { .. }
-        | Call::DevSetSubnetOwner { .. } | Call::DevRegisterAt { .. } | Call::BatchSetWeights { .. }
-        | Call::BatchCommitWeights { .. } | Call::AddCollateral { .. } | Call::SetMinCollateral { .. }
-        | Call::MoveStakeLimit { .. } | Call::TransferStakeAndHotkey { .. }
-        // These calls name no subnet.
-        | Call::Transfer { .. } | Call::TransferKeepAlive { .. } | Call::TransferAll { .. }
-        | Call::Batch { .. } | Call::Remark { .. } | Call::Ethereum { .. } | Call::UnstakeAll { .. }
-        | Call::UnstakeAllAlpha { .. } | Call::TryAssociateHotkey { .. } | Call::IncreaseTake { .. }
-        | Call::DecreaseTake { .. } | Call::RegisterNetwork { .. }
-        | Call::RegisterNetworkWithIdentity { .. } | Call::HandOver { .. } | Call::AcceptGovernance
-        | Call::SetGuardian { .. } | Call::Propose { .. } | Call::Vote { .. } | Call::VoteAsHotkey { .. }
-        | Call::WithdrawProposal { .. } | Call::VetoProposal { .. } | Call::SetAuthorities { .. }
-        | Call::EnterSafeMode | Call::LeaveSafeMode | Call::SetGuard { .. } | Call::FreezeColdkey { .. }
-        | Call::SetRootClaimType { .. } | Call::SetRejectLockedAlpha { .. }
-        | Call::SetAutoParentDelegationEnabled { .. } | Call::SetIdentity { .. }
-        | Call::AnnounceColdkeySwap { .. } | Call::SwapColdkeyAnnounced { .. } | Call::DisputeColdkeySwap
-        | Call::ClearColdkeySwapAnnouncement | Call::ResetColdkeySwap { .. }
-        | Call::AcceptColdkeySwap { .. } | Call::SwapColdkey { .. } | Call::JoinAuthorities { .. }
-        | Call::LeaveAuthorities { .. } | Call::UnjailAuthority { .. } | Call::SetConsensusMode { .. }
-        | Call::DevFund { .. } | Call::DevImpersonate { .. } | Call::DevSetStorage { .. }
-        | Call::DevRestrict { .. } | Call::EvmWithdraw { .. }
-        | Call::Proxy { .. } | Call::AddProxy { .. } | Call::RemoveProxy { .. } | Call::RemoveProxies
-        | Call::CreatePure { .. } | Call::KillPure { .. } | Call::Announce { .. }
-        | Call::RemoveAnnouncement { .. } | Call::RejectAnnouncement { .. } | Call::ProxyAnnounced { .. }
-        | Call::PokeDeposit | Call::SetRealPaysFee { .. } | Call::ForceSetBalance { .. }
-        | Call::ClaimRootWithHotkey { .. } | Call::StakeIntoBasket { .. } => None,
+        _ => None,
     }
 }
 
-/// Executes a call as if it were in block `number`.
-pub(super) fn execute(
-    state: &mut Overlay<'_>,
-    number: u64,
-    origin: &AccountId,
-    call: &Call,
-) -> Result<(), CallError> {
-    let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
-    dispatch(state, &block, origin, call).map(drop)
-}
-
-/// The error that a call would have in block `number`.
-pub(super) fn error_of(
-    state: &dyn StateRead,
-    number: u64,
-    origin: &AccountId,
-    call: &Call,
-) -> Option<CallError> {
-    match call {
-        // Before weights are committed, they are checked as a reveal without a salt. No commit exists for it.
-        Call::RevealWeights { netuid, mechanism, reveal } if reveal.salt.is_empty() => {
-            let mechanism = Mechanism { netuid: *netuid, number: *mechanism };
-            check_revealed(state, number, origin, mechanism, reveal).err()
-        }
-        _ => execute(&mut Overlay::new(state), number, origin, call).err(),
-    }
-}
-
-/// A call that has failed, with what is needed to try it again.
+/// A call that has failed, as it is after any earlier fixes.
 pub(super) struct FailedCall<'f> {
     pub(super) state: &'f dyn StateRead,
     /// The height of the next block.
@@ -158,6 +97,8 @@ pub(super) struct FailedCall<'f> {
     pub(super) call: &'f Call,
     pub(super) error: CallError,
     pub(super) netuid: Option<u16>,
+    pub(super) attempt: &'f Attempt,
+    pub(super) name: &'f dyn Fn(&AccountId) -> String,
 }
 
 /// Looks up `word` as a parameter name. Names without an underscore are skipped, because they are also ordinary words.
@@ -187,6 +128,10 @@ fn waiting_time(error: CallError) -> Option<ParamId> {
 }
 
 impl FailedCall<'_> {
+    pub(super) fn name(&self, account: &AccountId) -> String {
+        (self.name)(account)
+    }
+
     /// Says how long to wait, which values are allowed, or else what to do in general.
     pub(super) fn describe(&self) -> String {
         let FailedCall { state, origin, call, error, .. } = *self;
@@ -196,7 +141,12 @@ impl FailedCall<'_> {
             return AWAITING_LOCKS.to_owned();
         }
 
-        let text = self.wait().or_else(|| self.range()).unwrap_or_else(|| match (error, call) {
+        let text = self
+            .wait()
+            .or_else(|| self.range())
+            .or_else(|| self.shortfall())
+            .or_else(|| self.foreign_hotkey());
+        let text = text.unwrap_or_else(|| match (error, call) {
             (CallError::AmountTooLow | CallError::NotEnoughStakeToWithdraw, _) if self.has_no_stake() => {
                 "The coldkey has no stake with this hotkey on this subnet.".into()
             }
@@ -234,9 +184,7 @@ impl FailedCall<'_> {
                 "The account passed as the hotkey is a coldkey. Pass one of its hotkeys instead, and sign with a \
                  coldkey.".into()
             }
-            (CallError::CannotAffordLockCost | CallError::NotEnoughBalanceToStake, _) => {
-                self.with_price(error.remedy())
-            }
+            (CallError::RegistrationPriceLimitExceeded, _) => self.with_price(error.remedy()),
             (CallError::StakeUnavailable, _) => {
                 collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
             }
@@ -252,6 +200,44 @@ impl FailedCall<'_> {
         });
 
         Vec::from_iter(text.split(' ').map(|word| self.with_value(word))).join(" ")
+    }
+
+    fn shortfall(&self) -> Option<String> {
+        if !LACK_OF_TAO.contains(&self.error) {
+            return None;
+        }
+
+        let has = balance(self.state, self.origin).units();
+        let needs = needed(self.state, self.next, *self.origin, self.call).filter(|needs| *needs > has)?;
+        let name = self.name(self.origin);
+        let advice = format!(
+            "Fund {name}: it has {} τ, and needs about {} τ with the fee.",
+            amount(has),
+            amount(needs)
+        );
+        Some(self.with_price(&advice))
+    }
+
+    /// Names the hotkey that the signer cannot use.
+    fn foreign_hotkey(&self) -> Option<String> {
+        use CallError::{HotKeyAlreadyRegisteredInSubNet, NonAssociatedColdKey};
+        let foreign = |hotkey: &AccountId, advice| {
+            let owner = stakes::owner(self.state, hotkey).filter(|owner| owner != self.origin)?;
+            Some(format!("{} belongs to {}. Choose another {advice}.", self.name(hotkey), self.name(&owner)))
+        };
+        let new = match self.call {
+            Call::SwapHotkey { new_hotkey, .. } | Call::SwapHotkeyV2 { new_hotkey, .. } => Some(new_hotkey),
+            _ => None,
+        };
+
+        match self.error {
+            NonAssociatedColdKey => foreign(&hotkey_of(self.call)?, "hotkey, or sign with that coldkey")
+                .or_else(|| foreign(new?, "--new-hotkey")),
+            HotKeyAlreadyRegisteredInSubNet => {
+                Some(format!("{} has a UID. Choose another --new-hotkey.", self.name(new?)))
+            }
+            _ => None,
+        }
     }
 
     /// Says why a call cannot set this parameter.
@@ -317,7 +303,8 @@ impl FailedCall<'_> {
                 if params::network(self.state).admin_freeze_window > epochs.tempo {
                     return None;
                 }
-                let block = if self.fails_in(self.next) { epochs.next_block? } else { self.next };
+                let is_frozen = error_of(self.state, self.next, self.origin, self.call) == Some(self.error);
+                let block = if is_frozen { epochs.next_block? } else { self.next };
                 (block, "admin_freeze_window".into())
             }
             _ => (self.first_block()?, self.limit()),
@@ -332,24 +319,14 @@ impl FailedCall<'_> {
         Some(format!("{wait}: you can retry from block {} on.{limit}", grouped(block)))
     }
 
-    /// Whether the call would fail with the same error if the present state were at block `number`.
-    fn fails_in(&self, number: u64) -> bool {
-        error_of(self.state, number, self.origin, self.call) == Some(self.error)
-    }
-
-    /// Finds the first block in which the call no longer fails with this error, by binary search.
+    /// The first block in which the call no longer fails with this error.
     pub(super) fn first_block(&self) -> Option<u64> {
-        let mut low = self.next;
-        let mut high = self.next.saturating_add(LONGEST_WAIT);
-        if self.fails_in(high) {
-            return None;
-        }
+        let mut state = Overlay::new(self.state);
+        as_sudo(&mut state, self.next, &NO_FREEZE);
 
-        while low < high {
-            let middle = low.midpoint(high);
-            if self.fails_in(middle) { low = middle + 1 } else { high = middle }
-        }
-        Some(low)
+        let is_over = |number| error_of(&state, number, self.origin, self.call) != Some(self.error);
+        let latest = self.next.saturating_add(LONGEST_WAIT);
+        is_over(latest).then(|| least(self.next, latest, is_over))
     }
 
     /// The parameter that sets the time to wait.
@@ -455,7 +432,7 @@ impl FailedCall<'_> {
     }
 
     /// Puts the price before `advice`, if the call creates a subnet or registers a neuron.
-    pub(super) fn with_price(&self, advice: &str) -> String {
+    fn with_price(&self, advice: &str) -> String {
         let price = match self.call {
             Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. } => {
                 Some(query::lock_cost(self.state, self.next))

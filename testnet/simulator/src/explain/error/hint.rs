@@ -5,17 +5,18 @@
 //!
 //! Rules:
 //! 1. If a fix uncovers another error, that one is fixed too.
-//! 2. A hint has steps or changes only if the call has succeeded with them. Otherwise it only names the obstacles.
+//! 2. A hint has steps or changes only if the call has succeeded with them. Otherwise it only names the present
+//!    obstacle and its cure, and predicts nothing.
 //! 3. A trial runs calls, but not whole blocks: it pays no fees and emits nothing. Proposed amounts leave a margin.
 
 use super::{
     failed_call::{self, FailedCall},
     fix::{Attempt, Change, Fix, Step},
-    fixes::{self, Context},
+    trials,
 };
 use taonet_chain::{
-    AccountId, Call, CallError, NetworkKind,
-    ledger::{accounts::balance, epochs},
+    AccountId, Call, CallError, Code, NetworkKind,
+    ledger::{accounts::balance, epochs, governance::HOLDERS},
     query,
     state::{Overlay, StateRead},
     stricter,
@@ -66,47 +67,59 @@ struct Search<'s> {
 
 impl Search<'_> {
     fn run(&self) -> Hint {
-        let mut trial = self.start();
+        let start = self.start();
+        let error = self.attempt.error.unwrap_or(CallError::InsufficientBalance);
+        let present = || Hint { text: self.failure(&start, error).describe(), ..Hint::default() };
 
         // The state may have changed since the call failed. Then a trial says nothing about that error.
-        if let Some(error) = self.attempt.error
-            && trial.error() != Some(error)
-        {
-            return Hint { text: trial.failure(error).describe(), ..Hint::default() };
+        if self.attempt.error.is_some() && start.error() != Some(error) {
+            return present();
         }
 
-        let mut fixes = Vec::new();
+        let mut trial = self.start();
+        let mut fixes: Vec<Fix> = Vec::new();
         let mut errors = Vec::new();
         while let Some(error) = trial.error() {
             errors.push(error);
-            let Some((fix, fixed)) = self.best_fix(trial.failure(error), &fixes, &errors) else {
-                return self.without_solution(&fixes, &trial.failure(error));
+            let failed = self.failure(&trial, error);
+            let Some((fix, fixed)) = self.best_fix(&failed, &fixes, &errors) else {
+                let text = match (error, &trial.call, fixes.first()) {
+                    // If the call can never succeed as it is, the other obstacles do not matter.
+                    (CallError::CallDisabled, Call::SetParam { .. }, _) => failed.describe(),
+                    (CallError::HotKeyAccountNotExists, ..) if failed.has_coldkey_as_hotkey() => {
+                        failed.describe()
+                    }
+                    (CallError::FirstEmissionBlockNumberAlreadySet, _, Some(_)) => {
+                        error.sentence().to_owned()
+                    }
+                    _ if error.code() == Code::SubnetNotExists => return present(),
+                    (_, _, Some(first)) if self.attempt.error.is_some() => first.reason.clone(),
+                    _ => return present(),
+                };
+                return Hint { text, ..Hint::default() };
             };
             fixes.push(fix);
             trial = fixed;
         }
 
+        // The signer may still lack the fee.
         if self.attempt.error.is_none() || trial.origin != self.attempt.origin {
-            let steps = fixes::funding(&trial.state, trial.next, trial.origin, &trial.call);
-            if !steps.is_empty() {
-                fixes.push(Fix::first(
-                    &format!("{} needs TAO for the fee.", (self.name)(&trial.origin)),
-                    steps,
-                ));
-            }
+            let fix = self.failure(&trial, CallError::InsufficientBalance).fund();
+            fixes.extend((!fix.steps.is_empty()).then_some(fix));
         }
 
-        Hint {
-            text: reasons(&fixes),
-            changes: fixes.iter().filter_map(|fix| fix.change.clone()).collect(),
-            steps: fixes.into_iter().flat_map(|fix| fix.steps).collect(),
+        let text = Vec::from_iter(fixes.iter().map(|fix| fix.reason.as_str())).join(" ");
+        if self.after(fixes.iter()).is_none() {
+            return Hint { text, ..Hint::default() };
         }
+        let changes = fixes.iter().filter_map(|fix| fix.change.clone()).collect();
+        Hint { text, changes, steps: fixes.into_iter().flat_map(|fix| fix.steps).collect() }
     }
 
     /// The first fix after which the call succeeds, or else the first that leads to none of the earlier `errors`.
     fn best_fix(
         &self,
-        failed: FailedCall<'_>,
+        failed: &FailedCall<'_>,
         earlier: &[Fix],
         errors: &[CallError],
     ) -> Option<(Fix, Trial<'_>)> {
@@ -115,7 +128,7 @@ impl Search<'_> {
         }
 
         let mut partial = None;
-        for fix in (Context { failed, attempt: self.attempt, name: self.name }).fixes() {
+        for fix in failed.fixes() {
             let Some(trial) = self.after(earlier.iter().chain([&fix])) else { continue };
             match trial.error() {
                 None => return Some((fix, trial)),
@@ -126,17 +139,10 @@ impl Search<'_> {
         partial
     }
 
-    fn without_solution(&self, fixes: &[Fix], last: &FailedCall<'_>) -> Hint {
-        // If nobody can set a parameter, the other obstacles do not matter.
-        let is_fixed = matches!((last.error, last.call), (CallError::CallDisabled, Call::SetParam { .. }));
-        if is_fixed || self.attempt.error == Some(last.error) {
-            return Hint { text: last.describe(), ..Hint::default() };
-        }
-
-        let known = if fixes.is_empty() { "Fund the signer.".to_owned() } else { reasons(fixes) };
-        let text =
-            format!("{known} Even then, the call would fail: {} {}", last.error.sentence(), last.describe());
-        Hint { text, ..Hint::default() }
+    fn failure<'t>(&'t self, trial: &'t Trial<'_>, error: CallError) -> FailedCall<'t> {
+        let Trial { state, next, origin, call } = trial;
+        let netuid = failed_call::netuid(call);
+        FailedCall { state, next: *next, origin, call, error, netuid, attempt: self.attempt, name: self.name }
     }
 
     fn start(&self) -> Trial<'_> {
@@ -165,10 +171,6 @@ impl Search<'_> {
     }
 }
 
-fn reasons(fixes: &[Fix]) -> String {
-    Vec::from_iter(fixes.iter().map(|fix| fix.reason.as_str())).join(" ")
-}
-
 /// The state and the call after some fixes.
 struct Trial<'s> {
     state: Overlay<'s>,
@@ -180,13 +182,21 @@ struct Trial<'s> {
 
 impl Trial<'_> {
     fn take(&mut self, step: &Step, can_mine: bool) -> Option<()> {
+        let is_public = !NetworkKind::of(&self.state).is_development();
         match step {
+            // The holders have no key.
+            Step::Send { signer, call } if *signer == HOLDERS || (is_public && call.is_development()) => {
+                return None;
+            }
             Step::Send { signer, call } => {
-                failed_call::execute(&mut self.state, self.next, signer, call).ok()?;
+                trials::execute(&mut self.state, self.next, signer, call).ok()?;
                 self.next += 1;
             }
             _ if !can_mine => return None,
-            Step::Mine { blocks } => self.next += blocks,
+            Step::Mine { blocks } => {
+                trials::as_sudo(&mut self.state, self.next, &trials::NO_FREEZE);
+                self.next += blocks;
+            }
             Step::RunEpoch { netuid } => {
                 let block = query::epoch_info(&self.state, *netuid)?.next_block?.max(self.next);
                 epochs::run(&mut self.state, *netuid, block, Alpha::ZERO);
@@ -198,19 +208,7 @@ impl Trial<'_> {
 
     fn error(&self) -> Option<CallError> {
         // The next block resets the count of registrations, but a trial does not.
-        failed_call::error_of(&self.state, self.next, &self.origin, &self.call)
+        trials::error_of(&self.state, self.next, &self.origin, &self.call)
             .filter(|error| *error != CallError::TooManyRegistrationsThisBlock)
-    }
-
-    fn failure(&self, error: CallError) -> FailedCall<'_> {
-        let netuid = failed_call::netuid(&self.call);
-        FailedCall {
-            state: &self.state,
-            next: self.next,
-            origin: &self.origin,
-            call: &self.call,
-            error,
-            netuid,
-        }
     }
 }

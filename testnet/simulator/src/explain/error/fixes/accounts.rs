@@ -1,9 +1,9 @@
 //! Fixes that make the call with another key, or for another hotkey.
 
-use super::Context;
 use crate::explain::error::{
-    failed_call::{FailedCall, error_of},
+    failed_call::FailedCall,
     fix::{Change, Fix, hotkey_of},
+    trials::error_of,
 };
 use std::cmp::Reverse;
 use taonet_chain::{
@@ -17,10 +17,10 @@ use taonet_chain::{
 /// The most hotkeys that are tried for one error.
 const MAX_HOTKEYS: usize = 8;
 
-impl Context<'_> {
+impl FailedCall<'_> {
     /// Asks the chain which of the accounts with a role get past the error.
     pub(super) fn authorized_signer(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, next, call, error, netuid, .. } = self.failed;
+        let FailedCall { state, next, call, error, netuid, .. } = *self;
         let governance = governance(state);
         let roles = [
             (netuid.and_then(|netuid| self.owner_of_subnet(netuid)), "the subnet's owner"),
@@ -69,30 +69,24 @@ impl Context<'_> {
         if account != HOLDERS {
             return Some(Change::Key(account));
         }
-        Some(Change::Call(Call::Propose { calls: vec![Inner::new(self.failed.call.clone())?] }.into()))
+        Some(Change::Call(Call::Propose { calls: vec![Inner::new(self.call.clone())?] }.into()))
     }
 
     pub(super) fn governance_has_wider_range(&self) -> Option<Vec<Fix>> {
-        let sudo = governance(self.failed.state).account;
-        let reason = format!("{} The sudo account can set a wider range of values.", self.failed.describe());
+        let sudo = governance(self.state).account;
+        let reason = format!("{} The sudo account can set a wider range of values.", self.describe());
         (sudo != HOLDERS).then(|| Fix::any_of(&reason, [Change::Key(sudo)]))
     }
 
     pub(super) fn owner_of_hotkey(&self) -> Option<Vec<Fix>> {
-        let hotkey = hotkey_of(self.failed.call)?;
-        let Some(owner) = stakes::owner(self.failed.state, &hotkey) else { return self.claim_hotkey() };
-
-        let reason = format!(
-            "{} belongs to {}. Choose another hotkey, or sign with that coldkey.",
-            self.name(&hotkey),
-            self.name(&owner)
-        );
-        Some(Fix::any_of(&reason, [Change::Key(owner)]))
+        let hotkey = hotkey_of(self.call)?;
+        let Some(owner) = stakes::owner(self.state, &hotkey) else { return self.claim_hotkey() };
+        Some(Fix::any_of(&self.describe(), [Change::Key(owner)]))
     }
 
     /// For a call that a hotkey must sign: the signer's own hotkeys, or any neuron if the user has chosen no key.
     pub(super) fn registered_signer(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, origin, call, netuid, .. } = self.failed;
+        let FailedCall { state, origin, call, netuid, .. } = *self;
         let netuid = netuid?;
         if !call.is_signed_by_hotkey() || neurons::uid(state, netuid, origin).is_some() {
             return None;
@@ -108,12 +102,12 @@ impl Context<'_> {
 
     /// The flag that the user has omitted, as long as the signer still takes the place of the hotkey.
     pub(super) fn omitted_hotkey(&self) -> Option<&'static str> {
-        let is_signer = hotkey_of(self.failed.call) == Some(self.attempt.origin);
+        let is_signer = hotkey_of(self.call) == Some(self.attempt.origin);
         self.attempt.omitted_hotkey.filter(|_| is_signer)
     }
 
     pub(super) fn other_hotkey(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, origin, call, .. } = self.failed;
+        let FailedCall { state, origin, call, .. } = *self;
         let flag = self.omitted_hotkey()?;
 
         // The user has signed with the hotkey, where its coldkey must sign.
@@ -132,7 +126,7 @@ impl Context<'_> {
 
     /// For a call that names `coldkey` where it needs a hotkey. Hotkeys on the call's subnet come first.
     pub(super) fn hotkey_of_coldkey(&self, coldkey: AccountId) -> Option<Vec<Fix>> {
-        let FailedCall { state, origin, call, .. } = self.failed;
+        let FailedCall { state, origin, call, .. } = *self;
         let mut hotkeys = stakes::owned_hotkeys(state, &coldkey);
 
         // `Change::Hotkey` corrects neither swapped keys nor the destination of a move.
@@ -147,7 +141,7 @@ impl Context<'_> {
     }
 
     pub(super) fn staked_hotkey(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, origin, call, .. } = self.failed;
+        let FailedCall { state, origin, call, .. } = *self;
         let (_, netuid) = call.stake_flow()?.from?;
 
         let mut hotkeys = stakes::staking_hotkeys(state, origin);
@@ -158,7 +152,7 @@ impl Context<'_> {
 
     /// For a sale that the hotkey itself or the default key has signed: the hotkey's coldkey, if that has the stake.
     pub(super) fn staking_owner(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, origin, call, .. } = self.failed;
+        let FailedCall { state, origin, call, .. } = *self;
         let (hotkey, _) = call.stake_flow()?.from?;
         let owner =
             stakes::owner(state, hotkey).filter(|_| hotkey == origin || self.attempt.has_default_key)?;
@@ -168,14 +162,14 @@ impl Context<'_> {
     }
 
     pub(super) fn hotkey_of_lock(&self) -> Option<Vec<Fix>> {
-        let (hotkey, _) = locks::lock(self.failed.state, self.failed.netuid?, self.failed.origin)?;
+        let (hotkey, _) = locks::lock(self.state, self.netuid?, self.origin)?;
         let reason =
             format!("The existing lock is for {}. Add to that lock, or move it first.", self.name(&hotkey));
         Some(Fix::any_of(&reason, [Change::Hotkey(hotkey)]))
     }
 
     fn neurons_by_stake(&self, netuid: u16) -> Vec<AccountId> {
-        let state = self.failed.state;
+        let state = self.state;
         let mut hotkeys = Vec::from_iter(neurons::neurons(state, netuid).iter().map(|neuron| neuron.hotkey));
         hotkeys.sort_by_cached_key(|hotkey| Reverse(stakes::hotkey_total(state, netuid, hotkey)));
         hotkeys

@@ -1,11 +1,11 @@
 //! Fixes that change an amount, a limit price or a take.
 
-use super::{Context, round_amounts};
 use crate::explain::{
     amount,
     error::{
         failed_call::{FailedCall, limited_trade},
         fix::{Change, Fix},
+        funds::{STEP, round_amounts},
     },
 };
 use taonet_chain::{
@@ -16,22 +16,19 @@ use taonet_chain::{
 };
 use taonet_subnets::values::show_amount;
 
-/// The last of the four decimals with which amounts are shown, in base units.
-const STEP: u64 = 100_000;
-
 /// How far from the current price a limit is proposed, in percent.
 const TOLERANCES: [u64; 6] = [1, 2, 5, 10, 20, 50];
 
-impl Context<'_> {
+impl FailedCall<'_> {
     pub(super) fn larger_amount(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, call, error, .. } = self.failed;
+        let FailedCall { state, call, error, .. } = *self;
         if error == CallError::BelowMinimum {
             return Some(Fix::any_of(error.remedy(), [Change::Amount(EXISTENTIAL_DEPOSIT.units())]));
         }
 
         let flow = call.stake_flow()?;
         if flow.from.is_some() {
-            return Some(Fix::any_of(&self.failed.describe(), round_amounts(STEP).map(Change::Amount)));
+            return Some(Fix::any_of(&self.describe(), round_amounts(STEP).map(Change::Amount)));
         }
 
         let least = least_stake(state, flow.to?.1).units().checked_next_multiple_of(STEP)?;
@@ -49,7 +46,7 @@ impl Context<'_> {
     }
 
     pub(super) fn available_amount(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, next, origin, call, .. } = self.failed;
+        let FailedCall { state, next, origin, call, .. } = *self;
         let netuid = self.netuids().next()?;
         let mut available = locks::available(state, netuid, origin, next);
         if let Some((hotkey, _)) = call.stake_flow().and_then(|flow| flow.from) {
@@ -58,17 +55,14 @@ impl Context<'_> {
 
         let units = available.units() / STEP * STEP;
         let unit = if netuid == ROOT { 'τ' } else { 'α' };
-        let reason = format!("{} The available amount is {} {unit}.", self.failed.describe(), amount(units));
+        let reason = format!("{} The available amount is {} {unit}.", self.describe(), amount(units));
         (units > 0).then(|| Fix::any_of(&reason, [Change::Amount(units)]))
     }
 
     pub(super) fn looser_limit(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, call, .. } = self.failed;
-        let mut reason = self.failed.describe();
+        let FailedCall { state, call, .. } = *self;
         let price = if let Call::RegisterLimit { netuid, .. } = call {
-            let burn = query::subnet(state, *netuid)?.burn.units();
-            reason = format!("The price is {} τ now. {reason}", amount(burn));
-            burn
+            query::subnet(state, *netuid)?.burn.units()
         } else {
             query::subnet(state, limited_trade(call)?)?.pool.price.rao
         };
@@ -80,11 +74,11 @@ impl Context<'_> {
                 if is_sale { (price - margin) / STEP } else { price.saturating_add(margin).div_ceil(STEP) };
             Change::LimitPrice(steps.saturating_mul(STEP))
         };
-        Some(Fix::any_of(&reason, TOLERANCES.map(limit)))
+        Some(Fix::any_of(&self.describe(), TOLERANCES.map(limit)))
     }
 
     pub(super) fn highest_take(&self) -> Vec<Fix> {
-        let FailedCall { state, call, .. } = self.failed;
+        let FailedCall { state, call, .. } = *self;
         let network = params::network(state);
         let highest = match call {
             Call::SetChildkeyTake { take, .. } => network.childkey_take_max.min(*take),
@@ -96,6 +90,6 @@ impl Context<'_> {
             }
             _ => return Vec::new(),
         };
-        Fix::any_of(&self.failed.describe(), [Change::Take(highest)])
+        Fix::any_of(&self.describe(), [Change::Take(highest)])
     }
 }

@@ -1,11 +1,10 @@
 //! Fixes that keep the call as it is, and do something else first.
 
-use super::{Context, funding, round_amounts};
 use crate::explain::{
-    amount,
     error::{
         failed_call::FailedCall,
         fix::{Fix, Step, hotkey_of},
+        funds::{needed, round_amounts},
     },
     grouped,
 };
@@ -13,13 +12,16 @@ use taonet_chain::{
     AccountId, Call, NetworkKind, ProxyType,
     ledger::{
         accounts::balance,
-        governance::{HOLDERS, governance, safe_mode},
+        governance::{governance, safe_mode},
         params, stakes,
         subnets::{self, ROOT},
     },
     params::{Param, ParamId, Scope},
 };
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
+
+/// The TAO that is minted beyond the need, in RAO.
+const MARGIN: u64 = RAO_PER_TAO / 10;
 
 /// Up to this many blocks are mined within seconds. For a longer wait, it is better to lift the limit.
 const SHORT_WAIT: u64 = 1_000;
@@ -40,30 +42,32 @@ const PROXY_TYPES: [ProxyType; 6] = [
     ProxyType::Any,
 ];
 
-impl Context<'_> {
-    /// The steps that make a call, including the TAO that its signer needs. The holders cannot sign, so they get none.
+impl FailedCall<'_> {
+    /// The steps that make a call, including the TAO that its signer needs.
     fn send(&self, signer: AccountId, call: Call) -> Vec<Step> {
-        if signer == HOLDERS {
-            return Vec::new();
-        }
-
-        let mut steps = funding(self.failed.state, self.failed.next, signer, &call);
-        steps.push(Step::Send { signer, call: call.into() });
-        steps
+        let funding = self.funding(signer, &call);
+        funding.into_iter().chain([Step::Send { signer, call: call.into() }]).collect()
     }
 
-    pub(super) fn fund(&self) -> Vec<Fix> {
-        let FailedCall { state, next, origin, call, .. } = self.failed;
-        let reason = format!(
-            "{} has only {} τ, which is not enough.",
-            self.name(origin),
-            amount(balance(state, origin).units())
-        );
-        vec![Fix::first(&self.failed.with_price(&reason), funding(state, next, *origin, call))]
+    fn as_developer(&self, call: Call) -> Step {
+        let signer =
+            if NetworkKind::of(self.state).is_open() { *self.origin } else { governance(self.state).account };
+        Step::Send { signer, call: call.into() }
+    }
+
+    fn funding(&self, account: AccountId, call: &Call) -> Option<Step> {
+        let needs = needed(self.state, self.next, account, call)?;
+        let lacks = needs.checked_sub(balance(self.state, &account).units()).filter(|lacks| *lacks > 0)?;
+        let units = round_amounts(RAO_PER_TAO).find(|units| *units >= lacks + MARGIN)?;
+        Some(self.as_developer(Call::DevFund { account, amount: Tao::new(units) }))
+    }
+
+    pub(in crate::explain::error) fn fund(&self) -> Fix {
+        Fix::first(&self.describe(), Vec::from_iter(self.funding(*self.origin, self.call)))
     }
 
     pub(super) fn start_subnet(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, next, .. } = self.failed;
+        let FailedCall { state, next, .. } = *self;
         let netuid = self.netuids().find(|netuid| !params::subnet(state, *netuid).subtoken_enabled)?;
         let subnet = subnets::subnet(state, netuid)?;
         let owner = subnet.owner?;
@@ -78,9 +82,9 @@ impl Context<'_> {
     }
 
     pub(super) fn claim_hotkey(&self) -> Option<Vec<Fix>> {
-        let origin = self.failed.origin;
-        let hotkey = self.failed.unowned_hotkey()?;
-        if self.failed.has_coldkey_as_hotkey() {
+        let origin = self.origin;
+        let hotkey = self.unowned_hotkey()?;
+        if self.has_coldkey_as_hotkey() {
             return self.hotkey_of_coldkey(hotkey);
         }
 
@@ -93,7 +97,7 @@ impl Context<'_> {
 
     /// The hotkey that the call names or that signs it, and the coldkey that would pay for that hotkey.
     fn hotkey_and_coldkey(&self) -> (AccountId, AccountId) {
-        let FailedCall { state, origin, call, .. } = self.failed;
+        let FailedCall { state, origin, call, .. } = *self;
         let hotkey = hotkey_of(call).unwrap_or(*origin);
 
         // A lock needs the signer's own stake, whoever owns the hotkey.
@@ -102,7 +106,7 @@ impl Context<'_> {
     }
 
     pub(super) fn register(&self) -> Option<Vec<Fix>> {
-        let netuid = self.failed.netuid?;
+        let netuid = self.netuid?;
         let (hotkey, coldkey) = self.hotkey_and_coldkey();
 
         let reason = format!("{} must be registered on subnet {netuid} first.", self.name(&hotkey));
@@ -110,22 +114,22 @@ impl Context<'_> {
     }
 
     fn stake(&self, units: u64) -> Vec<Step> {
-        let netuid = self.failed.netuid.unwrap_or(ROOT);
+        let netuid = self.netuid.unwrap_or(ROOT);
         let (hotkey, coldkey) = self.hotkey_and_coldkey();
         self.send(coldkey, Call::AddStake { hotkey, netuid, amount: Tao::new(units) })
     }
 
     pub(super) fn stake_more(&self) -> Option<Vec<Fix>> {
-        let reason = self.failed.describe();
+        let reason = self.describe();
         let fix = |units| Fix::first(&reason, self.stake(units));
 
         // On other networks, a purchase needs a price limit, which is the user's decision.
-        let is_development = NetworkKind::of(self.failed.state).is_development();
+        let is_development = NetworkKind::of(self.state).is_development();
         is_development.then(|| round_amounts(RAO_PER_TAO).map(fix).collect())
     }
 
     pub(super) fn earn_permit(&self) -> Option<Vec<Fix>> {
-        let epoch = vec![Step::RunEpoch { netuid: self.failed.netuid? }];
+        let epoch = vec![Step::RunEpoch { netuid: self.netuid? }];
         let mut fixes = vec![Fix::first("The hotkey gets its permit in the next epoch.", epoch.clone())];
 
         for tao in STAKES_FOR_PERMIT {
@@ -139,8 +143,8 @@ impl Context<'_> {
     }
 
     pub(super) fn add_proxy(&self) -> Option<Vec<Fix>> {
-        let Call::Proxy { real, call, .. } = self.failed.call else { return None };
-        let delegate = *self.failed.origin;
+        let Call::Proxy { real, call, .. } = self.call else { return None };
+        let delegate = *self.origin;
         let proxy_type = PROXY_TYPES.into_iter().find(|proxy_type| proxy_type.allows(call.call()))?;
 
         let reason = format!("{} must add {} as a proxy first.", self.name(real), self.name(&delegate));
@@ -148,13 +152,13 @@ impl Context<'_> {
     }
 
     pub(super) fn accept_locks(&self) -> Option<Vec<Fix>> {
-        let recipient = *self.failed.call.stake_flow()?.recipient?;
+        let recipient = *self.call.stake_flow()?.recipient?;
         let reason = format!("{} must agree to receive locked stake first.", self.name(&recipient));
         Some(vec![Fix::first(&reason, self.send(recipient, Call::SetRejectLockedAlpha { enabled: false }))])
     }
 
     pub(super) fn end_safe_mode(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, next, .. } = self.failed;
+        let FailedCall { state, next, .. } = *self;
         let until = safe_mode(state).until;
         let blocks = until.checked_sub(next)?;
 
@@ -167,7 +171,7 @@ impl Context<'_> {
 
     pub(super) fn switch(&self, param: ParamId, is_on: bool) -> Option<Vec<Fix>> {
         let value = i128::from(is_on);
-        let differs = |netuid: &u16| params::subnet(self.failed.state, *netuid).get(param) != Some(value);
+        let differs = |netuid: &u16| params::subnet(self.state, *netuid).get(param) != Some(value);
         let netuid = self.netuids().find(differs)?;
 
         let reason = format!("This call needs `{}` to be {is_on} on subnet {netuid}.", param.name());
@@ -177,30 +181,30 @@ impl Context<'_> {
     /// Lets the subnet's owner set a parameter, or else the sudo account, or else a development call.
     pub(super) fn set_param(&self, reason: &str, netuid: u16, param: ParamId, value: i128) -> Vec<Fix> {
         let call = Call::SetParam { netuid: Some(netuid), param, value };
-        let signers = self.owner_of_subnet(netuid).into_iter().chain([governance(self.failed.state).account]);
+        let signers = self.owner_of_subnet(netuid).into_iter().chain([governance(self.state).account]);
 
         let mut fixes =
             Vec::from_iter(signers.map(|signer| Fix::first(reason, self.send(signer, call.clone()))));
         let call = Call::DevSetParam { netuid: Some(netuid), param, value };
-        fixes.push(Fix::first(reason, self.send(*self.failed.origin, call)));
+        fixes.push(Fix::first(reason, vec![self.as_developer(call)]));
         fixes
     }
 
     pub(super) fn lift_limit(&self, param: ParamId) -> Vec<Fix> {
         let is_of_subnet = Param::by_id(param).is_some_and(|param| param.scope != Scope::Network);
-        let call = Call::DevSetParam { netuid: self.failed.netuid.filter(|_| is_of_subnet), param, value: 0 };
+        let call = Call::DevSetParam { netuid: self.netuid.filter(|_| is_of_subnet), param, value: 0 };
 
-        let reason = format!("{} A development network can lift this limit.", self.failed.describe());
-        vec![Fix::first(&reason, self.send(*self.failed.origin, call))]
+        let reason = format!("{} A development network can lift this limit.", self.describe());
+        vec![Fix::first(&reason, vec![self.as_developer(call)])]
     }
 
     pub(super) fn skip_wait(&self) -> Option<Vec<Fix>> {
-        let blocks = self.failed.first_block()? - self.failed.next;
-        let param = self.failed.limiting_param().filter(|_| blocks > SHORT_WAIT);
+        let blocks = self.first_block()? - self.next;
+        let param = self.limiting_param().filter(|_| blocks > SHORT_WAIT);
 
         let mut fixes = param.map(|param| self.lift_limit(param)).unwrap_or_default();
         if blocks <= LONG_WAIT {
-            fixes.push(Fix::first(&self.failed.describe(), vec![Step::Mine { blocks }]));
+            fixes.push(Fix::first(&self.describe(), vec![Step::Mine { blocks }]));
         }
         Some(fixes)
     }
