@@ -23,11 +23,16 @@ mod pipe;
 
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
-use input::{globals, names::Names, old_forms, subnet_argument};
+use input::{globals, names::Names, old_forms, same_network, subnet_argument};
 use networks::{dev, down, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{CommandResult, Output, stdout};
-use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Ordering};
+use std::{
+    ffi::OsString,
+    path::PathBuf,
+    process::ExitCode,
+    sync::{LazyLock, atomic::Ordering},
+};
 use taonet_node::{
     cli::{Global, NodeCommand},
     roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names_from},
@@ -36,6 +41,7 @@ use taonet_orchestrator::{
     network::{process::open_files, wrap},
     screen::wrapping::{fit_log, stderr_width, stdout_width},
 };
+use taonet_simulator::layout;
 
 /// A lightweight reference network for Bittensor subnets, in one binary
 #[derive(Debug, Parser)]
@@ -162,9 +168,10 @@ pub fn run() -> ExitCode {
 
     // JSON can contain formatted text, which must not depend on the window.
     if !words.iter().any(|word| word == "--json") {
-        taonet_simulator::layout::use_terminal(stdout_width);
+        layout::use_terminal(stdout_width);
     }
-    taonet_node::telemetry::wrap_lines_with(|line| fit_log(line, stderr_width()));
+    layout::complete_commands_with(|command| same_network::complete(command, is_command));
+    taonet_node::telemetry::wrap_lines_with(|line| fit_log(&layout::complete_commands(line), stderr_width()));
 
     if let Some(code) = explain::terms::instead_of_topic(&words) {
         return stdout::finish(code);
@@ -214,6 +221,8 @@ fn parse(commands: &[commands::ChainCommand], words: &[OsString], names: &Names)
 
 /// Runs a command that has been parsed.
 fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Names) -> CommandResult {
+    same_network::remember(matches, names.global());
+
     let typed = commands::typed(commands, matches);
     let is_query = typed.is_some_and(|(command, _)| matches!(command.action, commands::Action::Query(_)));
     if is_query || matches.subcommand_name() == Some("explain") {
@@ -234,6 +243,15 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Na
 /// All commands and options. `words` are the arguments of this process.
 fn grammar(commands: &[commands::ChainCommand], words: &[OsString], names: &Names) -> clap::Command {
     help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands, names)), commands, words)
+}
+
+/// Whether `taonet` has a command or a group of commands with this name.
+fn is_command(name: &str) -> bool {
+    static NAMES: LazyLock<Vec<String>> = LazyLock::new(|| {
+        let all = grammar(&chain_commands(), &[], &Names::new(&[]));
+        all.get_subcommands().map(|command| command.get_name().to_owned()).collect()
+    });
+    NAMES.iter().any(|known| known == name)
 }
 
 /// The grammar without the chain's commands that `words` do not name. It accepts the same `words`, but only [`grammar`]

@@ -5,6 +5,7 @@
 //!    command: a line break inside either would spoil it for copying.
 //! 2. Without a terminal, the layout is fixed: paragraphs have [`WIDTH`] columns, and tables keep all their columns.
 //! 3. Text that only helps to read a result goes through [`legend`], so that `--quiet` omits it.
+//! 4. Text goes through [`complete_commands`] before it is printed, so that a pasted hint acts on the same network.
 //!
 //! The module is in this crate because the screens of `explain` are. It never looks for a terminal itself: the
 //! program calls [`use_terminal`], so a library's users and tests always get the fixed layout.
@@ -29,6 +30,8 @@ pub const WIDTH: usize = 100;
 
 static MEASURE_TERMINAL: OnceLock<fn() -> Option<usize>> = OnceLock::new();
 
+static COMPLETE_COMMAND: OnceLock<fn(&str) -> String> = OnceLock::new();
+
 /// Whether the command was run with `--quiet`, and so prints only results and errors.
 pub static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
@@ -40,6 +43,16 @@ thread_local! {
 /// resize the window while a command runs.
 pub fn use_terminal(measure: fn() -> Option<usize>) {
     MEASURE_TERMINAL.get_or_init(|| measure);
+}
+
+/// Sets the function that adds missing options to a suggested command. It must leave a complete command as it is.
+pub fn complete_commands_with(complete: fn(&str) -> String) {
+    COMPLETE_COMMAND.get_or_init(|| complete);
+}
+
+/// Adds the missing options to each command in a text.
+pub fn complete_commands(text: &str) -> String {
+    COMPLETE_COMMAND.get().map_or_else(|| text.to_owned(), |complete| text::map_commands(text, complete))
 }
 
 /// The width of the terminal that shows the results; `None` if they go to a pipe or a file.

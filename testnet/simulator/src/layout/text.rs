@@ -114,6 +114,11 @@ fn text_column(line: &str) -> usize {
 /// Turns the spaces inside each command into [`NO_BREAK`]. Half of a command, such as `taonet down` without its
 /// `--keep`, can do harm when it is pasted.
 fn bind_commands(text: &str) -> String {
+    map_commands(text, |command| command.replace(' ', NO_BREAK))
+}
+
+/// Replaces each command in a text.
+pub(super) fn map_commands(text: &str, replace: impl Fn(&str) -> String) -> String {
     let mut bound = String::new();
     let mut rest = text;
 
@@ -123,19 +128,19 @@ fn bind_commands(text: &str) -> String {
 
         // A command is in backticks or parentheses, or is a clause of its own. Elsewhere, `taonet` is just a word.
         let starts_clause =
-            bound.is_empty() || [": ", "; ", "  ", "/"].iter().any(|mark| bound.ends_with(mark));
+            bound.is_empty() || [": ", "; ", "  ", "/", "\n"].iter().any(|mark| bound.ends_with(mark));
         let ends: &[&str] = if bound.ends_with('`') {
             &["`"]
         } else if bound.rfind('(') > bound.rfind(')') {
-            &[")", ", ", "; "]
+            &[")", ", ", "; ", "\n"]
         } else if starts_clause {
-            &["; ", ", ", ". ", "  ", " (", "`"]
+            &["; ", ", ", ". ", "  ", " (", "`", "\n"]
         } else {
             &[" "]
         };
 
         let end = ends.iter().filter_map(|mark| rest.find(mark)).min().unwrap_or(rest.len());
-        bound += &rest[..end].replace(' ', NO_BREAK);
+        bound += &replace(&rest[..end]);
         rest = &rest[end..];
     }
     bound + rest

@@ -366,9 +366,7 @@ impl Node {
             let message = format!("subnet {netuid} has not run an epoch as of block {}", self.height);
             return Err(CliError::new(
                 message,
-                &stopped.unwrap_or_else(|| {
-                    self.client.ask(|client| next_epoch_hint(client, &subnet, &self.names))
-                }),
+                &stopped.unwrap_or_else(|| self.client.ask(|client| next_epoch_hint(client, &subnet))),
             ));
         }
 

@@ -160,12 +160,11 @@ impl Writer<'_> {
     }
 
     fn step(&self, step: &Step) -> Option<String> {
-        let arguments = match step {
-            Step::Send { signer, call } => return self.transaction(signer, call),
-            Step::Mine { blocks } => format!("dev mine {blocks}"),
-            Step::RunEpoch { netuid } => format!("dev warp --epochs 1 -u {netuid}"),
-        };
-        Some(self.names.command_line().other(&arguments))
+        match step {
+            Step::Send { signer, call } => self.transaction(signer, call),
+            Step::Mine { blocks } => Some(format!("taonet dev mine {blocks}")),
+            Step::RunEpoch { netuid } => Some(format!("taonet dev warp --epochs 1 -u {netuid}")),
+        }
     }
 
     fn transaction(&self, signer: &AccountId, call: &Call) -> Option<String> {
@@ -196,20 +195,25 @@ impl Writer<'_> {
             _ => return None,
         };
 
-        if !call.is_development() || !NetworkKind::of(self.state).is_open() {
+        if !call.is_development() {
             return Some(self.names.signed_command(&arguments, signer));
         }
 
+        let can_pay = |account: &AccountId| balance(self.state, account).units() >= RAO_PER_TAO;
+        if !NetworkKind::of(self.state).is_open() {
+            // The guests of a restricted network do not have its sudo key.
+            let can_sign = self.names.has_key_of(signer) && can_pay(signer);
+            return can_sign.then(|| self.names.signed_command(&arguments, signer));
+        }
+
         // Any key may sign this call, but it must be able to pay the fee.
-        let has_tao = |uri: &&str| {
-            Keypair::from_uri(uri).is_ok_and(|key| balance(self.state, &key.account()).units() >= RAO_PER_TAO)
-        };
+        let has_tao = |uri: &&str| Keypair::from_uri(uri).is_ok_and(|key| can_pay(&key.account()));
         let payer = DEV_ACCOUNTS.into_iter().find(has_tao)?;
         let is_default =
             payer == DEV_ACCOUNTS[0] && env::var_os("TAONET_KEY").is_none() && keys::of_neuron().is_none();
 
         let key = if is_default { String::new() } else { format!(" -k {payer}") };
-        Some(self.names.command_line().other(&(arguments + &key)))
+        Some(format!("taonet {arguments}{key}"))
     }
 }
 

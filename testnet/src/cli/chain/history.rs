@@ -11,10 +11,7 @@
 pub(crate) mod reader;
 
 use super::{market_note::MarketNote, screens, session::Session};
-use crate::cli::{
-    input::names::Names,
-    output::{figures, legend, rounded, share, table::Table},
-};
+use crate::cli::output::{figures, legend, rounded, share, table::Table};
 use clap::Args;
 use serde_json::{Map, Value, json};
 use taonet_chain::{AccountId, ledger::subnets::ROOT, step::Payment};
@@ -113,7 +110,7 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     if rows.is_empty() {
         let with =
             hotkey.map(|hotkey| format!(" that includes {}", session.names.of(&hotkey))).unwrap_or_default();
-        let hint = next_epoch_hint(client, &now, &session.names).await;
+        let hint = next_epoch_hint(client, &now).await;
         return Err(ApiError::not_found(format!("subnet {netuid} has not run an epoch{with} yet"), &hint));
     }
 
@@ -143,18 +140,16 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
 }
 
 /// The hint for a command that needs the subnet's next epoch.
-pub(super) async fn next_epoch_hint(client: &Client, subnet: &proto::Subnet, names: &Names) -> String {
+pub(super) async fn next_epoch_hint(client: &Client, subnet: &proto::Subnet) -> String {
     let Some(next) = subnet.next_epoch_block else {
         return "No epoch is scheduled: choose another subnet.".into();
     };
 
     // Only the nodes of a development network answer this. On any other network, blocks come by themselves.
     if client.control().await.is_ok_and(|now| now.production() != proto::Production::Interval) {
-        let warp = names.command_line().other(&format!("dev warp --epochs 1 -u {}", subnet.netuid));
-        format!("Skip to the next epoch with `{warp}`.")
+        format!("Skip to the next epoch with `taonet dev warp --epochs 1 -u {}`.", subnet.netuid)
     } else {
-        let wait = names.command_line().other(&format!("query block {next} --wait"));
-        format!("Wait for the next epoch with `{wait}`.")
+        format!("Wait for the next epoch with `taonet query block {next} --wait`.")
     }
 }
 

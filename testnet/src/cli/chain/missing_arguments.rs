@@ -6,7 +6,7 @@
 use super::session::Session;
 use clap::{ArgMatches, Command};
 use taonet_chain::{AccountId, Call, CallError, ledger::stakes};
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 
 /// The ids of the arguments that name a hotkey and default to the signer, each with its flag.
 const HOTKEY_ARGUMENTS: [(&str, &str); 2] = [("hotkey", "-H"), ("origin_hotkey", "--origin-hotkey")];
@@ -41,7 +41,6 @@ pub(super) async fn explain(
     hotkey_flag: Option<&str>,
     error: &ApiError,
 ) -> Result<Option<ApiError>, ApiError> {
-    let line = session.names.command_line();
     let account = session.names.argument(&actor);
 
     let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
@@ -51,8 +50,7 @@ pub(super) async fn explain(
                 "on this network you must specify which subnets to claim dividends from; nothing was sent"
                     .into(),
             remedy: format!(
-                "Choose up to five with -u, as in `-u 1,2`. `{}` lists the dividends.",
-                line.other(&format!("root claims {account}"))
+                "Choose up to five with -u, as in `-u 1,2`. `taonet root claims {account}` lists the dividends."
             ),
             ..error.clone()
         }));
@@ -68,14 +66,14 @@ pub(super) async fn explain(
     Ok(Some(ApiError {
         sentence: format!("no hotkey was specified, and {name} is not a hotkey; nothing was sent"),
         remedy: format!(
-            "Choose the hotkey with {flag}. `{}` lists the account's hotkeys and stakes.",
-            line.other(&format!("wallet balance {account}"))
+            "Choose the hotkey with {flag}. `taonet wallet balance {account}` lists the account's hotkeys and stakes."
         ),
         ..error.clone()
     }))
 }
 
-/// The error to report if `call` takes from a stake that `actor` does not have. The chain would blame the amount.
+/// The error to report if `call` takes from a stake that `actor` does not have. The chain would blame the amount, or
+/// the fee that this stake would have paid.
 async fn missing_stake(
     session: &Session,
     actor: AccountId,
@@ -84,14 +82,15 @@ async fn missing_stake(
 ) -> Result<Option<ApiError>, ApiError> {
     let Some((&hotkey, netuid)) = call.stake_flow().and_then(|flow| flow.from) else { return Ok(None) };
     let errors = [CallError::AmountTooLow, CallError::NotEnoughStakeToWithdraw];
-    if !errors.iter().any(|known| error.name == known.name()) {
+    let lacks_fee = error.is(ErrorName::CannotPayFee);
+    if !lacks_fee && !errors.iter().any(|known| error.name == known.name()) {
         return Ok(None);
     }
 
     // Anybody's pending transaction may still bring the stake, for example by a transfer. Outside development
     // networks, the user sees the failed dry run and decides.
     let status = session.client.status().await?;
-    if status.mempool > 0 || !status.dev {
+    if !lacks_fee && (status.mempool > 0 || !status.dev) {
         return Ok(None);
     }
     let stake = session.read(move |state, _| stakes::stake(state, netuid, &hotkey, &actor)).await?;
@@ -101,7 +100,7 @@ async fn missing_stake(
 
     let name = session.names.show(&actor);
     let hotkey = session.names.show(&hotkey);
-    let list = session.names.command_line().other(&format!("stake list {}", session.names.argument(&actor)));
+    let list = format!("taonet stake list {}", session.names.argument(&actor));
     Ok(Some(ApiError {
         sentence: format!("{name} has no stake with {hotkey} on subnet {netuid}; nothing was sent"),
         remedy: format!("Check --key and the hotkey. `{list}` shows the account's stakes."),

@@ -248,8 +248,7 @@ impl Session {
         // call succeeds. But if nothing is pending, an `UnstakeAll` without events would only cost its fee.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
-            let list =
-                self.names.command_line().other(&format!("stake list {}", self.names.argument(&actor)));
+            let list = format!("taonet stake list {}", self.names.argument(&actor));
             let hint = &format!("Run `{list}` to see which hotkeys the signer has staked to.");
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }

@@ -1,7 +1,7 @@
 //! Writes the commands that hints suggest, so that they can be pasted.
 //!
 //! Rules:
-//! 1. A suggested command goes to the same network as the command that the user typed.
+//! 1. A suggested command names no network. `same_network.rs` adds that when it is printed.
 //! 2. The typed command is repeated with its corrections, unless it may contain a secret. Error messages end up in
 //!    terminal histories and CI logs.
 
@@ -14,9 +14,6 @@ pub(crate) type Flag = &'static [&'static str];
 pub(crate) const KEY: Flag = &["-k", "--key", "--wallet-name"];
 pub(crate) const NETUID: Flag = &["-u", "--netuid"];
 const TOKEN: Flag = &["--token"];
-
-/// The options that choose a network.
-const OF_NETWORK: [Flag; 3] = [&["--network", "-n"], &["--rpc"], &["--ca"]];
 
 /// The arguments of this process, and the corrections that a hint has made to them.
 #[derive(Clone)]
@@ -67,19 +64,6 @@ impl CommandLine {
         self.words.drain(self.find(flag)?);
         self.corrections.push(format!("without {}", flag[0]));
         Some(self)
-    }
-
-    /// Another command for the same network. `arguments` are already quoted for the shell.
-    pub(crate) fn other(&self, arguments: &str) -> String {
-        let (own, wrapped) = arguments.split_at(arguments.find(" -- ").unwrap_or(arguments.len()));
-
-        let mut words = vec![format!("taonet {own}")];
-        for place in OF_NETWORK.into_iter().filter_map(|flag| self.find(flag)) {
-            words.extend(self.words[place].iter().map(|word| quoted(word)));
-        }
-        words.extend(self.words.iter().find(|word| *word == "--insecure").cloned());
-        words.extend(self.find(TOKEN).map(|_| "--token TOKEN".to_owned()));
-        words.join(" ") + wrapped
     }
 
     /// The sentence that asks the user to run the commands `first`, and then this command again.

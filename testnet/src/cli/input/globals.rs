@@ -60,6 +60,17 @@ fn is_typed(matches: &ArgMatches, option: &str) -> bool {
     matches.value_source(option) == Some(ValueSource::CommandLine)
 }
 
+/// Whether an option was typed, and has an effect on the typed command.
+pub(super) fn is_typed_and_used(matches: &ArgMatches, option: &str) -> bool {
+    let name = matches.subcommand_name().unwrap_or_default();
+    is_typed(matches, option) && !unused_options(matches, name).contains(&option)
+}
+
+/// Whether the command `name` works on a network that exists already.
+pub(super) fn uses_a_network(name: &str) -> bool {
+    !is_in(OF_NONE, name) && !is_in("up start help completions", name)
+}
+
 fn is_in(commands: &str, name: &str) -> bool {
     commands.split(' ').any(|command| command == name)
 }

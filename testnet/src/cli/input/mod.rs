@@ -10,6 +10,7 @@ pub(crate) mod names;
 pub(crate) mod old_forms;
 pub(crate) mod parameters;
 pub(crate) mod questions;
+pub(crate) mod same_network;
 pub(crate) mod shared_network;
 pub(crate) mod spellings;
 pub(crate) mod subnet_argument;

@@ -90,7 +90,7 @@ pub(crate) fn wrap(label: &str, indent: usize, text: &str) -> String {
 
 /// Wraps a text behind its label, for the terminal of stderr.
 pub(crate) fn for_stderr(label: &str, text: &str) -> String {
-    let text = on_one_line(text);
+    let text = layout::complete_commands(&on_one_line(text));
     let lines = match stderr_width() {
         Some(width) => layout::fit_line(&format!("{label}{text}"), label.len(), width.min(WIDTH)),
         // No-break spaces keep even a long first word beside the label, where scripts look for it.
@@ -122,6 +122,7 @@ impl From<&Global> for Output {
 impl Output {
     /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(crate) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
+        let text = || layout::complete_commands(&text());
         self.verbatim(value, || match layout::terminal_width() {
             Some(width) => layout::fit(&for_terminal(&text(), true), width),
             None => text(),
@@ -163,7 +164,8 @@ impl Output {
     /// Prints an error and returns the exit code.
     pub(crate) fn error(self, error: &CliError) -> ExitCode {
         if self.json {
-            let mut document = json!({ "error": error.error.to_detail() });
+            let remedy = layout::complete_commands(&error.error.remedy);
+            let mut document = json!({ "error": ApiError { remedy, ..error.error.clone() }.to_detail() });
             if let Some(paid) = &error.error.paid {
                 document["transaction"] = json!({ "id": paid.id, "height": paid.height, "fee": paid.fee });
             }

@@ -108,10 +108,7 @@ impl Node {
             current_uid?;
             let message =
                 format!("{name} registered after the last epoch, so it cannot be paid before the next epoch");
-            return Err(CliError::new(
-                message,
-                &self.client.ask(|client| next_epoch_hint(client, subnet, &self.names)),
-            ));
+            return Err(CliError::new(message, &self.client.ask(|client| next_epoch_hint(client, subnet))));
         };
 
         // The hotkey took part in the epoch, but may have lost its UID since.

@@ -46,23 +46,27 @@ impl Names {
         found.unwrap_or_else(|| UNKNOWN_KEY.to_owned())
     }
 
+    /// Whether this computer can sign as this account.
+    pub(crate) fn has_key_of(&self, account: &AccountId) -> bool {
+        self.key_of(account) != UNKNOWN_KEY
+    }
+
     /// The complete command for a transaction that `signer` signs.
     pub(crate) fn signed_command(&self, arguments: &str, signer: &AccountId) -> String {
         // A key from the environment signs the suggested command too.
-        let line = self.command_line();
         let is_same_signer = self.0.signing_key.get().is_some_and(|(account, _)| account == signer);
-        if is_same_signer && !line.has(KEY) {
-            return line.other(arguments);
+        if is_same_signer && !self.command_line().has(KEY) {
+            return format!("taonet {arguments}");
         }
 
         let (own, wrapped) = arguments.split_at(arguments.find(" -- ").unwrap_or(arguments.len()));
-        line.other(&format!("{own} -k {}{wrapped}", quoted(&self.key_of(signer))))
+        format!("taonet {own} -k {}{wrapped}", quoted(&self.key_of(signer)))
     }
 
     /// The command with which `coldkey` claims from the basket of `hotkey`.
     pub(crate) fn claim_command(&self, hotkey: &AccountId, coldkey: &AccountId) -> String {
         let key = quoted(&self.key_of(coldkey));
-        self.command_line().other(&format!("root claim --hotkey {} -k {key}", self.argument(hotkey)))
+        format!("taonet root claim --hotkey {} -k {key}", self.argument(hotkey))
     }
 
     /// Finds an account among the typed addresses and those that have names.
