@@ -67,7 +67,7 @@ pub(crate) struct Signing {
     /// Make the call on behalf of this account; the signer must be its proxy
     #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
     proxy_for: Option<String>,
-    /// Pay this tip in addition to the fee, to give the transaction a higher priority
+    /// Pay this tip in addition to the fee, to give the transaction a higher priority (not on mainnet)
     #[arg(long, value_name = "TAO")]
     tip: Option<Tao>,
     /// Show what would happen on the current state, without sending the transaction
