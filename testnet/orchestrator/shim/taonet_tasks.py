@@ -21,9 +21,10 @@ import weakref
 from collections import deque
 from contextlib import suppress
 from contextvars import ContextVar
+from functools import wraps
 from typing import TYPE_CHECKING, Any
 
-from taonet_patches import apply_patches, methods
+from taonet_patches import apply_patches, imported, methods
 
 if TYPE_CHECKING:
     from taonet_patches import Function
@@ -52,7 +53,10 @@ def describe(task: Any) -> dict[str, Any]:
 
     error = task._exception
     lines = "".join(traceback.format_exception(type(error), error, error.__traceback__)).splitlines()
-    name = getattr(task.get_coro(), "__qualname__", None) or task.get_name()
+    # The future of `gather` is no task, and has taken over the exception of one.
+    name = "gather"
+    if hasattr(task, "get_coro"):
+        name = getattr(task.get_coro(), "__qualname__", None) or task.get_name()
     return {"name": name, "exception": type(error).__name__, "traceback": lines}
 
 
@@ -121,6 +125,7 @@ def is_awaited(task: Any) -> bool:
 
 
 def with_callback(real: Function) -> Function:
+    @wraps(real)
     def create_task(*values: Any, **named: Any) -> Any:
         task = real(*values, **named)
         task.add_done_callback(on_done)
@@ -134,6 +139,7 @@ def install(folder: str) -> None:
     FAILED.file = os.path.join(folder, "failed-tasks.json")
     patches = {
         "asyncio.base_events": [methods("BaseEventLoop", "create_task", with_callback)],
+        "asyncio.tasks": [imported("gather", with_callback)],
         "uvloop": [methods("Loop", "create_task", with_callback)],
     }
     apply_patches(patches)

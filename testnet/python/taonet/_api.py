@@ -21,7 +21,7 @@ from typing import Any, Literal, TypeVar
 from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._description import Function, invalid
 from ._error_names import ErrorName
-from ._hotkeys import CANNOT_PAY, payer_in, plain_name, receivers_in
+from ._hotkeys import CANNOT_PAY, names_receiver, payer_in, plain_name, receivers_in
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
@@ -436,7 +436,7 @@ class AnyNetwork(ABC):
 
         for address in receivers_in(receipt) if receipt else []:
             neuron = self._with_hotkey(address)
-            if neuron and not any(f"{plain_name(neuron)}.hot" in word for word in line):
+            if neuron and not names_receiver(line, f"{plain_name(neuron)}.hot"):
                 name = plain_name(neuron)
                 advise(
                     f"the funds went to the hotkey of {name}, which `balance` and `stake` do not count. To pay its"

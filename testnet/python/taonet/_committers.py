@@ -70,8 +70,16 @@ def accepts(function: Any, *arguments: object) -> bool:
 
 
 def takes_miner(commit: Function) -> bool:
-    """Whether a method `commit` needs one argument."""
-    return not accepts(commit) and accepts(commit, None)
+    """Whether a method `commit` needs one argument, or can take the miner."""
+    return accepts(commit, None) and (not accepts(commit) or means_miner(first_parameter(commit)))
+
+
+def first_parameter(commit: Function) -> inspect.Parameter:
+    return next(iter(inspect.signature(commit).parameters.values()))
+
+
+def means_miner(parameter: inspect.Parameter) -> bool:
+    return parameter.name in ("me", "miner") or bool(re.search(r"\bMiner\b", str(parameter)))
 
 
 def committer_of(miner: Any) -> Committer | None:
@@ -87,8 +95,8 @@ def committer_of(miner: Any) -> Committer | None:
         return Committer(commit, takes_miner=False) if accepts(commit) else None
 
     # A miner that answers questions may have a method for another purpose, such as `commit(self, subtensor)`.
-    parameter, *_ = inspect.signature(commit).parameters.values()
-    if callable(miner) and parameter.name not in ("me", "miner") and not re.search(r"\bMiner\b", str(parameter)):
+    parameter = first_parameter(commit)
+    if callable(miner) and not means_miner(parameter):
         advise(
             f"the Sim does not call {type(miner).__name__}.commit({parameter.name}). If that method takes the miner"
             " and returns its commitment, call its parameter `me`."

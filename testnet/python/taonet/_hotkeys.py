@@ -20,6 +20,9 @@ CANNOT_PAY = {
 # The commands that a hotkey is meant to sign.
 HOTKEY_COMMANDS = ("axon", "weights")
 
+# The options whose account receives nothing.
+OTHER_ROLES = ("-k", "--key", "--wallet-name", "-H", "--hotkey", "--origin-hotkey", "--dest-hotkey")
+
 # By the name of an event: the field with the account that has received funds.
 RECEIVER_FIELDS = {
     "BalanceSet": "who",
@@ -38,6 +41,12 @@ def payer_in(words: Sequence[str]) -> str | None:
         if option := re.fullmatch(r"(?:-k=?|(?:--key|--wallet-name)(?:=|$))(.*)", word):
             return option[1] or following
     return None
+
+
+def names_receiver(words: Sequence[str], account: str) -> bool:
+    """Whether a command has this account, other than as its signer or as the hotkey that it acts on."""
+    parts = [part for word in words for part in word.split("=", 1)]
+    return any(part == account and option not in OTHER_ROLES for option, part in zip(parts, parts[1:]))
 
 
 def receivers_in(receipt: Any) -> list[str]:

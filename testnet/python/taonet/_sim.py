@@ -618,7 +618,8 @@ class Sim(AnyNetwork):
                 return None
 
         # An async validator awaits the answer, also that of a miner that is down.
-        return lambda *arguments, **keywords: (ask_later if self._loop.can_await() else ask)(*arguments, **keywords)
+        loop = self._loop
+        return lambda *values, **named: loop.hand_out((ask_later if loop.can_await() else ask)(*values, **named))
 
     def _awaiting(self, function: Function) -> Function:
         """A miner's function whose answer is awaited here, if the code that asks cannot do so."""
@@ -627,7 +628,7 @@ class Sim(AnyNetwork):
             answer = function(*arguments, **keywords)
             if type(answer) is CoroutineType and not self._loop.can_await():
                 return self._loop_of_miners.result_in_turn(answer)
-            return answer
+            return self._loop.hand_out(answer)
 
         return ask
 

@@ -72,7 +72,8 @@ def failure(taonet: Taonet, *, sharp: str | bool, judge: str) -> TaonetError:
 
 
 def test_a_miner_that_signs_with_its_coldkey_is_told_so_after_one_limit(taonet: Taonet) -> None:
-    error = failure(taonet, sharp=program("sharp", "keep_trying(commit)"), judge="sleep 600")
+    judge = program("judge", "asyncio.run(weigh()); time.sleep(600)")
+    error = failure(taonet, sharp=program("sharp", "keep_trying(commit)"), judge=judge)
     assert re.search(r"sharp\.cold signed set_commitment on subnet \d+: AccountNotAllowedCommit", error.sentence)
     assert "has no UID" not in error.sentence
     assert error.remedy.startswith("sign set_commitment with the hotkey of sharp, not with its coldkey sharp.cold")
@@ -100,7 +101,7 @@ def test_programs_that_recover_start_and_only_a_task_that_is_still_unnoticed_is_
         async def upload():
             raise OSError("the dashboard is down")
         async def main():
-            first, second = asyncio.create_task(score()), asyncio.create_task(upload())
+            first, second = asyncio.create_task(score()), asyncio.gather(upload())
             await asyncio.wait([first, second])
             await asyncio.sleep(1)
             first.exception()

@@ -5,7 +5,7 @@ from asyncio import run
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from taonet import Late, Taonet
+from taonet import Late, Taonet, TaonetError
 
 
 async def three():
@@ -52,6 +52,19 @@ def imports_run(miners):
     return {one.name: run(one.ask()) for one in miners}
 
 
+def synchronous(coroutine):
+    return asyncio.run(coroutine)
+
+
+def has_a_helper(miners):
+    return {one.name: synchronous(one.ask()) for one in miners}
+
+
+def awaits_only_the_truth(miners):
+    truth = asyncio.run(One()())
+    return {one.name: one.ask() == truth for one in miners}
+
+
 def network(judge, **more):
     miners = [{"name": name, "function": one} for name, one in {"three": three, "one": One(), **more}.items()]
     validators = [{"name": "judge", "stake": 1000, "function": judge}]
@@ -59,12 +72,19 @@ def network(judge, **more):
 
 
 @pytest.mark.parametrize(
-    "judge", [plain, with_a_limit, in_threads, awaits, awaits_threads, runs_a_loop, runs_each_answer, imports_run]
+    "judge",
+    [plain, with_a_limit, in_threads, awaits, awaits_threads, runs_a_loop, runs_each_answer, imports_run, has_a_helper],
 )
 def test_the_answer_arrives(taonet: Taonet, judge):
     sim = taonet.sim(network(judge))
     sim.epochs(2)
     assert {row.miner: row.score for row in sim.scores()} == {"three": 3, "one": 1}
+
+
+def test_an_answer_that_is_never_awaited_is_an_error_and_no_wrong_answer(taonet: Taonet):
+    sim = taonet.sim(network(awaits_only_the_truth))
+    with pytest.raises(TaonetError, match="has not awaited the answer of an async miner"):
+        sim.epochs(1)
 
 
 def test_a_plain_function_in_a_notebook_gets_answers_and_crashes(taonet: Taonet):

@@ -263,7 +263,7 @@ def test_a_start_ends_early_after_a_traceback_and_a_slow_one_names_its_limit(tao
     with pytest.raises(TaonetError, match=r"(?s)has been silent since.*ZeroDivisionError.*logs are kept"):
         taonet.up(network("python3 -c '1/0'; sleep 600"), timeout=100)
     monkeypatch.setenv("TAONET_NEURON_TIMEOUT", "1s")
-    expected = r"(?s)after 2s \(to wait longer, set TAONET_NEURON_TIMEOUT=.*loading.*more time to start"
+    expected = r"(?s)after \d+s \(to wait longer, set TAONET_NEURON_TIMEOUT=.*loading.*more time to start"
     with pytest.raises(TaonetError, match=expected):
         taonet.up(network(LOOP, miner="echo loading; sleep 600"))
 

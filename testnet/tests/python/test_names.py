@@ -54,6 +54,8 @@ def test_funds_for_a_hotkey_warn_and_name_the_coldkey(net):
         net.send("dev", "fund", "ann", 1)
     with advised("hotkey of ann"):
         net.send("stake", "transfer", "-u", 1, "-k", "judge.cold", "-H", "judge", "--dest", "ann", "--amount", 500)
+    with advised("hotkey of judge"):
+        net.send("stake", "transfer", "-u", 1, "-k", "judge.cold", "-H", "judge.hot", "--dest=judge", "--amount", 400)
 
 
 def test_a_hotkey_that_cannot_pay_names_its_coldkey(net):

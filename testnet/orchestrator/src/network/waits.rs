@@ -391,7 +391,9 @@ fn of_lack(neuron: &NeuronRecord, facts: &Facts, check: String) -> Diagnosis {
         return diagnosis;
     }
 
+    // After a restart, the refusals may be those of an earlier run.
     if facts.lack() == Some(Lack::FirstWork)
+        && facts.is_back.is_none()
         && let Some(remedy) = refused_calls::key_hint(neuron)
     {
         return ApiError { remedy, ..diagnosis.error }.into();
@@ -422,12 +424,14 @@ async fn gave_up(neuron: &NeuronRecord, facts: &Facts, lack: &str, limit: Option
         return ApiError { remedy: refused_weights::hint(neuron, &refusal), ..diagnosis.error }.into();
     }
 
-    // Nor is a program whose task has failed.
+    // Nor is a program whose task has failed before its first work. Later, the task may be one that it can do without.
     if diagnosis.blames_program
         && let Some(remedy) = failed_tasks::hint(neuron)
     {
         diagnosis.error.remedy = remedy;
-        return diagnosis;
+        if facts.lack() == Some(Lack::FirstWork) {
+            return diagnosis;
+        }
     }
 
     // Put the likeliest explanation in front of the general advice.

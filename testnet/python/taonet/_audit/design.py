@@ -426,7 +426,8 @@ class Calls:
             return answer
 
         later: Function = self._async.get(answer, awaited)
-        return lambda *args, **keywords: (later if self._loop_of_scorings.can_await() else answer)(*args, **keywords)
+        loop = self._loop_of_scorings
+        return lambda *args, **keywords: loop.hand_out((later if loop.can_await() else answer)(*args, **keywords))
 
     def _plain(self, function: Function) -> Function:
         if not is_async(function):

@@ -32,7 +32,7 @@ pub fn waiting_validators(
 
         // A new validator differs from a new miner only in having stake that it has not mined.
         let mines = incentives.get(usize::from(uid)).is_some_and(|incentive| *incentive > 0);
-        if mines || children::stake_weight(state, netuid, &neuron.hotkey) == 0 {
+        if mines || has_mined(state, netuid, index, uid) || children::stake_weight(state, netuid, &neuron.hotkey) == 0 {
             continue;
         }
 
@@ -50,4 +50,10 @@ pub fn waiting_validators(
         waiting.push((neuron.hotkey, sentence));
     }
     waiting
+}
+
+/// Whether a validator holds a bond in the neuron, as it does for a while after it has last given it a weight.
+fn has_mined(state: &dyn StateRead, netuid: u16, index: u16, uid: u16) -> bool {
+    let mut rows = (0..neurons::count(state, netuid)).map(|holder| epochs::bonds(state, index, holder));
+    rows.any(|row| row.iter().any(|&(miner, bond)| miner == uid && bond > 0))
 }

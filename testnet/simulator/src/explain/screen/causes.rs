@@ -46,6 +46,6 @@ pub fn with_causes(text: &str, sentences: &[String]) -> String {
 /// The sentences that lead the text about a whole epoch: all shortfalls, and the validators that must wait.
 pub fn told_of_epoch(pay: &Pay<'_>) -> Vec<String> {
     let mut sentences = told(&pay.shortfalls(None));
-    sentences.extend(pay.waiting_validators().into_iter().map(|(_, sentence)| sentence));
+    sentences.extend(pay.waiting_validators().into_iter().take(MAX_ENTRIES).map(|(_, sentence)| sentence));
     sentences
 }
