@@ -62,6 +62,11 @@ pub fn catch(kind: SignalKind) -> io::Result<Signal> {
     Ok(caught)
 }
 
+/// Whether a signal of [`catch`] has come. It is not noticed if both streams are files.
+pub fn is_stopping() -> bool {
+    IS_STOPPING.load(Relaxed)
+}
+
 fn is_file(stream: Stream) -> bool {
     fstat(stream).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::RegularFile)
 }
@@ -123,7 +128,7 @@ impl Stream {
 
         loop {
             // The reader gets the whole time after the signal.
-            let was_stopping = IS_STOPPING.load(Relaxed);
+            let was_stopping = is_stopping();
             match written.recv_timeout(PATIENCE) {
                 Err(RecvTimeoutError::Timeout) if !was_stopping => {}
                 result => return result.ok(),

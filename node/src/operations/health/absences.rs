@@ -270,6 +270,6 @@ impl HealthSnapshot {
             format!("If the genesis of {own} is wrong, {}", restart(&own, "that node", true))
         };
 
-        format!("compare their genesis files (run taonet query genesis on each). {advice}")
+        format!("compare their genesis files by running taonet query genesis on each. {advice}")
     }
 }

@@ -59,7 +59,7 @@ impl Proceeds {
         for movement in dissolving.into_iter().flatten().filter(|movement| takes_tao(movement)) {
             match movement {
                 Movement::Transfer { to, amount, .. } if coldkeys.contains(to) => {
-                    proceeds.received += amount.units()
+                    proceeds.received += amount.units();
                 }
                 Movement::Withdraw { amount, .. } => proceeds.recycled += amount.units(),
                 _ => {}

@@ -20,7 +20,7 @@ use taonet_simulator::explain::error::{
     hint::{self, Hint},
 };
 use taonet_subnets::{
-    amount::RAO_PER_TAO,
+    amount::{RAO_PER_TAO, Tao},
     values::{show_amount, show_percent},
 };
 
@@ -52,6 +52,7 @@ impl Session {
         let attempt = Attempt {
             has_default_key: invocation.is_some_and(|invocation| invocation.has_default_key),
             omitted_hotkey: invocation.and_then(|invocation| invocation.omitted_hotkey),
+            tip: invocation.map_or(Tao::ZERO, |invocation| invocation.tip),
             can_mine: lookup::record(self.names.global()).is_some(),
             ..attempt(error, signer, call)?
         };

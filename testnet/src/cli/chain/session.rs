@@ -7,6 +7,7 @@ use crate::cli::{
 use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc, time::Duration};
 use taonet_chain::{AccountId, Call, Hash, state::StateRead};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto::Production};
+use taonet_subnets::amount::Tao;
 
 /// A connection to a node, together with the command's settings for output and signing.
 pub(crate) struct Session {
@@ -29,6 +30,7 @@ pub(crate) struct Invocation {
     pub(crate) has_default_key: bool,
     /// The flag for a hotkey, if the command has one and the user has omitted it.
     pub(crate) omitted_hotkey: Option<&'static str>,
+    pub(crate) tip: Tao,
 }
 
 /// A call that is ready to be signed, and any secrets that the call creates or reveals. A *secret* is the weights and

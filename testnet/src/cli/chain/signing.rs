@@ -112,9 +112,10 @@ pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     }
 }
 
-/// Whether the user wants to be asked before money is wasted. A program that reads JSON does not.
+/// Whether the user wants to be asked before money is wasted. A program that reads JSON does not, and `--quiet` would
+/// hide the reason.
 pub(super) const fn may_ask_about_waste(output: Output) -> bool {
-    !output.yes && !output.json
+    !output.yes && !output.json && !output.quiet
 }
 
 /// Asks whether to go on despite a warning, and fails if the answer is no. Without a terminal the command goes on.
@@ -171,6 +172,7 @@ impl Session {
             signer: origin,
             has_default_key: signing.key.is_none() && keys::of_neuron().is_none(),
             omitted_hotkey: signing.omitted_hotkey,
+            tip: signing.tip.unwrap_or(Tao::ZERO),
         });
 
         let plan = match self.names.optional(signing.proxy_for.as_ref())? {

@@ -41,8 +41,9 @@ pub(crate) fn remember(matches: &ArgMatches, global: &Global) {
             options += &format!(" {flag} {}", quoted(&value));
         }
     }
-    // On its own, this flag is about listening, not about reaching a node.
-    if is_used("insecure") && !options.is_empty() {
+    // For these commands, the flag is about listening, not about reaching a node.
+    let listens = matches!(matches.subcommand_name(), Some("up" | "start" | "localnet" | "node"));
+    if is_used("insecure") && !listens {
         options += " --insecure";
     }
     *OPTIONS.lock().unwrap_or_else(PoisonError::into_inner) = options;

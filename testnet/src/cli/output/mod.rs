@@ -36,6 +36,8 @@ use std::{
     os::fd::AsFd,
     process::ExitCode,
     sync::Mutex,
+    thread,
+    time::Duration,
 };
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
@@ -326,9 +328,22 @@ pub(crate) fn ask(question: &str) -> Option<bool> {
 
     let prompt = fit_stderr(&format!("{} [y/N]", printable_lines(question)));
     let _ = write!(streams::stderr(), "{prompt} ");
-    let mut answer = String::new();
-    let _ = io::stdin().read_line(&mut answer);
-    Some(matches!(answer.trim(), "y" | "Y" | "yes"))
+    Some(read_answer().is_some_and(|answer| matches!(answer.trim(), "y" | "Y" | "yes")))
+}
+
+/// Reads a line from the terminal. A signal that the command catches would not end a read, so a thread does it.
+fn read_answer() -> Option<String> {
+    const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+    let reader = thread::spawn(|| io::stdin().lines().next()?.ok());
+    while !reader.is_finished() {
+        if streams::is_stopping() {
+            streams::print_line("");
+            return None;
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+    reader.join().ok()?
 }
 
 #[cfg(test)]

@@ -243,6 +243,7 @@ fn an_empty_wallet_is_told_how_much_it_needs_on_each_kind_of_network() {
 
     shell.prepare(&["wallet create poor"]);
     shell.says(transfer, &format!("{needs} Run `taonet dev fund poor 10`"));
+    shell.says(&format!("{transfer} --tip 7"), "about 12.0001 τ with the fee. Run `taonet dev fund poor 20`");
     shell.prepare(&[RESTRICT]);
     shell.says(transfer, &format!("{needs} Run `taonet dev fund poor 10 -k //Alice`"));
 

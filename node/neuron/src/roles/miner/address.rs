@@ -11,7 +11,9 @@ use clap::{ArgMatches, parser::ValueSource};
 use std::{
     env,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket},
+    thread,
 };
+use tokio::sync::oneshot;
 
 /// The variable that lists hosts of the network, separated by commas. The scripts of `export nodes` set it.
 const NODE_HOSTS: &str = "TAONET_NODE_HOSTS";
@@ -43,10 +45,16 @@ pub(super) async fn to_publish(address: SocketAddr, args: &MinerArgs, chain: &im
     // If the subnet cannot be read, the miner reports that when it follows the chain.
     let neurons = chain.subnet(args.role.netuid).await.map(|subnet| subnet.neurons).unwrap_or_default();
     let axons = neurons.iter().filter_map(|neuron| neuron.axon).filter(|axon| !axon.ip().is_loopback());
-    let reachable = own_ips(&args.role.rpc)
-        .chain(axons.filter_map(own_ip_towards))
-        .find(|ip| !ip.is_loopback() && (ip.is_ipv4() || address.is_ipv6()))
-        .map(|ip| SocketAddr::new(ip, address.port()));
+    let is_usable = move |ip: &IpAddr| !ip.is_loopback() && (ip.is_ipv4() || address.is_ipv6());
+
+    // A lookup can hang. On a thread of its own, it does not keep the miner from stopping.
+    let nodes = args.role.rpc.clone();
+    let (sender, towards_nodes) = oneshot::channel();
+    thread::spawn(move || sender.send(own_ips(&nodes).find(is_usable)));
+
+    let towards_axons = axons.filter_map(own_ip_towards).find(is_usable);
+    let own_ip = towards_nodes.await.ok().flatten().or(towards_axons);
+    let reachable = own_ip.map(|ip| SocketAddr::new(ip, address.port()));
 
     if address.ip().is_loopback() {
         if let Some(reachable) = reachable {

@@ -86,7 +86,8 @@ impl fmt::Display for Recovery {
             f,
             "no blocks are produced until more than two thirds of the voting power is on the new branch"
         )?;
-        write!(f, "next, run `taonet net recover` on the computers of {}", self.waiting_for.join(" "))
+        // In backticks, the command would get this computer's `-n` or `--rpc`.
+        write!(f, "next, run taonet net recover on the computers of {}", self.waiting_for.join(" "))
     }
 }
 

@@ -32,7 +32,10 @@ pub fn waiting_validators(
 
         // A new validator differs from a new miner only in having stake that it has not mined.
         let mines = incentives.get(usize::from(uid)).is_some_and(|incentive| *incentive > 0);
-        if mines || has_mined(state, netuid, index, uid) || children::stake_weight(state, netuid, &neuron.hotkey) == 0 {
+        if mines
+            || has_mined(state, netuid, index, uid)
+            || children::stake_weight(state, netuid, &neuron.hotkey) == 0
+        {
             continue;
         }
 
@@ -54,6 +57,7 @@ pub fn waiting_validators(
 
 /// Whether a validator holds a bond in the neuron, as it does for a while after it has last given it a weight.
 fn has_mined(state: &dyn StateRead, netuid: u16, index: u16, uid: u16) -> bool {
-    let mut rows = (0..neurons::count(state, netuid)).map(|holder| epochs::bonds(state, index, holder));
+    let holders = (0..=u16::MAX).take(neurons::count(state, netuid));
+    let mut rows = holders.map(|holder| epochs::bonds(state, index, holder));
     rows.any(|row| row.iter().any(|&(miner, bond)| miner == uid && bond > 0))
 }

@@ -208,7 +208,8 @@ impl FailedCall<'_> {
         }
 
         let has = balance(self.state, self.origin).units();
-        let needs = needed(self.state, self.next, *self.origin, self.call).filter(|needs| *needs > has)?;
+        let needs = needed(self.state, self.next, *self.origin, self.call)?;
+        let needs = Some(needs.saturating_add(self.attempt.tip.units())).filter(|needs| *needs > has)?;
         let name = self.name(self.origin);
         let advice = format!(
             "Fund {name}: it has {} τ, and needs about {} τ with the fee.",

@@ -16,11 +16,13 @@ pub struct Attempt {
     pub omitted_hotkey: Option<&'static str>,
     /// Whether the user can mine blocks, provided that the network allows it.
     pub can_mine: bool,
+    pub tip: Tao,
 }
 
 impl Attempt {
     pub fn new(origin: AccountId, call: Call, error: Option<CallError>) -> Attempt {
-        Attempt { origin, call, error, has_default_key: false, omitted_hotkey: None, can_mine: false }
+        let tip = Tao::ZERO;
+        Attempt { origin, call, error, tip, has_default_key: false, omitted_hotkey: None, can_mine: false }
     }
 }
 

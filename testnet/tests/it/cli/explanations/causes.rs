@@ -224,6 +224,19 @@ fn a_new_validator_hears_the_first_block_in_which_it_may_set_weights() {
     net.run("subnets register -u 1 -k //Bob -H //miner");
     net.epoch();
     assert!(!net.says("explain neuron //miner -u 1", &[]).contains("rate limit"));
+
+    // Nor does a miner become a validator when it has mined some stake, and then earns nothing.
+    net.set("commit_reveal_enabled false");
+    net.run("subnets register -u 1 -k //Bob -H //late");
+    net.set("weights_set_rate_limit 0");
+    for miner in ["//late", "m1"] {
+        for validator in ["val-a", "val-b", "val-c"] {
+            net.run(&format!("weights set -u 1 -k {validator} --uids {miner} --weights 1"));
+        }
+        net.epoch();
+    }
+    net.set("weights_set_rate_limit 5000");
+    assert!(!net.says("explain neuron //late -u 1", &[]).contains("rate limit"));
 }
 
 #[test]

@@ -2,12 +2,15 @@
 
 use super::Net;
 use crate::support::home::{Home, TAONET, on_one_line, refused, run};
-use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
+use rustix::{
+    process::{Pid, Signal, kill_process},
+    pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt},
+};
 use std::{
     fs::{self, File},
-    io::{Read, Write},
+    io::{BufRead, BufReader, Read, Write},
     net::TcpListener,
-    process::{Command, Stdio},
+    process::{Child, Command, Stdio},
 };
 
 #[test]
@@ -60,9 +63,9 @@ fn answering(net: &Net, line: &str, answer: &str) -> bool {
     in_terminal(net, line, answer).is_ok()
 }
 
-/// Like [`answering`]. Both results have what the command wrote to the terminal, on one line.
-fn in_terminal(net: &Net, line: &str, answer: &str) -> Result<String, String> {
-    let mut keyboard = File::from(openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal"));
+/// Starts a command in a terminal of its own, and returns the other end of that terminal.
+fn start_in_terminal(net: &Net, line: &str) -> (Child, File) {
+    let keyboard = File::from(openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal"));
     grantpt(&keyboard).and_then(|()| unlockpt(&keyboard)).expect("unlocked");
     let path = ptsname(&keyboard, Vec::new()).expect("a name").into_string().expect("text");
     let terminal = || File::options().read(true).write(true).open(&path).expect("opened");
@@ -70,11 +73,16 @@ fn in_terminal(net: &Net, line: &str, answer: &str) -> Result<String, String> {
     let mut command = Command::new(TAONET);
     command.args(line.split(' ')).env("TAONET_HOME", net.0.0.path());
     command.stdin(terminal()).stderr(terminal()).stdout(Stdio::null());
-    writeln!(keyboard, "{answer}").expect("typed");
-    let mut child = command.spawn().expect("it runs");
+    (command.spawn().expect("it runs"), keyboard)
+}
+
+/// Like [`answering`]. Both results have what the command wrote to the terminal, on one line.
+fn in_terminal(net: &Net, line: &str, answer: &str) -> Result<String, String> {
+    let (mut child, mut keyboard) = start_in_terminal(net, line);
+    // A command that asks nothing may have ended already.
+    let _ = writeln!(keyboard, "{answer}");
 
     // Reading ends with an error once nobody has the terminal open.
-    drop(command);
     let mut shown = Vec::new();
     let _ = keyboard.read_to_end(&mut shown);
     let shown = on_one_line(&shown);
@@ -111,6 +119,23 @@ fn money_that_would_be_wasted_is_spent_only_after_a_question() {
         assert!(answering(&net, line, "n"), "{line}");
     }
     net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &[advice]);
+}
+
+#[test]
+fn ctrl_c_answers_a_question_with_no() {
+    let net = Net::new();
+    let height = net.0.height();
+    let (mut child, keyboard) = start_in_terminal(&net, "subnets register -u 1 -H //own");
+
+    let mut terminal = BufReader::new(keyboard);
+    let mut shown = Vec::new();
+    while !shown.ends_with(b"[y/N]") {
+        assert_ne!(terminal.read_until(b']', &mut shown).expect("a question"), 0);
+    }
+
+    kill_process(Pid::from_child(&child), Signal::INT).expect("the signal is sent");
+    assert!(!child.wait().expect("it ends").success());
+    assert_eq!(net.0.height(), height);
 }
 
 #[test]
