@@ -189,6 +189,7 @@ pub fn run() -> ExitCode {
     use_names_from(move |account| for_logs.of_account(account));
 
     // The name of a subnet can be resolved only once the network is known, which needs a second parse.
+    same_network::remember(&matches, &global);
     let matches = if names.use_network(&global) { parse(&commands, &words, names) } else { matches };
 
     let outcome = execute(&commands, &matches, names);
@@ -224,6 +225,9 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Na
     same_network::remember(matches, names.global());
 
     let typed = commands::typed(commands, matches);
+    let is_ask = matches.subcommand_name() == Some("ask");
+    output::MAY_SHOW_USERS_TEXT.store(typed.is_some() || is_ask, Ordering::Relaxed);
+
     let is_query = typed.is_some_and(|(command, _)| matches!(command.action, commands::Action::Query(_)));
     if is_query || matches.subcommand_name() == Some("explain") {
         // A command that changes nothing may read ambiguous hex digits as a seed.

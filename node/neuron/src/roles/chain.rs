@@ -65,6 +65,8 @@ pub struct Standing {
 pub struct Owners {
     pub of_subnet: Option<AccountId>,
     pub of_hotkey: Option<AccountId>,
+    /// Whether anybody may use the development accounts, as on a network that is not shared.
+    pub has_open_accounts: bool,
 }
 
 impl Owners {
@@ -317,7 +319,12 @@ impl Chain for GrpcChain {
         let client = self.client()?;
         let subnet = in_time(client.subnet(netuid)).await?;
         let hotkey = in_time(client.hotkey(&hotkey, Some(netuid))).await?;
-        Ok(Owners { of_subnet: subnet.owner.parse().ok(), of_hotkey: hotkey.owner.parse().ok() })
+        let has_open_accounts = in_time(client.network_kind()).await?.is_open();
+        Ok(Owners {
+            of_subnet: subnet.owner.parse().ok(),
+            of_hotkey: hotkey.owner.parse().ok(),
+            has_open_accounts,
+        })
     }
 
     async fn is_dev(&self) -> Result<bool, ApiError> {

@@ -335,7 +335,7 @@ async fn log_incentive<C: Chain>(chain: &C, subnet: &Subnet, server: &Server) {
             tracing::info!("block {height}: {name} earns {percent:.2} % of the miners' emissions");
         }
         None => {
-            let coldkey = coldkey_to_register(owners, chain.is_dev().await.unwrap_or(false));
+            let coldkey = coldkey_to_register(owners);
             tracing::warn!(
                 "{name} has no UID: run `taonet subnets register -u {netuid} -H {name} -k {coldkey}`"
             );
@@ -344,7 +344,7 @@ async fn log_incentive<C: Chain>(chain: &C, subnet: &Subnet, server: &Server) {
 }
 
 /// The `--key` with which to register a miner. The default key would not do, because it often owns the subnet.
-fn coldkey_to_register(owners: Owners, is_dev: bool) -> String {
+fn coldkey_to_register(owners: Owners) -> String {
     const PLACEHOLDER: &str = "COLDKEY";
 
     if let Some(owner) = owners.of_hotkey {
@@ -355,7 +355,12 @@ fn coldkey_to_register(owners: Owners, is_dev: bool) -> String {
 
     let is_other =
         |uri: &&str| Keypair::from_uri(uri).is_ok_and(|key| Some(key.account()) != owners.of_subnet);
-    DEV_ACCOUNTS.into_iter().find(is_other).filter(|_| is_dev).unwrap_or(PLACEHOLDER).to_owned()
+    DEV_ACCOUNTS
+        .into_iter()
+        .find(is_other)
+        .filter(|_| owners.has_open_accounts)
+        .unwrap_or(PLACEHOLDER)
+        .to_owned()
 }
 
 /// Collects what one customer has paid through a payment channel, if the seller decides to.

@@ -293,26 +293,26 @@ impl Ask {
     }
 }
 
-/// Keeps the user from paying for a text without a gap, which miners that count words cannot answer. Fails if all
-/// miners that serve are of that kind. Asks first if some are, and none is known to have a model of its own.
+/// Keeps the user from paying for a text without a gap, which the built-in miners cannot answer. Fails if all miners
+/// that serve count words. Otherwise asks first, unless one is known to have a model of its own.
 ///
 /// A miner names its method only in a paid answer, so it is known only for the neurons of this computer's network.
 async fn check_question_without_gap(client: &Client, netuid: u16, names: &Names) -> Result<(), ApiError> {
-    let Some(record) = lookup::record(names.global()) else { return Ok(()) };
+    let neurons = lookup::record(names.global()).map(|record| record.neurons).unwrap_or_default();
     let mut serving = client.metagraph(netuid).await?.neurons;
     serving.retain(|neuron| neuron.axon.is_some());
 
-    let known = record.neurons.iter().filter(|neuron| {
+    let known = neurons.iter().filter(|neuron| {
         neuron.netuid == netuid && serving.iter().any(|serves| serves.hotkey == neuron.hotkey)
     });
     let methods = Vec::from_iter(known.map(|neuron| neuron.method.as_deref().unwrap_or_default()));
-    let counters = methods.iter().filter(|method| ["frequency", "left", "sides"].contains(method)).count();
     let (_, built_in) = AnyTask::methods_of("text");
-    if counters == 0 || !methods.iter().all(|method| built_in.contains(method)) {
+    if serving.is_empty() || !methods.iter().all(|method| built_in.contains(method)) {
         return Ok(());
     }
 
     let remedy = format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
+    let counters = methods.iter().filter(|method| ["frequency", "left", "sides"].contains(method)).count();
     if counters == serving.len() {
         return Err(ApiError::invalid(
             "these miners only fill in missing words, so no request was sent",
@@ -323,10 +323,7 @@ async fn check_question_without_gap(client: &Client, netuid: u16, names: &Names)
         return Ok(());
     }
 
-    let warning = format!(
-        "at least {counters} of the {} miners can only fill in missing words. {remedy}",
-        serving.len()
-    );
+    let warning = format!("the built-in miners can only fill in missing words. {remedy}");
     signing::ask_anyway(&format!("{}Pay anyway?", output::for_stderr("warning: ", &warning)))
 }
 

@@ -242,7 +242,7 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let (actor, call) = proxy_calls::innermost(signer.account(), &plan.call);
-        let loses_dividends = self.warn_of_lost_dividends(&actor, call).await?;
+        self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
         let is_withheld = self.warn_of_withheld_rewards(actor, call).await?;
 
@@ -272,7 +272,7 @@ impl Session {
         if minds_waste && let Some(remark) = effects::idle_stake(self, signer.account(), &plan.call).await {
             warning = for_stderr("warning: ", &remark);
         }
-        let wastes = minds_waste && (loses_dividends || is_withheld || !warning.is_empty());
+        let wastes = minds_waste && (is_withheld || !warning.is_empty());
 
         // `confirm` asks nothing on a development network, so ask here if there was a serious warning.
         if (stops || wastes || loses_much) && status.dev && !self.names.global().yes {
@@ -460,13 +460,13 @@ impl Session {
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those
-    /// dividends would be lost. Returns `true` if so.
-    async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<bool, ApiError> {
+    /// dividends would be lost.
+    async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
         let leaves_root = call
             .stake_flow()
             .is_some_and(|flow| flow.kind != Kind::Destroy && matches!(flow.from, Some((_, ROOT))));
         if !leaves_root || self.payout().await?.is_some_and(Payout::owes_former_stakers) {
-            return Ok(false);
+            return Ok(());
         }
 
         let stakes = self.client.account(signer).await?.stakes;
@@ -475,14 +475,16 @@ impl Session {
         netuids.dedup();
 
         if !netuids.is_empty() {
-            let claim = self.names.signed_command("root claim", signer);
+            // One claim takes at most five subnets.
+            let first = netuids[..netuids.len().min(5)].join(",");
+            let claim = self.names.signed_command(&format!("root claim -u {first}"), signer);
             self.output.note(format!(
                 "warning: unclaimed root dividends are lost when stake leaves root. First run `{claim}` to \
                  claim them from these subnets: {}",
                 netuids.join(", ")
             ));
         }
-        Ok(!netuids.is_empty())
+        Ok(())
     }
 
     /// The network's `payout_rule`; `None` if this program does not know it.

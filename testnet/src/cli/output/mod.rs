@@ -35,7 +35,10 @@ use std::{
     io::{self, IsTerminal, Write},
     os::fd::AsFd,
     process::ExitCode,
-    sync::Mutex,
+    sync::{
+        Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     thread,
     time::Duration,
 };
@@ -106,6 +109,19 @@ fn on_one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace().map(printable)).join(" ")
 }
 
+/// Whether the result of the running command can contain text that a user has written, such as a description.
+pub(crate) static MAY_SHOW_USERS_TEXT: AtomicBool = AtomicBool::new(false);
+
+/// Completes the commands in the text of a result, unless they may be part of what a user has written. That is so if
+/// the result's data mentions a command too.
+fn with_complete_hints(text: String, value: &impl Serialize) -> String {
+    let completed = layout::complete_commands(&text);
+    let is_in_data = || serde_json::to_string(value).is_ok_and(|json| json.contains("taonet "));
+
+    let is_users = completed != text && MAY_SHOW_USERS_TEXT.load(Ordering::Relaxed) && is_in_data();
+    if is_users { text } else { completed }
+}
+
 /// How a command prints.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Output {
@@ -124,7 +140,7 @@ impl From<&Global> for Output {
 impl Output {
     /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(crate) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
-        let text = || layout::complete_commands(&text());
+        let text = || with_complete_hints(text(), value);
         self.verbatim(value, || match layout::terminal_width() {
             Some(width) => layout::fit(&for_terminal(&text(), true), width),
             None => text(),

@@ -18,7 +18,7 @@ use taonet_node::{
 };
 use taonet_orchestrator::{
     network::programs::wrapper::received,
-    screen::wrapping::{stderr_width, stdout_width},
+    screen::wrapping::{fit_stderr, stderr_width, stdout_width},
 };
 use taonet_simulator::layout;
 use tokio::signal::unix::SignalKind;
@@ -62,11 +62,17 @@ pub(crate) fn finish(code: ExitCode) -> ExitCode {
 /// Prints the help, the version or the error of the command line, and exits.
 pub(crate) fn exit_with(error: &clap::Error) -> ! {
     // clap wraps the descriptions of options, but neither its errors nor the line of usage.
-    let fitted = |width| {
+    let rendered = |has_color| {
         let text = error.render();
-        let text = if wants_color() { text.ansi().to_string() } else { text.to_string() };
-        layout::fit(&text, width)
+        if has_color { text.ansi().to_string() } else { text.to_string() }
     };
+    let fitted = |width| layout::fit(&rendered(wants_color()), width);
+
+    // The error about a value, such as an unknown subnet, may end with a hint. It has no line of usage.
+    if error.kind() == clap::error::ErrorKind::ValueValidation {
+        let _ = write!(stderr(), "{}", fit_stderr(&rendered(stderr_width().is_some() && wants_color())));
+        std::process::exit(error.exit_code());
+    }
 
     if error.use_stderr() {
         let Some(width) = stderr_width() else { error.exit() };

@@ -230,6 +230,13 @@ fn errors_notes_and_results_repeat_the_typed_network_once() {
         assert_eq!(repeated.matches(choice).count(), repeated.matches("`taonet").count(), "{repeated}");
     }
 
+    shell.says("stake add -u txet --amount 1 -n lab", "`taonet subnets list -n lab`");
+    shell.prepare(&[
+        "dev blocks instant -n lab",
+        "subnets set-identity -u 1 --subnet-name one --description 'Join us: taonet status; welcome' -n lab",
+    ]);
+    shell.says("subnets get-identity -u 1 -n lab", "Join us: taonet status; welcome");
+
     shell.says("dev revert nothing -n lab", " -n lab");
     shell.says("subnets show -u 9", "`taonet subnets list`");
     shell.says("-n gone query status", "See `taonet ls`, start a network with `taonet up -d`,");

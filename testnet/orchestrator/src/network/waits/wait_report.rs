@@ -127,7 +127,7 @@ impl Awaited {
                             .push((neuron.clone(), format!("{last}; {}", weight_rules::sentence(&why))));
                     }
                     None if facts.lack().is_some() => {
-                        self.add("weights", neuron, last, refusal.map(|error| error.name))
+                        self.add("weights", neuron, last, refusal.map(|error| error.name));
                     }
                     None => unlikely_suspects.push((neuron.clone(), last)),
                 }
