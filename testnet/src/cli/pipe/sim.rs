@@ -582,7 +582,11 @@ impl World {
             match tried.and_then(|()| self.send(key, call)) {
                 Ok(id) => self.votes.push((name, id)),
                 Err(error) if PASSING_ERRORS.iter().any(|passing| passing.name() == error.name) => {}
-                Err(error) => {
+                Err(mut error) => {
+                    if error.name == CallError::MechanismDoesNotExist.name() {
+                        error.remedy =
+                            "Raise the subnet's mechanism_count, or return a shorter list of scores.".into();
+                    }
                     let sentence = format!("the weights of {name}: {}", error.sentence);
                     return Err(ApiError { sentence, ..error });
                 }
