@@ -18,6 +18,16 @@ while True:
         weigh()
     time.sleep(0.3)
 """,
+    "polls-for-a-window": """
+weigh()
+last = None
+while True:
+    epoch, block = divmod(int(client.block), TEMPO)
+    if 15 <= block < 30 and epoch != last:
+        last = epoch
+        weigh()
+    time.sleep(0.15)
+""",
     "subscribes": """
 for header in client.blocks():
     if header.number % TEMPO == 3:
@@ -36,7 +46,8 @@ thread.join()
 
 
 @pytest.mark.parametrize(
-    ("loop", "tempo"), [("counts", 10), ("counts", 60), ("subscribes", 10), ("subscribes-in-a-thread", 60)]
+    ("loop", "tempo"),
+    [("counts", 10), ("counts", 60), ("polls-for-a-window", 60), ("subscribes", 10), ("subscribes-in-a-thread", 60)],
 )
 def test_a_validator_sets_weights_in_every_epoch(taonet, tmp_path, loop, tempo):
     taonet.folder = tmp_path

@@ -18,7 +18,8 @@
 //! 5. If it has then made requests during [`LOOKS`] blocks, and has sent no weights, it only polls, and probably counts
 //!    blocks. So [`HURRIED`] more come early. Then a tempo comes slowly, in case it waits for one certain block.
 //! 6. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
-//!    program may need new blocks to notice the epoch.
+//!    program may need new blocks to notice the epoch. Until then, blocks come singly as long as it could set those
+//!    weights, because it may be polling for a certain part of the epoch.
 //! 7. For a caller that waits for no weights, these rules apply to every custom validator, and a commit that it has yet
 //!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
 //!    computes whose weights are due, so that a transaction does not expire while it is being signed.
@@ -269,11 +270,12 @@ impl Pace {
             overdue.looks += u32::from(has_looked || self.is_eager);
         }
 
-        Ok(Need {
-            neuron,
-            spare: spare(&chain, rate_limit, overdue.looks == LOOKS, self.epochs_wait),
-            is_due,
-        })
+        let mut spare = spare(&chain, rate_limit, overdue.looks == LOOKS, self.epochs_wait);
+        if self.epochs_wait && !chain.has_weights_for_next_epoch() {
+            let allowed_from = chain.last_update.saturating_add(rate_limit);
+            spare = spare.min(allowed_from.saturating_sub(chain.height + 1).max(1));
+        }
+        Ok(Need { neuron, spare, is_due })
     }
 
     /// Whether the neuron has used the processor within [`QUIET`]. Returns `true` if that is unknown. Records a sample.
