@@ -154,7 +154,7 @@ fn an_explanation_waits_only_for_a_first_epoch_that_is_near_and_comes_by_itself(
 #[test]
 fn up_names_the_page_first_and_leaves_the_keys_to_accounts() {
     let home = Home::new();
-    let up = typed(&home, "up -d --bare --nodes 1 --blocks manual --name lab");
+    let up = typed(&home, "up -d --bare --nodes 1 --blocks manual --name lab --sdk-port 0");
     let report = home.json(&["up", "-d", "--name", "lab", "--json"]);
     let (screen, key) =
         (String::from_utf8_lossy(&up.stderr), text(&report["ethereum"]["accounts"][1], "key"));

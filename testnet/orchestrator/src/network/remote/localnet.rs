@@ -84,16 +84,13 @@ pub async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
     let id = name(&records, &url, choices.port);
 
     let last = records.into_iter().find(|record| record.id == id);
-    if last.as_ref().is_some_and(NetworkRecord::is_running) {
-        return refuse(
-            "the localnet is already running",
-            &format!("Choose another --port, or stop it with: taonet down --keep {id}"),
-        );
-    }
-    let addresses = addresses(choices)?;
-
-    // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
-    let (mut record, unfinished) = match last {
+    match &last {
+        Some(last) if last.is_running() => {
+            return refuse(
+                "the localnet is already running",
+                &format!("Choose another --port, or stop it with: taonet down --keep {id}"),
+            );
+        }
         // Only a network that `taonet up` has made under a name has this file.
         Some(last) if !choices.continues && last.folder().creation_options().exists() => {
             return refuse(
@@ -112,6 +109,12 @@ pub async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
         {
             return refuse("the stored chain has a different runtime", "Omit --runtime or --no-purge.");
         }
+        _ => {}
+    }
+    let addresses = addresses(choices)?;
+
+    // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
+    let (mut record, unfinished) = match last {
         Some(last) if choices.continues => (last, None),
         last => {
             if let Some(last) = last {
