@@ -6,7 +6,7 @@
 
 use super::{
     fix::{Attempt, hotkey_of},
-    funds::{LACK_OF_TAO, needed},
+    funds::LACK_OF_TAO,
     trials::{NO_FREEZE, as_sudo, error_of, least},
 };
 use crate::explain::{amount, collateral, grouped, threshold};
@@ -40,50 +40,44 @@ fn moves_with_minimum(call: &Call) -> bool {
     call.stake_flow().is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && flow.min_received > 0)
 }
 
-/// The subnet on which a call buys or sells with a limit price.
-pub(super) fn limited_trade(call: &Call) -> Option<u16> {
-    let flow = call.stake_flow().filter(|flow| flow.limit.is_some())?;
-    // A move has both ends, and its limit is a ratio of two prices.
-    flow.from.xor(flow.to).map(|(_, netuid)| netuid)
-}
-
 /// The subnet whose parameters limit a call. For a call that moves stake, `Call::stake_flow` has the subnets instead.
 pub(super) fn netuid(call: &Call) -> Option<u16> {
+    use Call::*;
     match call {
-        Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. } => *netuid,
-        Call::RootRegister { .. } => Some(ROOT),
-        Call::SetWeights { netuid, .. }
-        | Call::SetMechanismWeights { netuid, .. }
-        | Call::CommitWeights { netuid, .. }
-        | Call::CommitTimelockedWeights { netuid, .. }
-        | Call::RevealWeights { netuid, .. }
-        | Call::BatchRevealWeights { netuid, .. }
-        | Call::ServeAxon { netuid, .. }
-        | Call::ServeAxonTls { netuid, .. }
-        | Call::ServePrometheus { netuid, .. }
-        | Call::BurnedRegister { netuid, .. }
-        | Call::RegisterLimit { netuid, .. }
-        | Call::Register { netuid, .. }
-        | Call::PowRegister { netuid, .. }
-        | Call::SetChildkeyTake { netuid, .. }
-        | Call::SetAlphaValues { netuid, .. }
-        | Call::SetMechanismSplit { netuid, .. }
-        | Call::SetEmissionWeights { netuid, .. }
-        | Call::SetEmissionSplit { netuid, .. }
-        | Call::SetOwnerHotkey { netuid, .. }
-        | Call::UpdateSymbol { netuid, .. }
-        | Call::SetSubnetIdentity { netuid, .. }
-        | Call::SetCommitment { netuid, .. }
-        | Call::SetChildren { netuid, .. }
-        | Call::LockStake { netuid, .. }
-        | Call::SetColdkeyAutoStakeHotkey { netuid, .. }
-        | Call::AssociateEvmKey { netuid, .. }
-        | Call::TrimNullUids { netuid, .. }
-        | Call::EnableVotingPowerTracking { netuid }
-        | Call::DisableVotingPowerTracking { netuid }
-        | Call::StartCall { netuid }
-        | Call::TriggerEpoch { netuid }
-        | Call::TrimSubnet { netuid, .. } => Some(*netuid),
+        SetParam { netuid, .. } | DevSetParam { netuid, .. } => *netuid,
+        RootRegister { .. } => Some(ROOT),
+        SetWeights { netuid, .. }
+        | SetMechanismWeights { netuid, .. }
+        | CommitWeights { netuid, .. }
+        | CommitTimelockedWeights { netuid, .. }
+        | RevealWeights { netuid, .. }
+        | BatchRevealWeights { netuid, .. }
+        | ServeAxon { netuid, .. }
+        | ServeAxonTls { netuid, .. }
+        | ServePrometheus { netuid, .. }
+        | BurnedRegister { netuid, .. }
+        | RegisterLimit { netuid, .. }
+        | Register { netuid, .. }
+        | PowRegister { netuid, .. }
+        | SetChildkeyTake { netuid, .. }
+        | SetAlphaValues { netuid, .. }
+        | SetMechanismSplit { netuid, .. }
+        | SetEmissionWeights { netuid, .. }
+        | SetEmissionSplit { netuid, .. }
+        | SetOwnerHotkey { netuid, .. }
+        | UpdateSymbol { netuid, .. }
+        | SetSubnetIdentity { netuid, .. }
+        | SetCommitment { netuid, .. }
+        | SetChildren { netuid, .. }
+        | LockStake { netuid, .. }
+        | SetColdkeyAutoStakeHotkey { netuid, .. }
+        | AssociateEvmKey { netuid, .. }
+        | TrimNullUids { netuid, .. }
+        | EnableVotingPowerTracking { netuid }
+        | DisableVotingPowerTracking { netuid }
+        | StartCall { netuid }
+        | TriggerEpoch { netuid }
+        | TrimSubnet { netuid, .. } => Some(*netuid),
         _ => None,
     }
 }
@@ -134,10 +128,11 @@ impl FailedCall<'_> {
 
     /// Says how long to wait, which values are allowed, or else what to do in general.
     pub(super) fn describe(&self) -> String {
+        use CallError::*;
         let FailedCall { state, origin, call, error, .. } = *self;
 
         // This hint skips `with_value`, which would write a value into the middle of its command.
-        if error == CallError::HoldersDoNotGovern && governance(state).successor == Some(HOLDERS) {
+        if error == HoldersDoNotGovern && governance(state).successor == Some(HOLDERS) {
             return AWAITING_LOCKS.to_owned();
         }
 
@@ -147,53 +142,46 @@ impl FailedCall<'_> {
             .or_else(|| self.shortfall())
             .or_else(|| self.foreign_hotkey());
         let text = text.unwrap_or_else(|| match (error, call) {
-            (CallError::AmountTooLow | CallError::NotEnoughStakeToWithdraw, _) if self.has_no_stake() => {
+            (AmountTooLow | NotEnoughStakeToWithdraw, _) if self.has_no_stake() => {
                 "The coldkey has no stake with this hotkey on this subnet.".into()
             }
-            (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
+            (AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
                 "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
             }
-            (CallError::SlippageTooHigh, _) if moves_with_minimum(call) => {
+            (SlippageTooHigh, _) if moves_with_minimum(call) => {
                 "Use a lower --limit-price or --min-received. To preview the trade, use --dry-run \
                  without them."
                     .into()
             }
-            (CallError::PriceLimitExceeded | CallError::SlippageTooHigh, _)
-                if limited_trade(call).is_some() =>
-            {
-                let subnet = limited_trade(call).and_then(|netuid| query::subnet(state, netuid));
-                let price = subnet.map_or(0, |subnet| subnet.pool.price.rao);
-                format!("The price is {} τ now. {}", amount(price), error.remedy())
+            (PriceLimitExceeded | SlippageTooHigh | RegistrationPriceLimitExceeded, _) => {
+                self.with_price(error.remedy())
             }
-            (CallError::BadOrigin, _)
-                if self.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) =>
-            {
+            (BadOrigin, _) if self.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
                 "There is no such subnet, so nobody owns it. `taonet subnets list` shows all subnets.".into()
             }
-            (CallError::ColdkeySwapAnnounced | CallError::ColdkeySwapAnnouncementNotFound, _) => {
+            (ColdkeySwapAnnounced | ColdkeySwapAnnouncementNotFound, _) => {
                 format!("{} See `taonet wallet swap-coldkey --help`.", error.remedy())
             }
-            (CallError::CallDisabled, Call::SetParam { param, .. } | Call::DevSetParam { param, .. }) => {
+            (CallDisabled, Call::SetParam { param, .. } | Call::DevSetParam { param, .. }) => {
                 self.why_fixed(*param)
             }
-            (CallError::UidVecContainInvalidOne, _) => {
+            (UidVecContainInvalidOne, _) => {
                 format!("Use UIDs below {}.", self.netuid.map_or(0, |netuid| neurons::count(state, netuid)))
             }
-            (CallError::NonAssociatedColdKey, Call::SetOwnerHotkey { .. }) => "Use another hotkey.".into(),
-            (CallError::HotKeyAccountNotExists, _) if self.has_coldkey_as_hotkey() => {
+            (NonAssociatedColdKey, Call::SetOwnerHotkey { .. }) => "Use another hotkey.".into(),
+            (HotKeyAccountNotExists, _) if self.has_coldkey_as_hotkey() => {
                 "The account passed as the hotkey is a coldkey. Pass one of its hotkeys instead, and sign with a \
                  coldkey.".into()
             }
-            (CallError::RegistrationPriceLimitExceeded, _) => self.with_price(error.remedy()),
-            (CallError::StakeUnavailable, _) => {
+            (StakeUnavailable, _) => {
                 collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
             }
-            (CallError::NotEnoughStakeToSetWeights, _) => match self.netuid {
+            (NotEnoughStakeToSetWeights, _) => match self.netuid {
                 Some(netuid) => threshold::for_weights(state, netuid, origin),
                 None => error.remedy().to_owned(),
             },
-            (CallError::NotEnoughStakeToSetChildkeys, _) => threshold::for_children(state),
-            (CallError::IncorrectWeightVersionKey, _) => {
+            (NotEnoughStakeToSetChildkeys, _) => threshold::for_children(state),
+            (IncorrectWeightVersionKey, _) => {
                 "Use a --version-key of at least weights_version_key.".into()
             }
             _ => error.remedy().to_owned(),
@@ -208,8 +196,7 @@ impl FailedCall<'_> {
         }
 
         let has = balance(self.state, self.origin).units();
-        let needs = needed(self.state, self.next, *self.origin, self.call)?;
-        let needs = Some(needs.saturating_add(self.attempt.tip.units())).filter(|needs| *needs > has)?;
+        let needs = self.needed(*self.origin, self.call).filter(|needs| *needs > has)?;
         let name = self.name(self.origin);
         let advice = format!(
             "Fund {name}: it has {} τ, and needs about {} τ with the fee.",
@@ -432,22 +419,27 @@ impl FailedCall<'_> {
         self.unowned_hotkey().is_some_and(|account| !stakes::owned_hotkeys(self.state, &account).is_empty())
     }
 
-    /// Puts the price before `advice`, if the call creates a subnet or registers a neuron.
-    fn with_price(&self, advice: &str) -> String {
-        let price = match self.call {
-            Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. } => {
-                Some(query::lock_cost(self.state, self.next))
+    /// The price of the subnet or the UID that the call buys, or of the alpha on which it has a limit, in RAO.
+    pub(super) fn price(&self) -> Option<u64> {
+        use Call::*;
+        Some(match self.call {
+            RegisterNetwork { .. } | RegisterNetworkWithIdentity { .. } => {
+                query::lock_cost(self.state, self.next).units()
             }
-            Call::BurnedRegister { .. } | Call::RegisterLimit { .. } | Call::RootRegister { .. } => {
-                self.netuid.and_then(|netuid| query::subnet(self.state, netuid)).map(|subnet| subnet.burn)
+            BurnedRegister { .. } | RegisterLimit { .. } | RootRegister { .. } => {
+                query::subnet(self.state, self.netuid?)?.burn.units()
             }
-            _ => None,
-        };
+            call => {
+                // A move has both ends, and its limit is a ratio of two prices.
+                let flow = call.stake_flow().filter(|flow| flow.limit.is_some())?;
+                query::subnet(self.state, flow.from.xor(flow.to)?.1)?.pool.price.rao
+            }
+        })
+    }
 
-        match price {
-            Some(price) => format!("The price is {} τ now. {advice}", amount(price.units())),
-            None => advice.to_owned(),
-        }
+    fn with_price(&self, advice: &str) -> String {
+        let price = self.price().map(|price| format!("The price is {} τ now. ", amount(price)));
+        price.unwrap_or_default() + advice
     }
 
     fn is_null(&self) -> bool {

@@ -3,7 +3,7 @@
 use crate::explain::{
     amount,
     error::{
-        failed_call::{FailedCall, limited_trade},
+        failed_call::FailedCall,
         fix::{Change, Fix},
         funds::{STEP, round_amounts},
     },
@@ -12,7 +12,6 @@ use taonet_chain::{
     Call, CallError,
     calls::least_stake,
     ledger::{accounts::EXISTENTIAL_DEPOSIT, locks, params, stakes, subnets::ROOT},
-    query,
 };
 use taonet_subnets::values::show_amount;
 
@@ -60,14 +59,8 @@ impl FailedCall<'_> {
     }
 
     pub(super) fn looser_limit(&self) -> Option<Vec<Fix>> {
-        let FailedCall { state, call, .. } = *self;
-        let price = if let Call::RegisterLimit { netuid, .. } = call {
-            query::subnet(state, *netuid)?.burn.units()
-        } else {
-            query::subnet(state, limited_trade(call)?)?.pool.price.rao
-        };
-
-        let is_sale = call.stake_flow().is_some_and(|flow| flow.from.is_some());
+        let price = self.price()?;
+        let is_sale = self.call.stake_flow().is_some_and(|flow| flow.from.is_some());
         let limit = |percent: u64| {
             let margin = price / 100 * percent;
             let steps =

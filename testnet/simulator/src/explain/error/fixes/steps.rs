@@ -4,7 +4,7 @@ use crate::explain::{
     error::{
         failed_call::FailedCall,
         fix::{Fix, Step, hotkey_of},
-        funds::{needed, round_amounts},
+        funds::round_amounts,
     },
     grouped,
 };
@@ -56,7 +56,7 @@ impl FailedCall<'_> {
     }
 
     fn funding(&self, account: AccountId, call: &Call) -> Option<Step> {
-        let needs = needed(self.state, self.next, account, call)?.saturating_add(self.attempt.tip.units());
+        let needs = self.needed(account, call)?;
         let lacks = needs.checked_sub(balance(self.state, &account).units()).filter(|lacks| *lacks > 0)?;
         let units = round_amounts(RAO_PER_TAO).find(|units| *units >= lacks + MARGIN)?;
         Some(self.as_developer(Call::DevFund { account, amount: Tao::new(units) }))
