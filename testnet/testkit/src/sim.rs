@@ -248,7 +248,7 @@ impl Chain for SimChain {
     async fn owners(&self, netuid: u16, hotkey: AccountId) -> Result<Owners, ApiError> {
         let block = self.block();
         let of_subnet = subnets::subnet(&block.state, netuid).and_then(|subnet| subnet.owner);
-        Ok(Owners { of_subnet, of_hotkey: stakes::owner(&block.state, &hotkey) })
+        Ok(Owners { of_subnet, of_hotkey: stakes::owner(&block.state, &hotkey), has_open_accounts: true })
     }
 
     async fn standings(&self, netuid: u16) -> Result<BTreeMap<AccountId, Standing>, ApiError> {
