@@ -5,7 +5,7 @@
 //!
 //! Rules:
 //! 1. Until such a signal comes, a write waits for its reader however long that takes. Nothing is buffered.
-//! 2. After the signal, a stream that accepts nothing for [`PATIENCE`] is abandoned, and its output is discarded.
+//! 2. After the signal, a stream that accepts nothing for `PATIENCE` is abandoned, and its output is discarded.
 //! 3. To make that possible, another thread does the writing while the caller waits. This is not needed before a signal
 //!    is caught, or if both streams are files.
 
