@@ -52,7 +52,8 @@ async function trade(name, verb) {
 /** Checks that the dialog matches a pattern, or shows exactly the words of a command's output. Then closes it. */
 async function explains(expected) {
   await shows('#why[open] #answer > :not(.hint)');
-  const shown = await page.innerText('#answer');
+  // The page runs its commands with the name of the network, which their hints repeat.
+  const shown = (await page.innerText('#answer')).replaceAll(/\s-n\s+[\w-]+/g, '');
   const words = text => text.replaceAll('`', '').trim().split(/\s+/);
   if (expected instanceof RegExp) assert.match(shown, expected);
   else assert.deepEqual(words(shown), words(expected));
