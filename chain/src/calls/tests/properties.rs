@@ -279,11 +279,21 @@ fn exhaustive_random_histories_hold_every_invariant_and_use_every_call() {
                 if chain.call(signer, &call).is_ok() && revision == Revision::LATEST {
                     missing.remove(name(&call));
 
-                    // A random call hardly ever names an existing announcement, so the first one is taken back.
-                    if let Call::Announce { real, call_hash } = call
-                        && missing.remove("RemoveAnnouncement")
-                    {
-                        chain.call(signer, &Call::RemoveAnnouncement { real, call_hash }).expect("it exists");
+                    // A random call hardly ever names an existing announcement, so the first one is taken back, and a
+                    // later one is rejected.
+                    if let Call::Announce { real, call_hash } = call {
+                        if missing.remove("RemoveAnnouncement") {
+                            chain
+                                .call(signer, &Call::RemoveAnnouncement { real, call_hash })
+                                .expect("it exists");
+                        } else if missing.contains("RejectAnnouncement")
+                            && let Some(real) = SIGNERS.iter().find(|uri| account(uri) == real)
+                            && chain
+                                .call(real, &Call::RejectAnnouncement { delegate: origin, call_hash })
+                                .is_ok()
+                        {
+                            missing.remove("RejectAnnouncement");
+                        }
                     }
                 }
                 // A coldkey swap moves a whole list.
