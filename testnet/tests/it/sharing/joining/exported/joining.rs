@@ -173,7 +173,7 @@ fn exhaustive_a_node_with_one_peer_knows_which_candidates_and_authorities_have_n
     assert_eq!(status(rpc)["peers"], 1);
 
     until("status names the parameter", || {
-        said(&export.output(rpc, "status")).contains("hparams set max_missed_slots 500`")
+        said(&export.output(rpc, "status")).contains("hparams set max_missed_slots 500 --rpc")
     });
     send("hparams set max_missed_slots 1");
     until("n0 loses its seat", || said(&export.output(rpc, "authorities list")).contains("jailed"));
