@@ -6,14 +6,15 @@
 
 use super::{
     fix::{Attempt, hotkey_of},
-    funds::LACK_OF_TAO,
+    funds::{LACK_OF_TAO, STEP, round_amounts},
     trials::{NO_FREEZE, as_sudo, error_of, least},
 };
 use crate::explain::{amount, collateral, grouped, threshold};
 use taonet_chain::{
-    AccountId, Call, CallError, Code,
+    AccountId, Body, Call, CallError, Code, Hash,
     call::stake_flow::Kind,
     calls::{MAX_UIDS, errors_of_bounds, terms},
+    fees,
     ledger::{
         accounts::balance,
         added_params,
@@ -25,6 +26,7 @@ use taonet_chain::{
     query,
     state::{Overlay, StateRead},
 };
+use taonet_subnets::amount::Tao;
 
 /// The longest wait that can be detected, in blocks.
 const LONGEST_WAIT: u64 = 1 << 32;
@@ -204,6 +206,31 @@ impl FailedCall<'_> {
             amount(needs)
         );
         Some(self.with_price(&advice))
+    }
+
+    /// The balance that pays for a call, its fee and the user's tip, in RAO.
+    pub(super) fn needed(&self, signer: AccountId, call: &Call) -> Option<u64> {
+        let FailedCall { state, next, .. } = *self;
+        let is_enough = |units| {
+            let mut funded = Overlay::new(state);
+            as_sudo(&mut funded, next, &Call::ForceSetBalance { who: signer, amount: Tao::new(units) });
+            error_of(&funded, next, &signer, call).is_none_or(|error| !LACK_OF_TAO.contains(&error))
+        };
+        let plenty = [0].into_iter().chain(round_amounts(STEP)).find(|units| is_enough(*units))?;
+        let price = least(0, plenty / STEP, |steps| is_enough(steps * STEP)) * STEP;
+
+        let call = call.clone();
+        let body = Body {
+            signer,
+            nonce: 0,
+            genesis: Hash::ZERO,
+            valid_from: 0,
+            valid_until: 0,
+            tip: Tao::ZERO,
+            call,
+        };
+        let fee = fees::due(state, &params::settings(state), &body).units();
+        (price + fee).checked_add(self.attempt.tip.units())?.checked_next_multiple_of(STEP)
     }
 
     /// Names the hotkey that the signer cannot use.
