@@ -1,6 +1,7 @@
 """Blocks come early while the programs sleep, and yet a validator sets weights in every epoch, however it waits."""
 
 import pytest
+from conftest import until
 
 START = """
 import os, threading, time
@@ -71,3 +72,33 @@ def test_a_validator_sets_weights_in_every_epoch(taonet, tmp_path, loop, tempo):
     calls = net.calls("judge")
     assert {(call.block - first) // tempo for call in calls if call.result == "executed"} >= {0, 1, 2, 3}, calls
     assert not [call for call in calls if call.error]
+
+
+WATCHES = """
+while True:
+    with open(SEEN, "a") as file:
+        print(int(client.block), file=file)
+    time.sleep(0.5)
+"""
+
+
+@pytest.mark.parametrize("role", ["miner", "validator"])
+def test_a_program_that_polls_sees_every_window_of_sixty_blocks(taonet, tmp_path, tmp_path_factory, role):
+    """Nothing on the chain waits for this program: it is a miner, or a validator that has set its weights."""
+    taonet.folder, seen = tmp_path, tmp_path_factory.mktemp("output") / "seen"
+    first_work = "weigh()" if role == "validator" else ""
+    (tmp_path / "watch.py").write_text(f"SEEN = {str(seen)!r}{START}{first_work}{WATCHES}")
+    watcher = {"name": "judge", "command": "python3 watch.py"}
+    subnet = {"name": "s", "tempo": 1_000, "params": {"weights_set_rate_limit": 0, "commit_reveal_enabled": False}}
+    if role == "validator":
+        subnet |= {"validators": [watcher | {"stake": 10_000}], "miners": [{"name": "one", "command": False}]}
+    else:
+        subnet |= {"miners": [watcher | {"wait": False}]}
+    net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]})
+    until(seen.exists)
+
+    first = net.height
+    net.blocks(480)
+
+    windows = {(int(height) - first) // 60 for height in seen.read_text().split()}
+    assert windows >= set(range(8)), seen.read_text().split()

@@ -7,5 +7,6 @@ pub mod expired_weights;
 pub(crate) mod first_blocks;
 mod fork_guard;
 pub(crate) mod pace;
+mod polling;
 pub mod sales;
 pub mod time;

@@ -23,12 +23,13 @@
 //! 7. For a caller that waits for no weights, these rules apply to every custom validator, and a commit that it has yet
 //!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
 //!    computes whose weights are due, so that a transaction does not expire while it is being signed.
-//! 8. Any program may be signing a transaction, so early blocks come singly, and each takes [`POLL_INTERVAL`]. Only
-//!    when no program has run for such an interval do up to [`STEP`] come at once, and the rest of their time is saved.
+//! 8. Any program may be signing a transaction, or polling for a certain block. So early blocks come singly, and each
+//!    takes [`POLL_INTERVAL`]. Only when no program polls (`polling.rs`), and none has run for such an interval, do up
+//!    to [`STEP`] come at once, and the rest of their time is saved.
 //! 9. If epochs wait for weights, a validator counts as computing for [`QUIET`] after its weights are in a block. It
 //!    may be about to wait for the next epoch, and must not miss it. One whose link is closed gets no time.
 
-use super::{sales, time::TimeControl};
+use super::{polling::Polling, sales, time::TimeControl};
 use crate::{
     network::{
         faults::neuron_links,
@@ -52,7 +53,7 @@ use taonet_node::{
     ApiError, Client,
     proto::{Mined, Production},
 };
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// A validator that is due, and makes requests during this many blocks without sending weights, is only polling.
 const LOOKS: u32 = 3;
@@ -75,7 +76,7 @@ pub(crate) const STEP: u64 = 6;
 /// The longest wait for a block if the caller waits for no weights.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// The shortest time for a block while a program is awake, and how often the neurons are checked.
+/// The shortest time for a block while a program polls or is awake, and how often the neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
@@ -100,8 +101,15 @@ pub(crate) struct Pace {
     overdue: BTreeMap<String, Overdue>,
     /// Whether there has been a wait before.
     has_waited: bool,
-    /// How many blocks `mine` has made since the last wait.
-    last_step: Option<u64>,
+    /// What `mine` has done since the last wait.
+    last_step: Option<Step>,
+    polling: Polling,
+}
+
+/// Blocks that were mined at once.
+struct Step {
+    began: Instant,
+    blocks: u64,
 }
 
 /// What a validator has done since its weights are due.
@@ -146,18 +154,10 @@ impl Pace {
         let runs = |neuron: &&NeuronRecord| NodeState::of(neuron.process) == NodeState::Running;
         let running = Vec::from_iter(record.neurons.iter().filter(runs));
 
-        let mut most = 1;
-        match self.last_step.take() {
-            Some(blocks) => most = pause_after(blocks, || run_times(&running)).await,
-            // The caller makes its blocks itself, one at a time.
-            None if self.has_waited => sleep(POLL_INTERVAL).await,
-            None => self.has_waited = true,
-        }
-
         // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
-        for neuron in running {
+        for &neuron in &running {
             if self.epochs_wait && neuron_links::is_closed(neuron) {
                 continue;
             }
@@ -178,6 +178,7 @@ impl Pace {
             }
         }
 
+        let most = self.pause(&running).await;
         let slot = Duration::from_millis(record.slot_ms);
         let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
 
@@ -198,8 +199,26 @@ impl Pace {
 
     /// Mines blocks on a held network, after a [`Pace::wait`].
     pub(crate) async fn mine(&mut self, control: &TimeControl, blocks: u64) -> Result<Mined, ApiError> {
-        self.last_step = Some(blocks);
-        control.mine_step(blocks).await
+        self.last_step = Some(Step { began: Instant::now(), blocks });
+        let mined = control.mine_step(blocks).await?;
+        self.polling.update(control).await;
+        Ok(mined)
+    }
+
+    /// Gives the programs time to follow the last blocks (rule 8). Returns how large the next step may be.
+    async fn pause(&mut self, running: &[&NeuronRecord]) -> u64 {
+        let may_poll = running.iter().any(|one| one.program.is_some() && self.polling.is_possible(&one.name));
+
+        match self.last_step.take() {
+            Some(Step { began, blocks }) if may_poll => {
+                sleep_until(began + POLL_INTERVAL * blocks as u32).await
+            }
+            Some(Step { blocks, .. }) => return pause_after(blocks, || run_times(running)).await,
+            // The caller makes its blocks itself, one at a time.
+            None if self.has_waited => sleep(POLL_INTERVAL).await,
+            None => self.has_waited = true,
+        }
+        1
     }
 
     /// How many blocks may come now. `None` if one of these neurons needs more time.
@@ -297,7 +316,7 @@ impl Pace {
     }
 }
 
-/// Gives the programs time to follow a step of this many blocks (rule 8). Returns how large the next step may be.
+/// Waits until no program has run for an interval, but at most one for each block. Returns how large a step may be.
 async fn pause_after(blocks: u64, mut run_times: impl FnMut() -> Option<Vec<Duration>>) -> u64 {
     let mut before = run_times();
     for _ in 0..blocks {
