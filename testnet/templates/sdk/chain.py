@@ -1,11 +1,13 @@
 """What the miner and the validator share: their options, and a connection that recovers from chain errors."""
 
+import asyncio
 import logging
 import os
 import time
 from argparse import ArgumentParser, Namespace
 from collections.abc import Callable
 from concurrent.futures import Future, wait
+from contextlib import suppress
 from functools import partial
 from threading import Thread
 from typing import Any, NoReturn, TypeVar
@@ -17,6 +19,8 @@ MAX_BODY = 32 * 1024
 # A public node allows about one request a second. There, these blocks take one minute and five minutes.
 STEP_BLOCKS = 5
 LONGEST_PAUSE_BLOCKS = 25
+# On a local network, the steps within an epoch are this far apart. Its blocks come fastest while nobody asks for them.
+STEP_SECONDS = 5
 # After this time without an answer or a new block, the program reconnects.
 STALL_SECONDS = 180
 
@@ -111,19 +115,26 @@ class Chain:
         self.ask(lambda client: client.execute(intent, self.wallet).raise_for_failure())
         log.info("done: %s", intent.summary())
 
+    def wait_for(self, block: int, seconds: float) -> None:
+        """Subscribes to new blocks, until this one has come or the time is over."""
+
+        def subscribe(client: bt.Subtensor) -> None:
+            with suppress(asyncio.TimeoutError):
+                client.wait_for_block(block, timeout=seconds)
+
+        self.ask(subscribe)
+
     def follow(self, step: Callable[[], None]) -> NoReturn:
-        """Calls `step` every few blocks, and backs off while it raises `Retry`. Other errors end the program."""
+        """Calls `step` after each epoch and every few blocks. Backs off after `Retry`; other errors end the program."""
         block_time, failures = 3.0, 0
         while True:
             try:
                 block_time, height = self.ask(bt.Subtensor.block_time), self.ask(self.height)
+                # Asked before the step, because the epoch may come during it.
+                epoch = self.ask(lambda client: client.epochs.next_epoch_start_block(self.netuid))
                 step()
                 failures = 0
-                for _ in range(STEP_BLOCKS):
-                    time.sleep(block_time)
-                    # The blocks of a test come faster.
-                    if abs(self.ask(self.height) - height) >= STEP_BLOCKS:
-                        break
+                self.wait_for(max(epoch or 0, height + 1), max(STEP_BLOCKS * block_time, STEP_SECONDS))
             except Retry as error:
                 pause = max(error.seconds, block_time * min(2**failures, LONGEST_PAUSE_BLOCKS))
                 log.warning("%s (trying again in %g s)", error, pause)

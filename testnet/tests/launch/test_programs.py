@@ -1,5 +1,6 @@
 """The miner and the validator under bad requests, bad answers, restarts and errors of the chain."""
 
+import asyncio
 import json
 import socket
 import subprocess
@@ -148,7 +149,7 @@ def follow(monkeypatch):
     """Runs `Chain.follow` against a node with blocks of 12 s, without waiting. Returns its pauses and connections."""
     chains = import_module("chain")
 
-    def run(step, block=lambda seconds: seconds // 12, count=8):
+    def run(step, block=lambda seconds: seconds // 12, count=8, tempo=360):
         pauses, connections = [], []
 
         class Node:
@@ -156,17 +157,26 @@ def follow(monkeypatch):
             block = property(lambda _: block(sum(pauses)))
             __init__ = staticmethod(connections.append)
             close = staticmethod(list)
+            epochs = SimpleNamespace(next_epoch_start_block=lambda _: (block(sum(pauses)) // tempo + 1) * tempo)
+
+            def wait_for_block(self, wanted, timeout):
+                sleep(min(timeout, 12 * (wanted - self.block)))
+                if self.block < wanted:
+                    raise asyncio.TimeoutError
 
         def sleep(seconds):
             pauses.append(seconds)
+
+        def counted_step():
             if len(pauses) == count:
                 raise InterruptedError
+            step(chain)
 
         monkeypatch.setattr(bt, "Subtensor", Node)
         monkeypatch.setattr(chains, "time", SimpleNamespace(sleep=sleep, monotonic=lambda: sum(pauses)))
         chain = chains.Chain("local", 1, SimpleNamespace(hotkey=Keypair.create_from_uri("//judge")))
         with pytest.raises(InterruptedError):
-            chain.follow(lambda: step(chain))
+            chain.follow(counted_step)
         return pauses, len(connections)
 
     return run
@@ -181,13 +191,14 @@ def raising(error):
 
 def test_the_programs_read_once_a_minute_back_off_and_stay_away_when_told(follow):
     steps = []
-    assert follow(steps.append, count=50) == ([12] * 50, 1) and len(steps) == 10
+    assert follow(steps.append, count=10) == ([60] * 10, 1) and len(steps) == 10
+    assert follow(id, count=6, tempo=12)[0] == [60, 60, 24] * 2, "a step follows each epoch at once"
     assert follow(raising(OSError()))[0] == [12, 24, 48, 96, 192, 300, 300, 300]
     assert follow(raising(bt.RpcPolicyError("429", retry_after="60")))[0][:4] == [60, 60, 60, 96]
 
 
 def test_the_programs_leave_a_node_that_stands_still_or_never_answers(follow, monkeypatch, caplog):
-    assert follow(id, block=lambda _: 7, count=20)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
+    assert follow(id, block=lambda _: 7, count=6)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
     monkeypatch.setattr("chain.STALL_SECONDS", 0.5)
     assert follow(lambda chain: chain.ask(lambda _: Event().wait()), count=1)[1] == 2
     assert "did not respond within 0.5 s" in caplog.text
