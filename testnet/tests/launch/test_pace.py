@@ -1,5 +1,8 @@
 """Blocks come early while the programs sleep, and yet a validator sets weights in every epoch, however it waits."""
 
+import sys
+from itertools import pairwise
+
 import pytest
 from conftest import until
 
@@ -74,31 +77,50 @@ def test_a_validator_sets_weights_in_every_epoch(taonet, tmp_path, loop, tempo):
     assert not [call for call in calls if call.error]
 
 
-WATCHES = """
+POLLS = """
 while True:
-    with open(SEEN, "a") as file:
-        print(int(client.block), file=file)
-    time.sleep(0.5)
+    note(int(client.block))
+    time.sleep({pause})
+"""
+LISTENS = """
+for header in client.blocks():
+    if header.number % 41 == 0 or not os.path.exists(NOTES):
+        note(int(client.block) - header.number)
 """
 
 
-@pytest.mark.parametrize("role", ["miner", "validator"])
-def test_a_program_that_polls_sees_every_window_of_sixty_blocks(taonet, tmp_path, tmp_path_factory, role):
-    """Nothing on the chain waits for this program: it is a miner, or a validator that has set its weights."""
-    taonet.folder, seen = tmp_path, tmp_path_factory.mktemp("output") / "seen"
-    first_work = "weigh()" if role == "validator" else ""
-    (tmp_path / "watch.py").write_text(f"SEEN = {str(seen)!r}{START}{first_work}{WATCHES}")
-    watcher = {"name": "judge", "command": "python3 watch.py"}
-    subnet = {"name": "s", "tempo": 1_000, "params": {"weights_set_rate_limit": 0, "commit_reveal_enabled": False}}
-    if role == "validator":
-        subnet |= {"validators": [watcher | {"stake": 10_000}], "miners": [{"name": "one", "command": False}]}
-    else:
-        subnet |= {"miners": [watcher | {"wait": False}]}
-    net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]})
-    until(seen.exists)
+@pytest.fixture
+def notes_of(taonet, tmp_path, tmp_path_factory):
+    """Warps a network with one program, and returns the numbers that it has noted. No block waits for that program: it
+    is a miner, or a validator that has set its weights."""
 
-    first = net.height
-    net.blocks(480)
+    def run(role, loop, blocks):
+        taonet.folder, notes = tmp_path, tmp_path_factory.mktemp("output") / "notes"
+        head = f"NOTES = {str(notes)!r}\ndef note(number):\n    with open(NOTES, 'a') as file: print(number, file=file)"
+        (tmp_path / "watch.py").write_text(head + START + "weigh()" * (role == "validator") + loop)
 
-    windows = {(int(height) - first) // 60 for height in seen.read_text().split()}
-    assert windows >= set(range(8)), seen.read_text().split()
+        watcher = {"name": "judge", "command": "python3 watch.py"}
+        subnet = {"name": "s", "tempo": 1_000, "params": {"weights_set_rate_limit": 0, "commit_reveal_enabled": False}}
+        if role == "validator":
+            subnet |= {"validators": [watcher | {"stake": 10_000}], "miners": [{"name": "one", "command": False}]}
+        else:
+            subnet |= {"miners": [watcher | {"wait": False}]}
+        net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]})
+
+        until(notes.exists)
+        net.blocks(blocks)
+        return [int(number) for number in notes.read_text().split()], net.height
+
+    return run
+
+
+@pytest.mark.parametrize(("role", "pause", "window"), [("miner", 0.4, 55), ("validator", 0.4, 55), ("miner", 3, 220)])
+def test_a_program_that_polls_sees_every_window(notes_of, role, pause, window):
+    heights, last = notes_of(role, POLLS.format(pause=pause), 4 * window)
+    assert max(later - earlier for earlier, later in pairwise([*heights, last])) <= window, heights
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells that a program is asleep")
+def test_a_program_that_subscribes_gets_several_blocks_at_once(notes_of):
+    leads, _ = notes_of("miner", LISTENS, 900)
+    assert max(leads) >= 3, leads

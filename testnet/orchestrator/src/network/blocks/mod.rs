@@ -6,7 +6,7 @@ pub(crate) mod checkpoints;
 pub mod expired_weights;
 pub(crate) mod first_blocks;
 mod fork_guard;
+mod listeners;
 pub(crate) mod pace;
-mod polling;
 pub mod sales;
 pub mod time;

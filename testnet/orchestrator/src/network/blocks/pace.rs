@@ -18,18 +18,17 @@
 //! 5. If it has then made requests during [`LOOKS`] blocks, and has sent no weights, it only polls, and probably counts
 //!    blocks. So [`HURRIED`] more come early. Then a tempo comes slowly, in case it waits for one certain block.
 //! 6. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
-//!    program may need new blocks to notice the epoch. Until then, blocks come singly as long as it could set those
-//!    weights, because it may be polling for a certain part of the epoch.
+//!    program may need new blocks to notice the epoch.
 //! 7. For a caller that waits for no weights, these rules apply to every custom validator, and a commit that it has yet
 //!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
 //!    computes whose weights are due, so that a transaction does not expire while it is being signed.
 //! 8. Any program may be signing a transaction, or polling for a certain block. So early blocks come singly, and each
-//!    takes [`POLL_INTERVAL`]. Only when no program polls (`polling.rs`), and none has run for such an interval, do up
-//!    to [`STEP`] come at once, and the rest of their time is saved.
+//!    takes [`POLL_INTERVAL`]. Only when all programs subscribe (`listeners.rs`), and none has run for such an
+//!    interval, do up to [`STEP`] come at once, and the rest of their time is saved.
 //! 9. If epochs wait for weights, a validator counts as computing for [`QUIET`] after its weights are in a block. It
 //!    may be about to wait for the next epoch, and must not miss it. One whose link is closed gets no time.
 
-use super::{polling::Polling, sales, time::TimeControl};
+use super::{listeners::Listeners, sales, time::TimeControl};
 use crate::{
     network::{
         faults::neuron_links,
@@ -76,7 +75,7 @@ pub(crate) const STEP: u64 = 6;
 /// The longest wait for a block if the caller waits for no weights.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// The shortest time for a block while a program polls or is awake, and how often the neurons are checked.
+/// The shortest time for a block unless all programs listen and sleep, and how often the neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
@@ -103,7 +102,7 @@ pub(crate) struct Pace {
     has_waited: bool,
     /// What `mine` has done since the last wait.
     last_step: Option<Step>,
-    polling: Polling,
+    listeners: Listeners,
 }
 
 /// Blocks that were mined at once.
@@ -201,24 +200,29 @@ impl Pace {
     pub(crate) async fn mine(&mut self, control: &TimeControl, blocks: u64) -> Result<Mined, ApiError> {
         self.last_step = Some(Step { began: Instant::now(), blocks });
         let mined = control.mine_step(blocks).await?;
-        self.polling.update(control).await;
+        self.listeners.count_requests(control).await;
         Ok(mined)
     }
 
     /// Gives the programs time to follow the last blocks (rule 8). Returns how large the next step may be.
     async fn pause(&mut self, running: &[&NeuronRecord]) -> u64 {
-        let may_poll = running.iter().any(|one| one.program.is_some() && self.polling.is_possible(&one.name));
-
-        match self.last_step.take() {
-            Some(Step { began, blocks }) if may_poll => {
-                sleep_until(began + POLL_INTERVAL * blocks as u32).await
+        let Some(Step { began, blocks }) = self.last_step.take() else {
+            // This is the first wait, or the caller makes its blocks itself, one at a time.
+            if std::mem::replace(&mut self.has_waited, true) {
+                sleep(POLL_INTERVAL).await;
             }
-            Some(Step { blocks, .. }) => return pause_after(blocks, || run_times(running)).await,
-            // The caller makes its blocks itself, one at a time.
-            None if self.has_waited => sleep(POLL_INTERVAL).await,
-            None => self.has_waited = true,
+            return 1;
+        };
+
+        let programs = Vec::from_iter(running.iter().copied().filter(|neuron| neuron.program.is_some()));
+        let is_quiet =
+            self.listeners.are_all_listening() && falls_asleep(blocks, || run_times(&programs)).await;
+        if !is_quiet {
+            sleep_until(began + POLL_INTERVAL * blocks as u32).await;
         }
-        1
+
+        self.listeners.observe(&programs);
+        if is_quiet && self.listeners.are_all_listening() { STEP } else { 1 }
     }
 
     /// How many blocks may come now. `None` if one of these neurons needs more time.
@@ -289,11 +293,7 @@ impl Pace {
             overdue.looks += u32::from(has_looked || self.is_eager);
         }
 
-        let mut spare = spare(&chain, rate_limit, overdue.looks == LOOKS, self.epochs_wait);
-        if self.epochs_wait && !chain.has_weights_for_next_epoch() {
-            let allowed_from = chain.last_update.saturating_add(rate_limit);
-            spare = spare.min(allowed_from.saturating_sub(chain.height + 1).max(1));
-        }
+        let spare = spare(&chain, rate_limit, overdue.looks == LOOKS, self.epochs_wait);
         Ok(Need { neuron, spare, is_due })
     }
 
@@ -316,28 +316,28 @@ impl Pace {
     }
 }
 
-/// Waits until no program has run for an interval, but at most one for each block. Returns how large a step may be.
-async fn pause_after(blocks: u64, mut run_times: impl FnMut() -> Option<Vec<Duration>>) -> u64 {
+/// Waits until no program has run for an interval, but at most one for each block. Returns whether that happened.
+async fn falls_asleep(blocks: u64, mut run_times: impl FnMut() -> Option<Vec<Duration>>) -> bool {
     let mut before = run_times();
     for _ in 0..blocks {
         sleep(POLL_INTERVAL).await;
 
         let after = run_times();
         if after.is_some() && after == before {
-            return STEP;
+            return true;
         }
         before = after;
     }
-    1
+    false
 }
 
 /// The processor time of each custom program. `None` if one of them is awake, or has a fault in its link: behind a slow
 /// link, a program sleeps in the middle of signing.
-fn run_times(running: &[&NeuronRecord]) -> Option<Vec<Duration>> {
+fn run_times(programs: &[&NeuronRecord]) -> Option<Vec<Duration>> {
     let run_time = |neuron: &&NeuronRecord| {
         neuron.process.filter(|_| !neuron_links::has_faults(neuron))?.run_time_of_sleeping_program()
     };
-    running.iter().filter(|neuron| neuron.program.is_some()).map(run_time).collect()
+    programs.iter().map(run_time).collect()
 }
 
 /// How many blocks may come early while a validator sleeps: those until its weights are due. `only_polls` says that it
@@ -459,19 +459,19 @@ mod tests {
     #[tokio::test]
     async fn a_large_step_follows_only_an_interval_in_which_no_program_has_run() {
         // A program's processor time at each look, or `None` if it is awake. The pause must take all of these looks.
-        let cases: [(u64, &[Option<u64>], u64); 6] = [
-            (1, &[Some(5), Some(5)], STEP),
-            (1, &[Some(5), Some(6)], 1),
-            (1, &[None, None], 1),
-            (6, &[Some(5), Some(5)], STEP),
-            (6, &[None, Some(5), Some(6), Some(6)], STEP),
-            (6, &[None, None, Some(5), Some(6), None, Some(7), Some(8)], 1),
+        let cases: [(u64, &[Option<u64>], bool); 6] = [
+            (1, &[Some(5), Some(5)], true),
+            (1, &[Some(5), Some(6)], false),
+            (1, &[None, None], false),
+            (6, &[Some(5), Some(5)], true),
+            (6, &[None, Some(5), Some(6), Some(6)], true),
+            (6, &[None, None, Some(5), Some(6), None, Some(7), Some(8)], false),
         ];
-        for (blocks, looks, next_step) in cases {
+        for (blocks, looks, is_quiet) in cases {
             let mut left = looks.iter();
             let look = || left.next().expect("no further look").map(|ms| vec![Duration::from_millis(ms)]);
 
-            assert_eq!(pause_after(blocks, look).await, next_step, "{looks:?}");
+            assert_eq!(falls_asleep(blocks, look).await, is_quiet, "{looks:?}");
             assert_eq!(left.len(), 0, "{looks:?}");
         }
     }
