@@ -19,8 +19,6 @@ MAX_BODY = 32 * 1024
 # A public node allows about one request a second. There, these blocks take one minute and five minutes.
 STEP_BLOCKS = 5
 LONGEST_PAUSE_BLOCKS = 25
-# On a local network, the steps within an epoch are this far apart. Its blocks come fastest while nobody asks for them.
-STEP_SECONDS = 5
 # After this time without an answer or a new block, the program reconnects.
 STALL_SECONDS = 180
 
@@ -116,25 +114,33 @@ class Chain:
         log.info("done: %s", intent.summary())
 
     def wait_for(self, block: int, seconds: float) -> None:
-        """Subscribes to new blocks, until this one has come or the time is over."""
+        """Waits until this block has come, or the time is over. It subscribes, because polling slows a test down."""
 
         def subscribe(client: bt.Subtensor) -> None:
-            with suppress(asyncio.TimeoutError):
-                client.wait_for_block(block, timeout=seconds)
+            try:
+                with suppress(asyncio.TimeoutError):
+                    client.wait_for_block(block, timeout=min(seconds, STALL_SECONDS / 2))
+            except bt.ChainError as error:
+                # The SDK's message would warn of a transaction, but none was sent.
+                raise ConnectionError("the node has refused or dropped the subscription to blocks") from error
 
         self.ask(subscribe)
 
-    def follow(self, step: Callable[[], None]) -> NoReturn:
-        """Calls `step` after each epoch and every few blocks. Backs off after `Retry`; other errors end the program."""
+    def follow(self, step: Callable[[], int | None]) -> NoReturn:
+        """Calls `step` after each epoch, in the block that it returns, and at least once in the time of five blocks.
+
+        Backs off while it raises `Retry`. Other errors end the program.
+        """
         block_time, failures = 3.0, 0
         while True:
             try:
                 block_time, height = self.ask(bt.Subtensor.block_time), self.ask(self.height)
                 # Asked before the step, because the epoch may come during it.
                 epoch = self.ask(lambda client: client.epochs.next_epoch_start_block(self.netuid))
-                step()
+                again = step()
+                wanted = min((block for block in (epoch, again) if block), default=height + STEP_BLOCKS)
+                self.wait_for(max(wanted, height + 1), STEP_BLOCKS * block_time)
                 failures = 0
-                self.wait_for(max(epoch or 0, height + 1), max(STEP_BLOCKS * block_time, STEP_SECONDS))
             except Retry as error:
                 pause = max(error.seconds, block_time * min(2**failures, LONGEST_PAUSE_BLOCKS))
                 log.warning("%s (trying again in %g s)", error, pause)

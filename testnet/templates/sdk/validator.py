@@ -86,7 +86,7 @@ class Validator:
             raise SystemExit(f"error: {state} is damaged: {error!r}\ntry:   restore it, or remove it") from error
         self.scoring = Scoring(averages, secrets.randbits, ThreadPoolExecutor(PARALLEL_REQUESTS).map)
 
-    def step(self) -> None:
+    def step(self) -> int | None:
         """Does what is left to do in this epoch, so it can be repeated after an error or a restart."""
         metagraph, me = self.chain.read()
         if not me.validator_permit and me.hotkey != metagraph.owner_hotkey:
@@ -98,16 +98,18 @@ class Validator:
             # A UID may have passed to a newcomer during the round.
             metagraph, me = self.chain.read()
         if me.last_update < max(self.epoch, me.block_at_registration + 1):
-            self.set_weights(metagraph, me)
+            return self.set_weights(metagraph, me)
+        return None
 
-    def set_weights(self, metagraph: bt.Metagraph, me: bt.MetagraphNeuron) -> None:
+    def set_weights(self, metagraph: bt.Metagraph, me: bt.MetagraphNeuron) -> int | None:
+        """If the rate limit prevents it, returns the block in which to try again."""
         # The chain would accept the commit, and silently drop it at the reveal.
         if (needed := metagraph.raw["weights_version"]) > VERSION:
             raise Retry(f"the subnet needs version {needed}, but this validator has {VERSION}; update this program")
-        allowed = me.last_update + metagraph.raw["weights_rate_limit"]
+        allowed: int = me.last_update + metagraph.raw["weights_rate_limit"]
         if me.last_update and metagraph.block < allowed:
             log.info("block %d: the rate limit prevents setting weights until block %d", metagraph.block, allowed)
-            return
+            return allowed
         weights = self.scoring.weights(self.miners(metagraph))
         if not any(weights.values()):
             # Older weights would go on paying. The owner's incentive is burned, and a weight on oneself is ignored.
@@ -115,6 +117,7 @@ class Validator:
         # The SDK commits the weights if the subnet has commit-reveal, and the chain reveals them.
         uids, values = list(weights), list(weights.values())
         self.chain.send(bt.SetWeights(netuid=metagraph.netuid, uids=uids, weights=values, version_key=VERSION))
+        return None
 
     def miners(self, metagraph: bt.Metagraph) -> list[RemoteMiner]:
         wallet, private = self.chain.wallet, self.allow_private

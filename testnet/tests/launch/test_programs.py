@@ -149,7 +149,7 @@ def follow(monkeypatch):
     """Runs `Chain.follow` against a node with blocks of 12 s, without waiting. Returns its pauses and connections."""
     chains = import_module("chain")
 
-    def run(step, block=lambda seconds: seconds // 12, count=8, tempo=360):
+    def run(step, block=lambda seconds: seconds // 12, count=8, tempo=360, can_subscribe=True):
         pauses, connections = [], []
 
         class Node:
@@ -160,6 +160,8 @@ def follow(monkeypatch):
             epochs = SimpleNamespace(next_epoch_start_block=lambda _: (block(sum(pauses)) // tempo + 1) * tempo)
 
             def wait_for_block(self, wanted, timeout):
+                if not can_subscribe:
+                    raise bt.ChainError("too many subscriptions")
                 sleep(min(timeout, 12 * (wanted - self.block)))
                 if self.block < wanted:
                     raise asyncio.TimeoutError
@@ -170,7 +172,7 @@ def follow(monkeypatch):
         def counted_step():
             if len(pauses) == count:
                 raise InterruptedError
-            step(chain)
+            return step(chain)
 
         monkeypatch.setattr(bt, "Subtensor", Node)
         monkeypatch.setattr(chains, "time", SimpleNamespace(sleep=sleep, monotonic=lambda: sum(pauses)))
@@ -192,13 +194,15 @@ def raising(error):
 def test_the_programs_read_once_a_minute_back_off_and_stay_away_when_told(follow):
     steps = []
     assert follow(steps.append, count=10) == ([60] * 10, 1) and len(steps) == 10
-    assert follow(id, count=6, tempo=12)[0] == [60, 60, 24] * 2, "a step follows each epoch at once"
+    assert follow(steps.append, count=6, tempo=12)[0] == [60, 60, 24] * 2, "a step follows each epoch at once"
+    assert follow(lambda chain: chain.last_height + 2, count=3)[0] == [24] * 3, "a step may ask for an earlier one"
     assert follow(raising(OSError()))[0] == [12, 24, 48, 96, 192, 300, 300, 300]
+    assert follow(steps.append, can_subscribe=False)[0][:4] == [12, 24, 48, 96]
     assert follow(raising(bt.RpcPolicyError("429", retry_after="60")))[0][:4] == [60, 60, 60, 96]
 
 
 def test_the_programs_leave_a_node_that_stands_still_or_never_answers(follow, monkeypatch, caplog):
-    assert follow(id, block=lambda _: 7, count=6)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
+    assert follow(lambda _: None, block=lambda _: 7, count=6)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
     monkeypatch.setattr("chain.STALL_SECONDS", 0.5)
     assert follow(lambda chain: chain.ask(lambda _: Event().wait()), count=1)[1] == 2
     assert "did not respond within 0.5 s" in caplog.text
@@ -249,8 +253,9 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
     assert net["smart"].incentive == 0
     net.set_param("weights_set_rate_limit", 100)
     caplog.set_level("INFO")
-    restart_and_step()
-    assert f"rate limit prevents setting weights until block {net['judge'].last_update + 100}" in caplog.text
+    allowed = net["judge"].last_update + 100
+    assert validators.Validator(chain, state, allow_private=True).step() == allowed
+    assert f"rate limit prevents setting weights until block {allowed}" in caplog.text
     chain.client.close()
 
 
