@@ -28,7 +28,7 @@ def around(owner, name):
 
 
 def before_each_step(act):
-    around(validator.Validator, "step")(lambda step, self: (act(self.chain), step(self)))
+    around(validator.Validator, "step")(lambda step, self: (act(self.chain), step(self))[1])
 
 
 def gives_up(method, kind):
