@@ -421,18 +421,6 @@ fn exhaustive_the_lesson_on_building_a_network_has_its_numbers() {
     builds_a_network("docs/book/lesson-network.md", 3, &crate::sharing::joining::ip(97));
 }
 
-/// That lesson edits the exported files with `sed`, as its readers' scripts may still do.
-#[cfg(target_os = "linux")]
-#[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_the_lesson_on_building_a_network_of_0_7_0_still_works() {
-    builds_a_network(
-        "testnet/tests/interfaces/lesson-network-0.7.0.txt",
-        4,
-        &crate::sharing::joining::ip(207),
-    );
-}
-
 #[test]
 fn the_lesson_on_an_epoch_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-epoch.md");

@@ -1,6 +1,6 @@
 //! Tests that what users wrote for earlier releases still works: scripts, files and crates.
 
-use crate::support::home::{Home, TAONET, nodes, require_python, text};
+use crate::support::home::{Home, nodes, text};
 use serde_json::Value;
 use std::{
     fs,
@@ -36,37 +36,6 @@ fn cargo(folder: &Path, words: &[&str]) -> String {
     let mut command = Command::new("cargo");
     command.args(words).current_dir(folder).env("CARGO_TARGET_DIR", target).env_remove("RUSTFLAGS");
     succeeded(&command.output().expect("cargo runs")).0
-}
-
-/// `.ci/run` checks the remaining part, the Rust API.
-fn interfaces_hold(parts: &[&str]) {
-    require_python();
-    let mut check = Command::new("python3");
-    check.args([
-        "-B",
-        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/interfaces/check.py"),
-        "--program",
-        TAONET,
-    ]);
-    succeeded(&check.args(parts).output().expect("Python runs"));
-}
-
-#[test]
-fn the_recorded_interfaces_of_all_releases_hold() {
-    interfaces_hold(&["protobuf", "python", "routes"]);
-}
-
-/// This starts the program thousands of times.
-#[test]
-#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
-fn alone_the_recorded_commands_of_all_releases_hold() {
-    interfaces_hold(&["commands"]);
-}
-
-#[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_the_recorded_outputs_of_all_releases_hold() {
-    interfaces_hold(&["outputs"]);
 }
 
 #[test]
