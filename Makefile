@@ -22,10 +22,9 @@
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
 INCREMENTAL := --config .cargo/incremental.toml --locked
-LINK_PROGRAM := sh scripts/build/link_program.sh $(TARGET)
 ARGS ?=
 
-.PHONY: up test check dev-build dev-test bench lint fmt setup debug build optimized wheel image book figures help localnet-files
+.PHONY: up test check dev-build dev-test bench lint fmt setup debug build wheel image book figures help localnet-files
 
 up: debug
 	@$(TARGET)/debug/taonet up $(or $(ARGS),--preset demo)
@@ -48,13 +47,6 @@ test-python test-lessons test-launch test-model bench-main bench-instant bench-p
 test-storm bench-load: build
 test-localnet: localnet-files
 test-image: image
-
-# Earlier names.
-scenarios storm storm-operators fuzz soak mutations compare-sdk: %: test-% ;
-instructions load: %: bench-% ;
-check-apple: lint-apple ;
-optimized: build
-	@mkdir -p $(TARGET)/optimized && rm -f $(TARGET)/optimized/taonet && cp $(TARGET)/release/taonet $(TARGET)/optimized
 
 lint-rust: setup
 	@$(CARGO) fmt --all --check
@@ -86,7 +78,6 @@ setup-tests:
 debug: setup
 	@echo "build: compiling taonet (about 10 minutes the first time on two cores)" >&2
 	@$(CARGO) build --locked --package taonet-testnet
-	@$(LINK_PROGRAM)
 
 build: setup
 	@echo "build: compiling taonet with all optimizations (about 12 minutes the first time on two cores)" >&2
@@ -97,7 +88,6 @@ check: setup
 
 dev-build: setup
 	@$(CARGO) build $(INCREMENTAL) --package taonet-testnet
-	@$(LINK_PROGRAM)
 
 dev-test: setup-tests
 	@$(CARGO) test $(INCREMENTAL) $(if $(CRATE),--package taonet-$(CRATE) --lib,--workspace --test it --test tidy) -- $(ARGS)

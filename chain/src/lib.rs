@@ -94,14 +94,6 @@ pub use light::{AuthoritySetChange, CertifiedHeader, LightChain};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, SigningKey, Transaction};
 pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind};
 
-#[doc(hidden)]
-mod old_names;
-#[doc(hidden)]
-pub use old_names::{
-    BlockError, GenesisError, LightError, Refusal, Tip, Turn, Violation, invariants, next_tip, receipt,
-    replay, ss58,
-};
-
 use taonet_subnets::amount::{Alpha, Tao};
 
 // A row is `Variant { fields } "message", further format arguments;`. The message can name the fields. It is both

@@ -19,9 +19,6 @@
 //! Then the timelocked fields of commitments that are due are decrypted (`timelocks`). That needs the block's
 //! timestamp, which the step itself does not know.
 
-#[doc(hidden)]
-pub use crate::old_names::step::*;
-
 mod coinbase;
 mod epochs;
 mod observer;

@@ -18,9 +18,6 @@
 //! Fixed-point `mul` rounds down, `sub` of an unsigned type stops at 0, and `div` by 0 gives 0; the code relies on the
 //! last two instead of checking. "Runtime 495" is a version of subtensor's rules, which a network may follow.
 
-#[doc(hidden)]
-pub use crate::old_names::emission::*;
-
 pub mod dividends;
 pub mod gate;
 pub mod split;

@@ -42,11 +42,6 @@ pub mod share_pool;
 pub mod values;
 pub mod yuma;
 
-#[doc(hidden)]
-mod old_names;
-#[doc(hidden)]
-pub use old_names::{roles, task, tour};
-
 /// An error from parsing a text, or a miner's reason for refusing a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {

@@ -14,9 +14,6 @@
 //! [`historic`] has the earlier rules: prices that are adjusted once per interval, and proof of work.
 //! [`work`] has today's proof of work.
 
-#[doc(hidden)]
-pub use crate::old_names::registration::*;
-
 pub mod historic;
 pub mod work;
 

@@ -42,9 +42,6 @@
 //! kind to the first. `Validators::new` moves the bonds out of all ballots, so a ballot that does not get new bonds
 //! ends up without any.
 
-#[doc(hidden)]
-pub use crate::old_names::yuma::*;
-
 mod bonds;
 pub mod consensus;
 pub mod exp;

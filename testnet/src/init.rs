@@ -244,13 +244,6 @@ pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiEr
         // Half a project is of no use, and would be in the way of the next attempt.
         written.map_err(failed(&path)).inspect_err(|_| remove(folder, &files))?;
     }
-    // Scripts for earlier releases expect the program in `neuron/target`.
-    if files.iter().any(|(path, _)| *path == "neuron/Cargo.toml") {
-        let link = folder.join("neuron/target");
-        std::os::unix::fs::symlink("../target", &link)
-            .map_err(failed(&link))
-            .inspect_err(|_| remove(folder, &files))?;
-    }
 
     Ok(files.into_iter().map(|(path, _)| path).collect())
 }

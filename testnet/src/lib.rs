@@ -13,12 +13,5 @@
 //! | how accounts and subnets are named | `cli/input/names.rs` |
 //! | how the exit code is chosen | `cli/output/exit_code.rs` |
 
-#[cfg(feature = "processes")]
 pub mod cli;
-#[cfg(feature = "processes")]
 pub mod init;
-
-#[doc(hidden)]
-mod old_names;
-#[doc(hidden)]
-pub use old_names::*;

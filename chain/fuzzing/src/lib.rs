@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. A case depends only on its seed. A test runs the seeds 0, 1, 2 and so on. If a case fails, the test prints the
 //!    seed and the command that reproduces the failure.
-//! 2. `TAONET_FUZZ_TIMES=n` multiplies the number of cases (`make fuzz`). `TAONET_FUZZ_SEED=s` makes `s` the first
+//! 2. `TAONET_FUZZ_TIMES=n` multiplies the number of cases. `TAONET_FUZZ_SEED=s` makes `s` the first
 //!    seed. If you also set `TAONET_FUZZ_TIMES=0`, only that seed runs.
 //! 3. The tests of all crates use this package, so that they all mutate inputs in the same way.
 

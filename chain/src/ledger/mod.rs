@@ -10,9 +10,6 @@
 //!    as one value. An empty block therefore writes at most two values per subnet: the changing subnet data, and the
 //!    balance of the subnet's account.
 
-#[doc(hidden)]
-pub use crate::old_names::ledger::*;
-
 pub mod accounts;
 pub mod added_params;
 pub mod authorities;

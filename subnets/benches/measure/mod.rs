@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. The two functions run alternately, so that background load affects both equally. Each printed number is the
 //!    median of several rounds.
-//! 2. Under callgrind (`make instructions`) the work runs once, and the number of its instructions is printed instead
+//! 2. Under callgrind (`make bench WHAT=instructions`) the work runs once, and its instructions are counted instead
 //!    of its time.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a bench reads the clock")]

@@ -13,9 +13,6 @@
 //! before it opens timelocked weights, and `limit_wait` right before the epochs. Both make an overdue epoch due by
 //! setting `pending_epoch_at`.
 
-#[doc(hidden)]
-pub use crate::old_names::schedule::*;
-
 /// After this many blocks without an epoch, an epoch is due regardless of the tempo.
 const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
 

@@ -6,8 +6,8 @@
 //! The exit code is 0 on success, 1 on failure, 2 for wrong usage, and 130 after Ctrl-C. `taonet node` has additional
 //! exit codes, which its help lists.
 //!
-//! `run` is the entry point. It rewrites old spellings in the arguments, parses them, and calls `execute`. The grammar
-//! has two sources: the enum `Command`, and the `ChainCommand`s that `chain/commands.rs` adds at run time.
+//! `run` is the entry point. It parses the arguments and calls `execute`. The grammar has two sources: the enum
+//! `Command`, and the `ChainCommand`s that `chain/commands.rs` adds at run time.
 //!
 //! The parsers of netuid arguments share the command's `Names`, so that they accept the name of a subnet. Resolving one
 //! needs the network, which the same command line chooses. So the first parse yields a placeholder for such a name, and
@@ -23,7 +23,7 @@ mod pipe;
 
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
-use input::{globals, names::Names, old_forms, same_network, subnet_argument};
+use input::{globals, names::Names, same_network, subnet_argument};
 use networks::{dev, down, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{CommandResult, Output, stdout};
@@ -164,7 +164,7 @@ enum Command {
 pub fn run() -> ExitCode {
     open_files::raise();
     let commands = chain_commands();
-    let words = localnet::mark_ignored(old_forms::arguments());
+    let words = localnet::mark_ignored(std::env::args_os().collect());
 
     // JSON can contain formatted text, which must not depend on the window.
     if !words.iter().any(|word| word == "--json") {
@@ -180,7 +180,6 @@ pub fn run() -> ExitCode {
     let names = &Names::new(&words);
 
     let matches = parse(&commands, &words, names);
-    old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     // The Python package passes `--quiet`, and yet shows the remarks on input.
     output::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
@@ -246,7 +245,7 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Na
 
 /// All commands and options. `words` are the arguments of this process.
 fn grammar(commands: &[commands::ChainCommand], words: &[OsString], names: &Names) -> clap::Command {
-    help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands, names)), commands, words)
+    help::add_to(commands::add_to(Taonet::command(), commands, names), commands, words)
 }
 
 /// Whether `taonet` has a command or a group of commands with this name.
@@ -270,7 +269,7 @@ fn short_grammar(words: &[OsString], names: &Names) -> clap::Command {
     let words = Vec::from_iter(words.iter().map(|word| word.to_string_lossy().replace('_', "-")));
     let mut commands = chain_commands();
     commands.retain(|command| command.is_named_in(&words));
-    old_forms::add_to(commands::add_to(Taonet::command(), &commands, names))
+    commands::add_to(Taonet::command(), &commands, names)
 }
 
 /// Runs one of the commands in [`Command`], as opposed to a query, a transaction or a wallet command.

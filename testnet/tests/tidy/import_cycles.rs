@@ -1,7 +1,7 @@
 //! Counts the rings of the workspace: groups of files that import each other, so that none can be read first.
 //!
 //! A file imports what it names by a path, outside its tests. What it takes from a module above it does not count,
-//! because that module declares it. Neither do the paths of earlier releases in `old_names.rs`.
+//! because that module declares it.
 
 use crate::{is_test, sources};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +35,7 @@ fn paths(code: &str) -> Vec<Vec<&str>> {
 
 fn rings(files: &[(String, String)]) -> BTreeSet<Vec<String>> {
     let mut code: BTreeMap<Module, &str> = BTreeMap::new();
-    for (path, text) in files.iter().filter(|(path, _)| !is_test(path) && !path.ends_with("old_names.rs")) {
+    for (path, text) in files.iter().filter(|(path, _)| !is_test(path)) {
         let Some((folder, file)) = path.trim_end_matches(".rs").split_once("/src/") else { continue };
         let below = file.split('/').filter(|name| !matches!(*name, "mod" | "lib"));
         code.insert([folder].into_iter().chain(below).collect(), text.split("mod tests {").next().unwrap());

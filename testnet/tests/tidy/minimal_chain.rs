@@ -157,11 +157,11 @@ fn the_minimal_chain_uses_no_further_extension() {
 
 #[test]
 fn the_arithmetic_of_the_minimal_chain_uses_no_extension() {
-    let (extensions, lists) = (["collateral", "neurons", "null"], ["lib", "old_names"]);
+    let extensions = ["collateral", "neurons", "null"];
     let mut found = Vec::new();
     for (path, text) in sources().into_iter().filter(|(path, _)| !is_test(path)) {
         let Some(file) = path.strip_prefix("subnets/src/") else { continue };
-        let is_minimal = !extensions.iter().chain(&lists).any(|name| file.starts_with(name));
+        let is_minimal = file != "lib.rs" && !extensions.iter().any(|name| file.starts_with(name));
         if is_minimal && extensions.iter().any(|name| used(&text).contains(name)) {
             found.push(path);
         }

@@ -254,7 +254,12 @@ impl Source {
         }
 
         // Replace the keys of earlier releases. The remarks and the caller then see only today's keys.
-        let text = super::old_forms::file(&name, &text);
+        let (text, renamed) = taonet_simulator::old_names::renew(&text);
+        if !renamed.is_empty() {
+            let renamed = Vec::from_iter(renamed.iter().map(|(old, new)| format!("`{old}` is now `{new}`")));
+            let note = format!("note: in {name}, {}", renamed.join(", "));
+            taonet_orchestrator::screen::wrapping::print_stderr(&note);
+        }
 
         // A pipe has no folder of its own.
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();

@@ -7,7 +7,6 @@ pub(crate) mod last_started;
 pub(crate) mod limits;
 pub(crate) mod lookup;
 pub(crate) mod names;
-pub(crate) mod old_forms;
 pub(crate) mod parameters;
 pub(crate) mod questions;
 pub(crate) mod same_network;

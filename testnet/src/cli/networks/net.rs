@@ -23,7 +23,7 @@ mod selection;
 
 use super::{members::Members, status::why_no_blocks};
 use crate::cli::{
-    input::{lookup::find, old_forms},
+    input::lookup::find,
     output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
 };
 use clap::{Args, Subcommand};
@@ -464,15 +464,14 @@ fn as_json(
     };
 
     let link = |((from, to), link): ((usize, usize), Link)| {
-        let link = json!({
+        json!({
             "from": record.nodes.get(from).map(|node| &node.name),
             "to": record.nodes.get(to).map(|node| &node.name),
             "status": status_name(link.status),
             "latency_ms": link.latency_ms,
             "jitter_ms": link.jitter_ms,
             "loss_ppm": link.loss_ppm,
-        });
-        old_forms::with_keys(link, old_forms::LINK)
+        })
     };
 
     json!({

@@ -24,7 +24,7 @@ mod report;
 
 use super::{evm_keys, watch};
 use crate::cli::{
-    input::{limits, lookup::Source, old_forms},
+    input::{limits, lookup::Source},
     offline::fork,
     output::{CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, block_on, failure_if},
 };
@@ -354,7 +354,7 @@ impl Up {
             "resumed": start.resumed, "listen": network.record.sharing().visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
             "ethereum": evm_keys::access(&network.record),
-            "network": old_forms::with_binary(json!(network.record)) });
+            "network": network.record });
         if output.json || detach {
             output.line(&value, || network.record.id.clone());
         }

@@ -3,10 +3,7 @@
 //! This file has the options and the messages. `crate::init` fills in the templates and writes the files.
 
 use crate::{
-    cli::{
-        input::old_forms,
-        output::{CommandResult, Output},
-    },
+    cli::output::{CommandResult, Output},
     init::{self, Dependency, Name},
 };
 use clap::Args;
@@ -29,7 +26,7 @@ pub(crate) struct Init {
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
     /// With --python: use the official SDK, so that the programs also run on mainnet
-    #[arg(long, requires = "python", conflicts_with_all = ["path", "git", "offline"])]
+    #[arg(long, requires = "python", conflicts_with_all = ["path", "git"])]
     sdk: bool,
     /// Depend on this checkout of taonet [default: the one that contains either this program or the current folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
@@ -40,10 +37,6 @@ pub(crate) struct Init {
     /// The git commit or tag to use [default: the latest commit]
     #[arg(long, requires = "git")]
     rev: Option<String>,
-    // An older form, kept for compatibility: it copies taonet's sources into the new crate
-    // (`old_forms::init_offline`).
-    #[arg(long, hide = true, conflicts_with_all = ["python", "git"])]
-    offline: bool,
 }
 
 impl Init {
@@ -56,16 +49,11 @@ impl Init {
 
         let name = self.name()?;
         let origin = self.origin()?;
-        if let Dependency::Checkout(checkout) = &origin
-            && !self.offline
-        {
+        if let Dependency::Checkout(checkout) = &origin {
             check_utf8(checkout)?;
         }
 
-        let files = match &origin {
-            Dependency::Checkout(from) if self.offline => old_forms::init_offline(&self.folder, &name, from)?,
-            _ => init::write(&self.folder, init::skeleton(&name, &origin))?,
-        };
+        let files = init::write(&self.folder, init::skeleton(&name, &origin))?;
         if !init::prune_locks(&self.folder) {
             output.note(
                 "the first `cargo test` downloads packages and updates Cargo.lock; after that, you can use --locked",
@@ -74,7 +62,6 @@ impl Init {
 
         // Where the crate gets taonet from, in words and as JSON.
         let (from, value) = match &origin {
-            _ if self.offline => ("copied into the crate".to_owned(), json!({ "vendored": true })),
             Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
             Dependency::Git { url, rev } => {
                 let at = rev.as_ref().map_or(String::new(), |rev| format!(" at {rev}"));
@@ -87,7 +74,7 @@ impl Init {
         screen.done("subnet", format!("{name}, a crate with {} files", files.len()));
         screen.done("taonet", from);
         output.note("these neurons run only on taonet; for mainnet, use --python --sdk");
-        if matches!(origin, Dependency::Checkout(_)) && !self.offline {
+        if matches!(origin, Dependency::Checkout(_)) {
             output.note(
                 "the CI workflow cannot reach your local taonet checkout: use --git URL, or see README.md",
             );

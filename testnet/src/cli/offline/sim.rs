@@ -9,10 +9,7 @@
 //! join` (`cli/networks/machines.rs`) adds those up, and `lab.rs` uses them for its trials too.
 
 use crate::cli::{
-    input::{
-        limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
-        old_forms,
-    },
+    input::limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
     output::{CliError, CommandResult, Output, failure_if, stdout},
 };
 use clap::{Args, Subcommand};
@@ -293,7 +290,7 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
         "digest": format!("{:016x}", report.digest), "seconds": seconds, "times_real_time": speed,
     });
 
-    output.result(&old_forms::with_keys(value, old_forms::STORM), || {
+    output.result(&value, || {
         let Report { runs, blocks, crashes, crashes_at_calls, partitions, one_way, .. } = report;
         let Report { twins, byzantine, punished, set_changes, eras, rounds, digest, .. } = report;
         let recovery = report.recovery_ms as f64 / 1_000.0;

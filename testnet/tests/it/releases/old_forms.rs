@@ -2,15 +2,9 @@
 
 use crate::support::home::{Home, nodes, text};
 use serde_json::Value;
-use std::{
-    fs,
-    path::Path,
-    process::{Command, Output},
-};
+use std::{fs, path::Path, process::Output};
 use taonet_chain::{DevOptions, Genesis};
 use taonet_node::config::load_genesis;
-
-const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 /// A network file of the first release.
 const SETUP: &str = r#"preset = "realistic"
@@ -28,59 +22,6 @@ fn succeeded(output: &Output) -> (String, Vec<String>) {
     let (result, talk) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{result}\n{talk}");
     (result.into_owned(), talk.lines().filter(|line| line.starts_with("note: ")).map(String::from).collect())
-}
-
-fn cargo(folder: &Path, words: &[&str]) -> String {
-    // The test of `taonet init` uses this folder too, so taonet's crates compile once for both.
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/target");
-    let mut command = Command::new("cargo");
-    command.args(words).current_dir(folder).env("CARGO_TARGET_DIR", target).env_remove("RUSTFLAGS");
-    succeeded(&command.output().expect("cargo runs")).0
-}
-
-#[test]
-#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
-fn alone_the_subnet_that_the_first_release_wrote_passes_its_tests() {
-    let written = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/first-subnet");
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/first-subnet");
-    for part in ["src", "tests", "scenarios"] {
-        fs::create_dir_all(folder.join(part)).expect("a folder");
-        for file in fs::read_dir(written.join(part)).expect("a folder").flatten() {
-            fs::copy(file.path(), folder.join(part).join(file.file_name())).expect("a copy");
-        }
-    }
-    // The name differs from that of today's template, whose builds are in the same folder.
-    let manifest = fs::read_to_string(written.join("Cargo.txt")).expect("the manifest");
-    let manifest = manifest.replace("{{checkout}}", CHECKOUT).replace("my-subnet", "first-subnet");
-    fs::write(folder.join("Cargo.toml"), manifest + "[lib]\nname = \"my_subnet\"\n").expect("a file");
-    fs::copy(Path::new(CHECKOUT).join("Cargo.lock"), folder.join("Cargo.lock")).expect("a copy");
-
-    let tree = cargo(&folder, &["tree", "--offline", "--prefix", "none"]);
-    assert!(tree.contains("taonet-testnet"), "{tree}");
-    assert!(!["rocksdb", "libp2p", "tokio", "clap"].iter().any(|heavy| tree.contains(heavy)), "{tree}");
-    let printed = cargo(&folder, &["test", "--offline", "--test", "subnet"]);
-    assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
-}
-
-#[test]
-#[ignore = "must run alone: use --ignored, or make test SUITE=alone"]
-fn alone_init_offline_writes_a_crate_that_needs_no_checkout() {
-    let home = Home::new();
-    // A fixed path, so that each run replaces the builds of the last one.
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).canonicalize().expect("a folder").join("init/coins");
-    let _ = fs::remove_dir_all(&folder);
-    let (result, notes) =
-        succeeded(&home.taonet(&["--json", "init", &folder.to_string_lossy(), "--offline"]));
-    assert!(matches!(&notes[..], [note] if note.contains("--path")), "{notes:?}");
-    assert_eq!(serde_json::from_str::<Value>(&result).expect("JSON")["taonet"]["vendored"], true);
-    for (part, needed) in [("", "taonet-simulator"), ("neuron", "taonet-neuron")] {
-        let tree = cargo(&folder.join(part), &["tree", "--offline", "--prefix", "none"]);
-        let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("taonet-")).collect();
-        assert!(ours.iter().any(|line| line.starts_with(needed)), "{tree}");
-        assert!(ours.iter().all(|line| line.contains(&*folder.to_string_lossy())), "{tree}");
-    }
-    let printed = cargo(&folder, &["test", "--offline", "--test", "subnet"]);
-    assert_eq!(printed.matches("... ok").count(), 3, "{printed}");
 }
 
 #[test]
@@ -102,24 +43,9 @@ fn an_old_network_file_starts_a_network_and_serves_a_scenario() {
 }
 
 #[test]
-fn old_flags_name_their_successors_and_the_help_hides_them() {
-    let home = Home::new();
-    for preset in [&["--preset", "realistic"][..], &["--preset=realistic"]] {
-        let output = home.taonet(&[&["up", "--blocks", "manual"], preset].concat());
-        let talk = String::from_utf8_lossy(&output.stderr);
-        // Of all presets, only `mainnet` refuses --blocks.
-        assert!(talk.starts_with("note: the preset `realistic` is now `mainnet`\nerror: "), "{talk}");
-    }
-    let help = ["up", "init"].map(|command| succeeded(&home.taonet(&[command, "--help"])).0).concat();
-    assert!(!["realistic", "--quic", "--offline"].iter().any(|old| help.contains(old)), "{help}");
-}
-
-#[test]
 fn nodes_with_quic_addresses_and_an_old_links_file_reach_each_other() {
     let home = Home::new();
-    let (result, notes) =
-        succeeded(&home.taonet(&["up", "-d", "--json", "--bare", "--nodes", "2", "--quic"]));
-    assert!(matches!(&notes[..], [note] if note.contains("TCP")), "{notes:?}");
+    let (result, _) = succeeded(&home.taonet(&["up", "-d", "--json", "--bare", "--nodes", "2"]));
     let nodes = nodes(&serde_json::from_str::<Value>(&result).expect("JSON")["network"]);
     for (node, other) in nodes.iter().zip(nodes.iter().rev()) {
         let dir = Path::new(text(node, "dir"));

@@ -2,7 +2,6 @@
 
 use crate::cli::{
     chain::explain::Executed,
-    input::old_forms,
     output::{CliError, Output, failure_if},
 };
 use serde_json::json;
@@ -31,7 +30,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
         }
     }
 
-    let mut value = old_forms::with_keys(json!(report), old_forms::EPOCHS);
+    let mut value = json!(report);
     value["reasons"] = json!(reasons);
     output.line(&value, || report.to_string());
 
