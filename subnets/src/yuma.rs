@@ -98,18 +98,9 @@ pub fn epoch(subnet: &Subnet, ballots: &mut [Ballot], block: u64, emission: u64)
 }
 
 /// Like [`epoch`], but also passes every intermediate result to `trace`.
-pub fn epoch_traced(
-    subnet: &Subnet,
-    ballots: &mut [Ballot],
-    block: u64,
-    emission: u64,
-    trace: &mut dyn Trace,
-) -> Output {
-    epoch_in_parts(&[], subnet, ballots, block, emission, usize::MAX, trace)
-}
-
-/// Like [`epoch_traced`], but liquid alpha compares the weights with the `previous` consensus, in 65,535ths by UID
-/// (miners.md section 4). A missing entry counts as 0. If `previous` is empty, the epoch's own consensus applies.
+///
+/// Liquid alpha compares the weights with the `previous` consensus, in 65,535ths by UID (miners.md section 4). A
+/// missing entry counts as 0. If `previous` is empty, the epoch's own consensus applies.
 pub fn epoch_after(
     previous: &[u16],
     subnet: &Subnet,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use taonet_subnets::fixed::I32F32;
 use taonet_subnets::yuma::{
-    Ballot, Neuron, Output, Params, Row, Rows, Step, Subnet, Trace, epoch, epoch_traced,
+    Ballot, Neuron, Output, Params, Row, Rows, Step, Subnet, Trace, epoch, epoch_after,
 };
 
 const BLOCK: u64 = 5_000_000;
@@ -74,7 +74,7 @@ impl Trace for Notes {
 fn run(yuma3: bool, liquid_alpha: bool) -> (Output, Notes, Vec<Row>) {
     let (subnet, mut ballots) = example(yuma3, liquid_alpha);
     let (mut notes, mut untraced) = (Notes::default(), ballots.clone());
-    let output = epoch_traced(&subnet, &mut ballots, BLOCK, EMISSION, &mut notes);
+    let output = epoch_after(&[], &subnet, &mut ballots, BLOCK, EMISSION, &mut notes);
     assert_eq!(output, epoch(&subnet, &mut untraced, BLOCK, EMISSION), "tracing does not change the output");
     assert_eq!(ballots, untraced, "tracing does not change the bonds");
     (output, notes, ballots.into_iter().map(|ballot| ballot.bonds).collect())

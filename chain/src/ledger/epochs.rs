@@ -362,7 +362,7 @@ pub fn run_with(
                 liquid::store(state, indices[number], &output.consensus);
                 output
             };
-            mechanisms::rounded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
+            mechanisms::funded_epochs(count, split.as_deref(), emission.units(), miners, epoch)
         }
     };
 

@@ -63,7 +63,7 @@ fn mined(state: &dyn StateRead, netuid: u16, indices: &[u16], block: u64, emissi
             let previous = liquid::previous(state, index);
             let run = |_, part| yuma::epoch_after(&previous, &subnet, &mut ballots, block, part, &mut ());
             let miners_budget = pending.is_some().then_some(budgets.miners);
-            mechanisms::rounded_epochs_with(1, None, part, (miners_budget, rounding), run)
+            mechanisms::funded_epochs(1, None, part, (miners_budget, rounding), run)
         };
         // Subtensor calls a miner a server.
         rewards.push(result.total.server_emission);

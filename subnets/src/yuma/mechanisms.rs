@@ -1,7 +1,7 @@
 //! Several mechanisms in one subnet (yuma.md section 9). The mechanisms share the subnet's neurons. Each mechanism runs
 //! its own epoch, and the results are added up into one payment.
 //!
-//! For a subnet with Yuma consensus, the chain's `ledger/epochs.rs` calls `rounded_epochs_with`. That function builds
+//! For a subnet with Yuma consensus, the chain's `ledger/epochs.rs` calls `funded_epochs`. That function builds
 //! on `epochs_with`, which splits the emission, runs each mechanism and adds up the outputs. The chain chooses
 //! `Rounding::Down` if the subnet has the default emission split and half of the pending alpha is for miners, unless
 //! older rules of the network pay exact budgets. Otherwise it chooses `Rounding::Exact`.
@@ -115,18 +115,6 @@ pub fn epochs_with(
     combined
 }
 
-/// Like [`epochs_with`], but miners get exactly `miners` of the emission, as in runtime 495. Without that budget they
-/// get half. The miners of a mechanism in which nobody has an incentive get nothing.
-pub fn funded_epochs_with(
-    count: usize,
-    split: Option<&[u16]>,
-    emission: u64,
-    miners: Option<u64>,
-    run: impl FnMut(usize, u64) -> Output,
-) -> Combined {
-    rounded_epochs_with(count, split, emission, (miners, Rounding::Exact), run)
-}
-
 /// How an epoch with a budget for miners rounds its amounts (emission.md section 8.1).
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -137,9 +125,10 @@ pub enum Rounding {
     Down,
 }
 
-/// Like [`funded_epochs_with`], with a choice of the rounding.
+/// Like [`epochs_with`], but miners get `miners` of the emission, as in runtime 495. Without that budget they get half.
+/// The miners of a mechanism in which nobody has an incentive get nothing.
 #[doc(hidden)]
-pub fn rounded_epochs_with(
+pub fn funded_epochs(
     count: usize,
     split: Option<&[u16]>,
     emission: u64,
@@ -255,7 +244,7 @@ mod tests {
     fn paid(emission: u64, miners: u64, rounding: Rounding, shares: [&[u64]; 2]) -> Vec<u64> {
         let [server_emission, validator_emission] = shares.map(<[u64]>::to_vec);
         let output = Output { server_emission, validator_emission, ..Output::default() };
-        rounded_epochs_with(1, None, emission, (Some(miners), rounding), |_, _| output.clone())
+        funded_epochs(1, None, emission, (Some(miners), rounding), |_, _| output.clone())
             .total
             .server_emission
     }
@@ -311,7 +300,8 @@ mod tests {
         let halves =
             Output { server_emission: vec![1 << 31], validator_emission: vec![1 << 31], ..Output::default() };
         for (miners, left) in [(99, 1), (100, 0), (101, 0)] {
-            let combined = funded_epochs_with(1, None, 100, Some(miners), |_, _| halves.clone());
+            let combined =
+                funded_epochs(1, None, 100, (Some(miners), Rounding::Exact), |_, _| halves.clone());
             assert_eq!(combined.total.validator_emission, [left], "{miners} for miners");
         }
     }

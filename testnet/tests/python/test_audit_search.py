@@ -160,13 +160,6 @@ def test_a_comparison_says_what_went_shrank_and_came(audit):
     assert searched.compare(pickle.loads(pickle.dumps(fixed))).unknown == searched.findings
 
 
-def test_what_an_earlier_release_has_pickled_loads():
-    """0.4.0 has pickled an audit with a searched finding, and its comparison with itself."""
-    audit, comparison = pickle.loads(Path(__file__).with_name("audit-0.4.0.pickle").read_bytes())
-    assert audit.compare(audit) == comparison and comparison.remain == audit.findings
-    assert any(isinstance(row.attack, Attack) for row in audit.findings) and "for a test: Attack(" in str(audit)
-
-
 @pytest.mark.parametrize("request_name", ["name", "sim.register"])
 def test_a_sim_that_ends_during_the_search_ends_the_audit(audit, monkeypatch, capsys, request_name):
     """The screen asks the Sim for names, and only a winner registers on it."""

@@ -285,19 +285,3 @@ def test_a_freeze_names_the_field_that_has_caused_it(row):
     miners = [lambda job, off=off: {"note": "ok" * 60, "result": off + gamed.truth(job), "scale": 2} for off in (2, 1)]
     one = row(gamed.design(validate, miners), "one miner freezes the scores", neurons=12, epochs=8)
     assert one.found and "sends an answer with scale = 0 in place of 2, the scores" in one.detail
-
-
-def test_the_check_of_kept_pay_also_has_its_old_name(taonet):
-    def skips_the_silent(miners, memory):
-        memory.update({one.hotkey: right for one in miners if (right := gamed.accuracy(one))})
-        return {one.uid: memory[one.hotkey] for one in miners}
-
-    def audit(design, **how):
-        return taonet.audit(NETWORK, **design, neurons=12, epochs=8, **how)
-
-    old, new = "silence is paid", "a silent miner keeps its pay"
-    before, after = audit(gamed.design(skips_the_silent), only=old), audit(gamed.sound(), only=new)
-    assert [one.name for one in before.findings] == [old] and before[new].found
-    assert before.compare(after).removed == [after[old]] and after[old].name == new
-    with pytest.raises(TaonetError, match="nothing to run"):
-        audit(gamed.sound(), only=new, skip=old)

@@ -138,16 +138,12 @@ impl NetworkRecord {
         Members::of(self).add_node(name).await
     }
 
-    /// Gives a node a seat in the authority set, or takes it away. Returns when the change has happened.
+    /// Gives a node a seat in the authority set, or takes it away. Returns when the change has happened, and
+    /// calls `on_wait` before it waits for an election.
     ///
     /// # Errors
     /// Fails if the chain refuses the change, or makes no blocks.
-    pub async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
-        self.set_authority_with(name, wanted, &drop).await
-    }
-
-    /// Like [`NetworkRecord::set_authority`], and calls `on_wait` before it waits for an election.
-    pub async fn set_authority_with(
+    pub async fn set_authority(
         &mut self,
         name: &str,
         wanted: bool,
@@ -234,7 +230,7 @@ impl Running {
     pub async fn add_node(&mut self, name: Option<&str>, as_authority: bool) -> Result<(), ApiError> {
         let added = self.record.add_node(name).await?;
         self.nodes.push(node::connect(&added).await?);
-        if as_authority { self.record.set_authority(&added.name, true).await } else { Ok(()) }
+        if as_authority { self.record.set_authority(&added.name, true, &drop).await } else { Ok(()) }
     }
 
     /// Removes nodes or neurons.

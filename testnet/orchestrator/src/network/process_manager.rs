@@ -54,10 +54,7 @@ impl ProcessManager<'_> {
 
     /// The processes that write to the network's files now.
     fn writers(&self) -> Writers {
-        // If version 0.5.0 restarts a neuron, only the record has its new PID.
-        let recorded =
-            NetworkRecord::read_with_pids(&self.record.dir).map(|(_, pids)| pids).unwrap_or_default();
-        Writers::noted(&self.record.dir, &[&self.record.dir], &recorded)
+        Writers::noted(&self.record.dir, &[&self.record.dir], &[])
     }
 
     fn stop(&mut self) -> Vec<Process> {

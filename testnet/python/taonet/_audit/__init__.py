@@ -27,7 +27,6 @@ Read the modules in this order. Each imports only earlier ones, and `thresholds`
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
@@ -42,10 +41,6 @@ from .result import Audit, AuditRow, Comparison
 __tracebackhide__ = True
 
 __all__ = ["Attack", "Audit", "AuditRow", "Auditor", "Ballot", "Comparison", "Turn"]
-
-# Audits that releases up to 0.4.0 have pickled look for their classes in these modules.
-for old, kind in {"attack": Attack, "rows": AuditRow, "comparison": Comparison}.items():
-    sys.modules[f"{__name__}.{old}"] = sys.modules[kind.__module__]
 
 
 class Auditor:

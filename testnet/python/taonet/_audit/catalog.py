@@ -18,7 +18,7 @@ from operator import add
 
 from .._description import invalid
 from .design import Attack, Design, Part, name_of
-from .result import BY_PRECEDENCE, KEPT_PAY, Cause, Flaw, current_name
+from .result import BY_PRECEDENCE, KEPT_PAY, Cause, Flaw
 from .run import HeadStart
 from .shapes import Survey
 from .thresholds import MOST_FIELDS, MOST_QUESTIONS
@@ -366,8 +366,6 @@ class Plan:
         Both lists take groups and names of rows. `skip` also takes tricks, and leaves out each row that uses them.
         """
         own = list(map(self._vocabulary.entry, given))
-        only = only and list(map(current_name, only))
-        skip = list(map(current_name, skip))
 
         # `groups` has the group of each built-in row. A misspelled name is an error, because it would silently change
         # what is tested.

@@ -1,7 +1,7 @@
 """What an audit returns: its rows, their grouping into cards, its text, and the comparison of two audits.
 
 The docstrings and the `#:` comments of the public classes become the Python reference. In their names, "twin" means the
-honest control. Stored audits are pickles that name this module, so the public classes must stay in it.
+honest control.
 """
 
 from __future__ import annotations
@@ -104,11 +104,6 @@ class AuditRow:
     def gain(self) -> float:
         """The attacker's profit minus that of the control."""
         return (self.earned - self.paid) - (self.twin_earned - self.twin_paid)
-
-
-def current_name(name: str) -> str:
-    """Programs and stored audits may have the name that a row had up to 0.4.0."""
-    return KEPT_PAY if name == "silence is paid" else name
 
 
 def tao(amount: float, sign: str = "") -> str:
@@ -277,7 +272,7 @@ class Audit:
     def __getitem__(self, name: str) -> AuditRow:
         """The result of the check or attack with this name."""
         for row in self.rows:
-            if current_name(row.name) == current_name(name):
+            if row.name == name:
                 return row
         raise KeyError(f"no check or attack named {name!r}; available: {'; '.join(row.name for row in self.rows)}")
 
@@ -466,8 +461,8 @@ class Comparison:
 
 
 def compared(before: Sequence[AuditRow], after: Sequence[AuditRow]) -> Comparison:
-    old = {current_name(row.name): row for row in before if is_finding(row)}
-    new = {current_name(row.name): row for row in after}
+    old = {row.name: row for row in before if is_finding(row)}
+    new = {row.name: row for row in after}
     added = [row for name, row in new.items() if is_finding(row) and name not in old]
     result = Comparison([], [], [], added, [], {row.name: row.gain for row in before if row.earned_by_epoch})
 

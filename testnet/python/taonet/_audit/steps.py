@@ -28,7 +28,7 @@ from .design import Attack, Design, Part
 from .fields import beyond_caps, rank_fields
 from .honest import Baselines, take_survey
 from .referee import Referee, with_commit_reveal
-from .result import Audit, AuditRow, attribute_to_root_causes, current_name, tao
+from .result import Audit, AuditRow, attribute_to_root_causes, tao
 from .run import random_state_kept
 from .search import Evaluator, Search, Space
 from .terminal import print_fitted, terminal_width
@@ -80,9 +80,6 @@ def audit(design: Design, request: Request) -> Audit:
             context.contest.bad_scores[:] = progress.bad_scores
             rows.append(context.checks.row(BAD_SCORES))
 
-        # A row that was asked for by its old name keeps that name.
-        as_asked = {current_name(name): name for name in request.only or []}
-        rows = [replace(row, name=as_asked.get(row.name, row.name)) for row in rows]
         rows = attribute_to_root_causes(sorted(rows, key=lambda row: row.group))
 
         notes = [*context.notes(), search.note() if budget else "This audit did not search for more attacks."]

@@ -29,8 +29,6 @@ pub struct Explained {
     pub sentence: &'static str,
     /// What to do about the error.
     pub remedy: &'static str,
-    /// Always empty. Releases up to 0.5.0 listed kinds of calls here, and programs may still read the field.
-    pub raised_by: Vec<&'static str>,
 }
 
 /// Finds errors by number, by name (in upper or lower case), by kind, or by a part of the name.
@@ -58,7 +56,6 @@ fn explained(error: CallError) -> Explained {
         code: error.code().to_string(),
         sentence: error.sentence(),
         remedy: error.remedy(),
-        raised_by: Vec::new(),
     }
 }
 

@@ -8,8 +8,7 @@
 //!    `from_destroyed` and `from_selling` (see [`Position`]).
 //!
 //! `stake` needs the events in the order in which the chain emitted them, because it reads some of them together with
-//! their neighbours. `EVENTS` and `NEWER_EVENTS` tell the caller which kinds to fetch. Their numbers are the variant
-//! indices of `Event` in the chain's encoding. To handle another event here, add its index too.
+//! their neighbours. `EVENTS` tells the caller which kinds to fetch. To handle another event here, add it there too.
 
 use super::Names;
 use serde::Serialize;
@@ -27,7 +26,7 @@ use taonet_subnets::{
 };
 
 /// The variant indices of the events that [`stake`] reads.
-pub const EVENTS: [u8; 9] = [
+pub const EVENTS: [u8; 10] = [
     EventKind::StakeAdded.number(),
     EventKind::StakeRemoved.number(),
     EventKind::StakeMoved.number(),
@@ -37,10 +36,8 @@ pub const EVENTS: [u8; 9] = [
     EventKind::NetworkRemoved.number(),
     EventKind::ColdkeySwapped.number(),
     EventKind::PaymentCollected.number(),
+    EventKind::StakeAndHotkeyTransferred.number(),
 ];
-
-/// The variant index of `StakeAndHotkeyTransferred`, which [`stake`] reads too.
-pub const NEWER_EVENTS: [u8; 1] = [EventKind::StakeAndHotkeyTransferred.number()];
 
 /// How many of the largest trades of other coldkeys are listed.
 const NAMED_TRADES: usize = 3;

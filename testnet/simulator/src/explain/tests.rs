@@ -121,7 +121,8 @@ fn every_block_is_explained_to_the_last_unit() {
             "the stake on root grows by exactly the proceeds of the claims"
         );
         claimed += sold_for;
-        let told_by_screen = screen::emission(&explained, false).contains("Root dividends claimed");
+        let told_by_screen =
+            screen::emission(&explained, &Default::default(), false).contains("Root dividends claimed");
         assert_eq!(told_by_screen, explained.claims.iter().any(|claim| !claim.paid.is_empty()));
         match epoch(&trace, &seen.before, DEV_NETUID, 0, &Names::dev()) {
             Ok(explained) => {
@@ -232,7 +233,7 @@ fn the_explanation_of_an_emission_is_stable() {
     let [subnet] = explained.subnets.as_slice() else { panic!("one subnet emits: {explained:?}") };
     assert_eq!((subnet.netuid, subnet.share), (DEV_NETUID, 1.0));
     assert!(subnet.alpha_in > 0 && subnet.spent > 0);
-    let text = screen::emission(&explained, true);
+    let text = screen::emission(&explained, &Default::default(), true);
     fits(&text);
     insta::assert_snapshot!(text);
 }

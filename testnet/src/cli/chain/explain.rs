@@ -627,7 +627,7 @@ impl Node {
     /// `taonet explain stake`: what a coldkey's stakes cost and are worth, with its basket shares and its collateral.
     fn stake(&self, account: Option<String>) -> Result<(), CliError> {
         let account = self.names.account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
-        let (first, events) = self.past_events(&[&stake::EVENTS[..], &stake::NEWER_EVENTS].concat())?;
+        let (first, events) = self.past_events(&stake::EVENTS)?;
 
         // If the events reach back to the first block, the genesis state completes the history.
         let mut genesis = None;
@@ -667,11 +667,11 @@ impl Node {
         }
         self.output.result(&json, || {
             let gap = if shares.is_empty() { "" } else { "\n" };
-            let shares = screen::shares_with(&shares, &|hotkey| names.of(hotkey), &|hotkey| {
+            let shares = screen::shares(&shares, &|hotkey| names.of(hotkey), &|hotkey| {
                 self.names.claim_command(hotkey, &coldkey)
             });
             let locked = screen::collateral(&locked);
-            let stake = screen::stake_with(&explained, &dissolutions, (first, self.height));
+            let stake = screen::stake(&explained, &dissolutions, (first, self.height));
             let stake = screen::with_causes(&stake, &missing.sentences);
             format!("{stake}{gap}{shares}{locked}")
         });
@@ -706,9 +706,8 @@ impl Node {
         }));
         before.finish()?;
 
-        self.output.result(&value, || {
-            screen::with_causes(&screen::emission_with(&explained, &rules, formulas), &idle)
-        });
+        self.output
+            .result(&value, || screen::with_causes(&screen::emission(&explained, &rules, formulas), &idle));
         Ok(())
     }
 

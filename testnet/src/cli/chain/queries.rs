@@ -497,11 +497,9 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     session.output.result(&json, || match shares.as_deref() {
         None => screens::claims(&answer, &session.names),
         Some([]) => "nothing to claim\n".into(),
-        Some(shares) => {
-            explain::screen::shares_with(shares, &|hotkey| session.names.show(hotkey), &|hotkey| {
-                session.names.claim_command(hotkey, &key)
-            })
-        }
+        Some(shares) => explain::screen::shares(shares, &|hotkey| session.names.show(hotkey), &|hotkey| {
+            session.names.claim_command(hotkey, &key)
+        }),
     });
     Ok(())
 }

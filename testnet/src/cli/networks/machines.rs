@@ -129,7 +129,7 @@ impl Start {
             return Err(CliError::usage("--rpc-cors applies only to nodes", "Omit --rpc-cors."));
         }
 
-        let command = hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
+        let command = hosts::command(&home, &options, &self.hosts, member, &access, &mut screen).await;
         Err(failed(replace_process(command.map_err(failed)?.args(origins).env(hosts::SETUP, file)).await))
     }
 }

@@ -111,7 +111,7 @@ impl Add {
         if self.authority {
             output.note(format!("{name} is synced; waiting for it to become an authority"));
             let on_wait = |election| announce(&screen, &election);
-            record.set_authority_with(name, true, &on_wait).await.map_err(|mut error| {
+            record.set_authority(name, true, &on_wait).await.map_err(|mut error| {
                 error.sentence += &format!("; {name} is running, but is not an authority");
                 error
             })?;

@@ -237,7 +237,6 @@ fn errors_and_experiments_need_no_network() {
     let home = Home::new();
     let errors = home.json(&["explain", "error", "NotEnoughBalanceToStake", "--json"]);
     assert_eq!(errors[0]["number"], 200);
-    assert_eq!(errors[0]["raised_by"], serde_json::json!([]), "the released key stays");
     assert_eq!(home.taonet(&["explain", "error", "no-such-error"]).status.code(), Some(1));
     let words = ["lab", "consensus-map", "--trials", "1", "--epochs", "1", "--validators", "4", "--json"];
     let map = home.json(&words);

@@ -143,7 +143,7 @@ fn exhaustive_a_chain_is_saved_while_it_grows_and_abandoned_files_are_removed() 
 #[tokio::test]
 async fn a_node_is_never_paused_for_a_copy() {
     use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
-    use taonet_testnet::network::{Options, Running, record};
+    use taonet_orchestrator::network::{Options, Running, record};
     let home = Home::new();
     let options = Options { nodes: 1, bare: true, ..Options::default().binary(TAONET) };
     let mut network = Running::start(&record::Home::at(home.0.path()), &options).await.expect("it starts");

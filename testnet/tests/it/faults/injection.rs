@@ -17,13 +17,13 @@ use serde_json::Value;
 use std::{collections::BTreeSet, fs, os::unix::fs::PermissionsExt, path::Path, time::Duration};
 use taonet_consensus::LinkStatus;
 use taonet_node::proto::Head;
-use taonet_simulator::sim::Random;
-use taonet_testnet::network::{
+use taonet_orchestrator::network::{
     Options, Running,
     links::{Change, Faults},
     node::{self, Node, agree},
     record,
 };
+use taonet_simulator::sim::Random;
 use tempfile::TempDir;
 use tokio::time::timeout;
 

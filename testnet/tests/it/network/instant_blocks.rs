@@ -14,8 +14,8 @@ use taonet_chain::{
     ethereum::{Address, DEV_CHAIN_ID, DEV_KEYS},
 };
 use taonet_node::Client;
+use taonet_orchestrator::network::process::Process;
 use taonet_subnets::amount::Tao;
-use taonet_testnet::network::process::Process;
 
 /// Starts a network with instant blocks and slots of an hour. A block that waited for its slot would hang the test.
 fn up(home: &Home, options: &str) -> Vec<Value> {

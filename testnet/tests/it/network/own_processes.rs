@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, Stdio},
 };
-use taonet_testnet::network::process::Writers;
+use taonet_orchestrator::network::process::Writers;
 use tempfile::TempDir;
 
 const LIBRARY: &str = r#"
@@ -141,7 +141,7 @@ fn pid_of(network: &Value, neuron: &str) -> u32 {
     serde_json::from_value(neuron["process"]["pid"].clone()).expect("a PID")
 }
 
-/// Makes the folder of a process look like one of version 0.5.0.
+/// Leaves the folder of a process as a command would that was killed before it noted the process.
 fn remove_notes(folder: &Path) {
     for note in ["log.pid", "log.orphans", "db.lock"].map(|name| folder.join(name)) {
         if note.ends_with("db.lock") && note.exists() {

@@ -91,12 +91,12 @@ fn up_notes_names_with_another_meaning_and_options_without_effect() {
     fs::write(&setup, format!("network.authorities = 1\n[[subnet]]\nname = '64'\nminers = {miners}"))
         .expect("a file");
     let serves = "default=taonet axon set 1 --ip 127.0.0.1 --port 9 && exec tail -f /dev/null";
-    let options = ["--run", "default=false", "--run", serves, "--rpc", "http://127.0.0.1:1", "--insecure"];
+    let options = ["--run", serves, "--rpc", "http://127.0.0.1:1", "--insecure"];
     let talk = talk_of(&home, &[&["up", "-d", "--setup", &setup], &options[..]].concat());
     for name in ["all", "0", "-v", "default", "64"] {
         assert!(talk.contains(&format!("`{name}` means")), "{talk}");
     }
-    for note in ["--rpc has no effect", "--insecure has no effect", "--run specifies default twice"] {
+    for note in ["--rpc has no effect", "--insecure has no effect"] {
         assert!(talk.contains(note), "{talk}");
     }
     let metagraph = home.json(&["--json", "query", "metagraph", "1"]);
@@ -104,6 +104,13 @@ fn up_notes_names_with_another_meaning_and_options_without_effect() {
     for words in [&["save", &state][..], &["down"], &["up", "-d", "--state", &state]] {
         talk_of(&home, words);
     }
+}
+
+#[test]
+fn up_refuses_two_programs_for_one_neuron() {
+    let output = Home::new().taonet(&["up", "--run", "text-1=false", "--run", "text-1=true"]);
+    let talk = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(2) && talk.contains("--run specifies text-1 twice"), "{talk}");
 }
 
 #[test]

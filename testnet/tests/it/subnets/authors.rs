@@ -21,14 +21,14 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
+use taonet_orchestrator::network::{
+    node::NodeState,
+    process::{Writers, wait_until},
+};
 use taonet_subnets::neurons::{
     registry::{AnyTask, TaskRegistry},
     task::{Task, Validator, Verdict},
     tour::{Challenge, Judge, Tour},
-};
-use taonet_testnet::network::{
-    node::NodeState,
-    process::{Writers, wait_until},
 };
 use tempfile::TempDir;
 

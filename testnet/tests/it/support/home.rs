@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_node::{ApiError, Client};
-use taonet_testnet::network::record::{self, NetworkRecord, NodeRecord};
+use taonet_orchestrator::network::record::{self, NetworkRecord, NodeRecord};
 use tempfile::TempDir;
 
 /// The path of the binary `taonet`.

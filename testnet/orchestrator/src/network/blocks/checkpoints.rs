@@ -162,7 +162,7 @@ impl NetworkRecord {
     }
 }
 
-/// Waits until a node has this height on `branch` or a later one. A node of 0.1.0 answers before it has reverted.
+/// Waits until a node has this height on `branch` or a later one.
 async fn reverted(node: &Node, branch: u32, height: u64) -> Result<Control, ApiError> {
     let begun = Instant::now();
     loop {

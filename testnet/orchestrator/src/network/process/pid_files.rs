@@ -6,8 +6,8 @@
 //!    log. A note is only a hint: the kernel still has to confirm that the process writes to the file.
 //! 2. `log.orphans` says that further processes may write to the log. The wrapper of a custom program creates it, and
 //!    removes it when the program's last process has ended. So it stays if the wrapper is killed.
-//! 3. A file without a valid note may have any writer. Version 0.5.0 wrote no notes, and a command may be killed
-//!    between starting a process and noting it.
+//! 3. A file without a valid note may have any writer. A command may be killed between starting a process and
+//!    noting it.
 
 use super::OwnerLock;
 use crate::network::stored::layout::{NodeDir, ProcessDir};

@@ -1,6 +1,6 @@
 //! Starts one node or neuron of a network that runs on several computers.
 //!
-//! `taonet start --hosts` calls `command_with`, and runs the command that it returns. Each computer builds the same
+//! `taonet start --hosts` calls `command`, and runs the command that it returns. Each computer builds the same
 //! `NetworkRecord` in memory (`record`), and writes only the folder of its own node or neuron. `node_command` prepares
 //! a node. It writes the *never signed* marker, which lets a node without a database vote, only if `is_new` finds that
 //! the chain is new.
@@ -77,23 +77,12 @@ pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
 }
 
 /// Writes the folder of the node or neuron `name`, and returns the command that runs the node or neuron. A miner
-/// listens on `port`.
+/// listens on `port`. `access` has the credentials for the other hosts.
 ///
 /// # Errors
 /// Returns `InvalidInput` if the name is unknown or the number of hosts is wrong. Also fails if the folder cannot be
 /// written.
 pub async fn command(
-    home: &Home,
-    options: &Options,
-    hosts: &[String],
-    member: (&str, u16),
-    screen: &mut Screen,
-) -> io::Result<Command> {
-    command_with(home, options, hosts, member, &Access::default(), screen).await
-}
-
-/// Like [`command`], with the credentials for the other hosts.
-pub async fn command_with(
     home: &Home,
     options: &Options,
     hosts: &[String],

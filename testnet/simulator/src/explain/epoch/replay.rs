@@ -92,7 +92,7 @@ impl<'a> Replay<'a> {
             _ => self.yuma(mechanism, part, &mut ()),
         };
         let miners = (self.budgets.map(|budgets| budgets.miners), self.rounding);
-        mechanisms::rounded_epochs_with(ballots.len(), split.as_deref(), *emission, miners, run)
+        mechanisms::funded_epochs(ballots.len(), split.as_deref(), *emission, miners, run)
     }
 
     /// Runs the Yuma epoch of one mechanism.

@@ -245,7 +245,11 @@ fn check_price(net: &Net) {
 
 /// Checks the reasons in the explanation of the emission of an epoch's block.
 fn check_emission(Ran { facts, trace, .. }: &Ran) {
-    let text = screen::emission(&emission(trace, &facts.before).expect("the parts add up"), false);
+    let text = screen::emission(
+        &emission(trace, &facts.before).expect("the parts add up"),
+        &Default::default(),
+        false,
+    );
     let text = Vec::from_iter(text.split_whitespace()).join(" ");
     let [old, new] =
         [&facts.before, &facts.after].map(|state| subnets::state_of(state, NETUID).expect("a subnet"));

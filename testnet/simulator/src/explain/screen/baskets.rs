@@ -29,13 +29,9 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
     page.finish()
 }
 
-/// The shares of a coldkey. Without any, the text is empty.
-pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
-    shares_with(all, name, &|hotkey| format!("taonet root claim --hotkey {} -k COLDKEY", name(hotkey)))
-}
-
-/// Like [`shares`]. `claim_command` gives the command that claims from the basket of a hotkey.
-pub fn shares_with(
+/// The shares of a coldkey. Without any, the text is empty. `claim_command` gives the command that claims from the
+/// basket of a hotkey.
+pub fn shares(
     all: &[Shares],
     name: &dyn Fn(&AccountId) -> String,
     claim_command: &dyn Fn(&AccountId) -> String,

@@ -35,8 +35,6 @@ mod epoch;
 mod part;
 mod risks;
 
-#[doc(hidden)]
-pub use baskets::shares_with;
 pub use baskets::{baskets, shares};
 #[doc(hidden)]
 pub use causes::{told, told_of_epoch, with_causes};
@@ -46,9 +44,7 @@ pub use collateral::collateral;
 pub use drift::drift;
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
-#[doc(hidden)]
-pub use risks::{alpha_halvings, stake_with};
-pub use risks::{halving, removal, stake};
+pub use risks::{alpha_halvings, halving, removal, stake};
 
 /// The maximum width of a line, in columns.
 pub const WIDTH: usize = layout::WIDTH;
@@ -189,13 +185,8 @@ pub fn errors(errors: &[Explained]) -> String {
     page.finish().trim_end().to_owned()
 }
 
-/// The text about the emission of a block.
-pub fn emission(emission: &Emission, formulas: bool) -> String {
-    emission_with(emission, &NewerRules::default(), formulas)
-}
-
-/// Like [`emission`], and also shows the gate, the splits and the reservoirs.
-pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) -> String {
+/// The text about the emission of a block, with the gate, the splits and the reservoirs.
+pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> String {
     let mut page = Page::new(formulas);
     let tokens = page.amounts();
     let minted = tokens(emission.minted);

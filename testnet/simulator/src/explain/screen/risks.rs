@@ -14,13 +14,7 @@ use taonet_chain::{AccountId, ledger::subnets::ROOT};
 const MAX_PAST: usize = 8;
 
 /// The text about a stake. `blocks` are the first and the last block whose events are known.
-pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
-    let unknown = |&(netuid, block, _): &(u16, u64, u64)| Dissolution { netuid, block, proceeds: None };
-    stake_with(stake, &Vec::from_iter(stake.dissolved.iter().map(unknown)), blocks)
-}
-
-/// Like [`stake`], with what each dissolution paid.
-pub fn stake_with(stake: &Stake, dissolutions: &[Dissolution], blocks: (u64, u64)) -> String {
+pub fn stake(stake: &Stake, dissolutions: &[Dissolution], blocks: (u64, u64)) -> String {
     let mut page = Page::new(false);
     let name = &stake.name;
     page.line(&format!("Stake of {name} after block {}", grouped(blocks.1)));

@@ -30,29 +30,6 @@ use taonet_simulator::{
 /// Two tables: the book's glossary, and the rarer words.
 const GLOSSARY: &str = concat!(include_str!("glossary.txt"), include_str!("terms.txt"));
 
-/// The words that the glossary has gained since 0.5.0. A neuron, an account or a subnet with such a name could already
-/// be explained then, so its name comes before the word.
-const NAMES_FIRST: [&str; 18] = [
-    "//Alice",
-    "aura",
-    "authorities",
-    "bootnode",
-    "development account",
-    "finney",
-    "gossip",
-    "grandpa",
-    "incentive mechanism",
-    "localnet",
-    "mainnet",
-    "pay",
-    "reward",
-    "scoring",
-    "scoring function",
-    "tendermint",
-    "testnet",
-    "tour",
-];
-
 /// One meaning of a term.
 #[derive(Debug, Serialize)]
 struct Meaning {
@@ -167,9 +144,7 @@ pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
 
     // A topic that is a complete command by itself remains a command, unless there is no network to ask.
     let is_command = topics().try_get_matches_from(&words).is_ok();
-    // This word was a term before it became an alias of a topic, so programs expect its definition.
-    let is_released_term = global.json && term == "deregistration";
-    if words.len() == 1 && is_command && !is_released_term {
+    if words.len() == 1 && is_command {
         if global.json || has_network(&global) {
             return None;
         }
@@ -186,10 +161,11 @@ fn has_network(global: &Global) -> bool {
         || Home::find().records().iter().any(NetworkRecord::is_running)
 }
 
-/// The topic for the name of a neuron, an account or a subnet. A term with the same spelling comes first.
+/// The topic for the name of a neuron, an account or a subnet. A term with the same spelling comes first, except
+/// that a URI such as `//Alice` names an account whenever there is a network.
 pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, CliError> {
-    let may_be_name = NAMES_FIRST.iter().any(|word| spells(name, word)) && has_network(names.global());
-    let is_term = !may_be_name && !meanings(name).is_empty();
+    let is_account = name.starts_with("//") && has_network(names.global());
+    let is_term = !is_account && !meanings(name).is_empty();
     if is_term || !name.contains(char::is_alphabetic) {
         return Ok(None);
     }

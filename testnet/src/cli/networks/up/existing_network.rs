@@ -19,7 +19,10 @@ use crate::cli::{
     output::{CliError, CommandResult, Output, system},
 };
 use clap::{ArgMatches, parser::ValueSource};
-use std::{collections::BTreeMap, net::Ipv4Addr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::Ipv4Addr,
+};
 use taonet_consensus::Production as Stored;
 use taonet_node::{Permission, cli::Global, files, ports, proto::Production};
 use taonet_orchestrator::{
@@ -76,14 +79,11 @@ impl Up {
         self.name = self.name.or(network);
         self.apply_preset();
 
-        // Keep one program for each neuron.
-        let mut programs = BTreeMap::new();
-        for (name, command) in self.run {
-            if programs.insert(name.clone(), command).is_some() {
-                Output::from(global).warn(format!("--run specifies {name} twice; using the last program"));
-            }
+        let mut neurons = BTreeSet::new();
+        if let Some((name, _)) = self.run.iter().find(|(name, _)| !neurons.insert(name)) {
+            let sentence = format!("--run specifies {name} twice");
+            return Err(CliError::usage(sentence, "Give each neuron one program."));
         }
-        self.run = programs.into_iter().collect();
 
         self.source = self.source()?;
         Ok(self)

@@ -60,15 +60,14 @@ fn the_usual_word_and_the_old_one_have_the_same_definition() {
 }
 
 #[test]
-fn new_words_do_not_change_what_a_program_gets() {
+fn a_word_of_the_glossary_comes_before_a_name_but_not_before_a_uri() {
     let net = Net::of("[[subnet]]\nname = 'testnet'\nvalidators = [{ name = 'reward', stake = 10 }]", &[]);
     net.epoch();
 
     assert_eq!(net.json("explain deregistration reward"), net.json("explain removal reward"));
-    assert_eq!(net.json("explain deregistration")[0]["kind"], "word");
     assert_eq!(net.json("explain //Alice"), net.json("explain stake //Alice"));
-    assert_eq!(net.json("explain reward"), net.json("explain neuron reward"));
-    assert_eq!(net.json("explain testnet"), net.json("explain epoch"));
+    assert_eq!(net.json("explain reward")[0]["kind"], "word");
+    assert_eq!(net.json("explain testnet")[0]["kind"], "word");
 }
 
 #[test]

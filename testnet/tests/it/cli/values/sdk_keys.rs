@@ -4,7 +4,7 @@ use super::{balance, json, says};
 use crate::support::home::{Home, TAONET, number, text};
 use std::{fs, process::Command};
 use taonet_chain::Keypair;
-use taonet_testnet::network::record;
+use taonet_orchestrator::network::record;
 
 /// `//Bob` in Substrate's documentation.
 const BOB: &str = "5FHneW46xGXgs5mUiveU4sbTyGBzmstUspZC92UhjJM694ty";
