@@ -18,8 +18,6 @@ pub enum DoubleSignGuard {
     MayVote,
     /// The node is recovering. It observes, except that it may help to finish the height in progress.
     Observing,
-    /// The node observes until it reaches this height. Only a replica of version 0.4.0 or earlier says so.
-    ObservingBelow(u64),
 }
 
 impl DoubleSignGuard {

@@ -78,11 +78,6 @@ pub use timing::{Control, Production, Time};
 #[doc(hidden)]
 pub use verified::VerifiedTransaction;
 
-#[doc(hidden)]
-mod old_names;
-#[doc(hidden)]
-pub use old_names::*;
-
 use taonet_chain::{Code, Hash, InvalidTransaction};
 
 /// An error from decoding a message, opening a store, adding a transaction to the mempool, or mining a block.

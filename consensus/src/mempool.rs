@@ -39,7 +39,7 @@
 //! 13. Some transactions have a [`Tag`] for something that they use up, such as a validator's turn to commit weights.
 //!     The pool refuses a second transaction with the same tag, unless one of the two waits behind a nonce gap.
 //!
-//! The replica calls `insert_with` for each transaction that arrives; start reading there. To build a block, it hands
+//! The replica calls `insert` for each transaction that arrives; start reading there. To build a block, it hands
 //! the `Selection` from `offer` to the block builder, and then passes what has turned out invalid to `discard`. That
 //! removes nothing else: a block's transactions stay until it is committed, when `settle` and `recheck` run.
 //!
@@ -194,19 +194,8 @@ impl Mempool {
     }
 
     /// Adds a transaction for the block at `height` or a later block. `state` is the state before `height`. The
-    /// signature is checked after all cheaper checks.
+    /// signature is checked after all cheaper checks, unless `is_checked` returns true for the transaction's id.
     pub fn insert(
-        &mut self,
-        state: &dyn StateRead,
-        height: u64,
-        transaction: Transaction,
-    ) -> Result<Hash, Error> {
-        self.insert_with(state, height, transaction, &|_| false)
-    }
-
-    /// Like [`Mempool::insert`], but skips the signature check if `is_checked` returns true for the transaction's id.
-    #[doc(hidden)]
-    pub fn insert_with(
         &mut self,
         state: &dyn StateRead,
         height: u64,

@@ -82,31 +82,11 @@ pub struct Recollection {
     pub(crate) remembers: bool,
     /// `None` if the node has not started the height.
     pub(crate) round: Option<u32>,
-    /// The first round that no node can have reached with this node's help; 0 in [`Recollection::of_old_node`].
+    /// The first round that no node can have reached with this node's help.
     pub(crate) unreached_round: u32,
     pub(crate) locked_round: Option<u32>,
     /// The node's mode and clock; `None` if it has lost them together with its own store.
     pub(crate) settings: Option<Settings>,
-}
-
-impl Recollection {
-    /// Stands for the answer of a node before version 0.4.0, which cannot read the question. Such a node is taken to
-    /// have its log, and to be at the height of its status.
-    pub fn of_old_node(asked: Time) -> Recollection {
-        Recollection {
-            asked,
-            height: 0,
-            remembers: true,
-            round: None,
-            unreached_round: 0,
-            locked_round: None,
-            settings: None,
-        }
-    }
-
-    pub(crate) fn is_of_old_node(&self) -> bool {
-        self.unreached_round == 0
-    }
 }
 
 /// The mode and the clock of a node of a development network.
@@ -225,7 +205,7 @@ impl Message {
         }
     }
 
-    /// Whether this is one of the messages that help a node that was away. Nodes before version 0.4.0 cannot read them.
+    /// Whether this is one of the messages that help a node that was away.
     #[doc(hidden)]
     pub fn is_for_healing(&self) -> bool {
         matches!(

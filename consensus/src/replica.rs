@@ -110,7 +110,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// Like [`Replica::open`], for a node that knows more than its store does.
-    #[doc(hidden)]
     pub fn open_in(
         surroundings: Surroundings,
         config: Config,

@@ -17,7 +17,7 @@ use taonet_chain::{
 };
 use taonet_consensus::Store;
 use taonet_node::{
-    Config, NodeFile, config,
+    NodeConfig, Settings, config,
     store::{History, RocksStore},
 };
 use world::World;
@@ -118,10 +118,10 @@ fn memory() -> String {
 
 /// Writes the files that a node needs in addition to its database.
 fn write_node_files(world: World, dir: &Path) {
-    let mut settings = NodeFile { name: "n0".into(), trust_empty: true, ..NodeFile::default() };
+    let mut settings = Settings { name: "n0".into(), trust_empty: true, ..Settings::default() };
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
-    fs::write(dir.join(config::FILE_NAME), settings.to_toml()).expect("settings");
+    fs::write(dir.join(config::FILE_NAME), settings.to_toml().expect("UTF-8")).expect("settings");
     fs::write(dir.join("genesis.toml"), genesis_of(world).to_toml()).expect("a genesis file");
     config::save_key(&dir.join("key"), &Keypair::from_seed(AUTHORITY_SEED)).expect("a key file");
 }
@@ -130,7 +130,7 @@ fn write_node_files(world: World, dir: &Path) {
 #[tokio::main]
 async fn run_node(dir: &Path) {
     let start = Instant::now();
-    let config = Config::load(dir).expect("a node's folder");
+    let config = NodeConfig::load(dir).expect("a node's folder");
     println!("| a whole node reads its genesis file | {:.1?} | | {} |", start.elapsed(), memory());
     let start = Instant::now();
     let node = taonet_node::spawn(config).await.expect("it starts");

@@ -144,6 +144,6 @@ impl NodeCommand {
         }
 
         let syncs = if self.no_sync { Syncs::Off } else { Syncs::On };
-        runtime.block_on(async { node::run_with(config, &options, syncs, stop_signal()?).await })
+        runtime.block_on(async { node::run(config, &options, syncs, stop_signal()?).await })
     }
 }

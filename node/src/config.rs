@@ -37,21 +37,18 @@
 //! 3. Every error names the file, the line if there is one, and what to try.
 
 mod credentials;
+mod old_files;
 mod settings;
-mod views;
 
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
 pub use credentials::{NEVER_SIGNED, create_never_signed, load_account, load_key, load_signing_key};
-pub use settings::TlsSettings;
-#[doc(hidden)]
-pub use settings::{P2pTable, RpcTable, Settings, StorageTable};
+pub use settings::{P2pTable, RpcTable, Settings, StorageTable, TlsSettings};
 pub use taonet_api::{
     secrets::{OF_SDK, hex_bytes, is_secret, parse_secret, save_key},
     trusted_block::TrustedBlock,
 };
-pub use views::{Config, NodeFile, P2pSettings, RpcSettings, StorageSettings};
 
-use crate::Error;
+use crate::{Error, store::History};
 use std::{
     io,
     path::{Path, PathBuf},
@@ -68,13 +65,16 @@ pub const HAS_BLOCKS: &str = "has-blocks";
 /// The name of the file that says how far a node's database had come when the node last signed.
 pub(crate) const LAST_SIGNED: &str = "last-signed";
 
-/// A node's settings with the contents of the files that they name. [`Config`] is its released view.
-#[doc(hidden)]
+/// A node's settings with the contents of the files that they name: everything that [`crate::spawn`] needs.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
+    /// The node's directory.
     pub dir: PathBuf,
+    /// The settings.
     pub settings: Settings,
+    /// The network.
     pub genesis: Genesis,
+    /// The node's identity among its peers. An authority also signs its votes with this key.
     pub key: Keypair,
 }
 
@@ -82,7 +82,7 @@ impl NodeConfig {
     /// Reads `dir/node.toml` and the files that it names.
     pub fn load(dir: &Path) -> Result<NodeConfig, Error> {
         let mut settings = Settings::load(&dir.join(FILE_NAME))?;
-        crate::old_names::quic_to_tcp(&mut settings.p2p, &dir.join(FILE_NAME));
+        old_files::quic_to_tcp(&mut settings.p2p, &dir.join(FILE_NAME));
 
         let genesis = load_genesis(&dir.join(&settings.genesis))?;
         let key = load_key(&dir.join(&settings.key))?;
@@ -90,8 +90,14 @@ impl NodeConfig {
     }
 
     /// The directory of the database.
-    pub(crate) fn database(&self) -> PathBuf {
+    pub fn database(&self) -> PathBuf {
         self.dir.join(DATABASE_NAME)
+    }
+
+    /// How much history the database keeps.
+    pub fn history(&self) -> History {
+        let storage = &self.settings.storage;
+        if storage.archive { History::Archive } else { History::Blocks(storage.history.max(1)) }
     }
 }
 
@@ -152,8 +158,8 @@ mod tests {
     #[test]
     fn an_empty_file_means_the_defaults_and_they_are_loopback() {
         let (_dir, file) = written("");
-        let settings = NodeFile::load(&file).expect("defaults");
-        assert_eq!(settings, NodeFile::default());
+        let settings = Settings::load(&file).expect("defaults");
+        assert_eq!(settings, Settings::default());
         assert!(settings.rpc.address.ip().is_loopback());
         assert!(settings.p2p.listen.iter().all(|address| address.starts_with("/ip4/127.0.0.1/")));
     }
@@ -161,7 +167,7 @@ mod tests {
     #[test]
     fn a_typing_error_is_named_with_file_line_and_remedy() {
         let (_dir, file) = written("name = \"n0\"\n\n[rpc]\nadress = \"127.0.0.1:1\"\n");
-        let error = NodeFile::load(&file).expect_err("unknown field");
+        let error = Settings::load(&file).expect_err("unknown field");
         assert!(error.to_string().contains("node.toml, line 4: unknown field `adress`"), "{error}");
         assert!(!error.remedy().is_empty());
     }
@@ -186,7 +192,7 @@ mod tests {
     fn a_trusted_block_is_a_height_and_a_hash() {
         for wrong in ["7200", "7200:abcd", "x:00", ":", ""] {
             let (_dir, file) = written(&format!("trust = \"{wrong}\"\n"));
-            let error = NodeFile::load(&file).expect_err(wrong);
+            let error = Settings::load(&file).expect_err(wrong);
             assert!(error.to_string().contains("HEIGHT:HASH"), "{error}");
         }
     }
@@ -194,7 +200,7 @@ mod tests {
     #[test]
     fn a_missing_file_says_which_and_what_to_do() {
         let dir = tempfile::tempdir().expect("a folder");
-        let error = Config::load(dir.path()).expect_err("nothing there");
+        let error = NodeConfig::load(dir.path()).expect_err("nothing there");
         assert!(error.to_string().ends_with("node.toml: there is no such file"), "{error}");
         assert!(error.remedy().contains("taonet node --help"));
     }
@@ -235,15 +241,15 @@ mod tests {
     #[test]
     fn fuzzed_settings_are_read_or_refused_with_a_remedy() {
         use fuzzing::{damaged_text, fuzz};
-        let good = [NodeFile::default().to_toml()];
+        let good = [Settings::default().to_toml().expect("UTF-8")];
         let (_dir, file) = written("");
         fuzz(500, |random| {
             let text = damaged_text(random, &good, &["=", "[", "\"", "true", "-", "archive = true\n", "nan"]);
             fs::write(&file, &text).expect("written");
-            match NodeFile::load(&file) {
+            match Settings::load(&file) {
                 Ok(settings) => {
-                    fs::write(&file, settings.to_toml()).expect("written");
-                    assert_eq!(NodeFile::load(&file).ok(), Some(settings), "{text}");
+                    fs::write(&file, settings.to_toml().expect("UTF-8")).expect("written");
+                    assert_eq!(Settings::load(&file).ok(), Some(settings), "{text}");
                 }
                 Err(error) => {
                     let Error::Config { sentence, remedy, .. } = error else { panic!("{error}") };

@@ -74,14 +74,9 @@ pub use api_error::ApiError;
 #[doc(hidden)]
 pub use api_error::ErrorName;
 pub use client::{Client, Signer};
-pub use config::{Config, NodeFile};
+pub use config::{NodeConfig, Settings};
 pub use error::Error;
-pub use node::{Handle, run, spawn};
+pub use node::{Handle, spawn};
 #[doc(hidden)]
 pub use operations::permissions::Permission;
 pub use operations::telemetry::Progress;
-
-#[doc(hidden)]
-mod old_names;
-#[doc(hidden)]
-pub use old_names::{Fault, fault};

@@ -1,6 +1,6 @@
 //! Starts and stops a node.
 //!
-//! Read `start` first: `spawn`, `run` and `run_with` all go through it. A running node has three parts:
+//! Read `start` first: `spawn` and `run` both go through it. A running node has three parts:
 //! - The peer-to-peer network (`taonet_p2p`) has its own thread.
 //! - The driver has another. It owns the consensus replica and the store, and takes over the network's events.
 //! - One tokio task runs the servers, the moves between branches and the health log. The servers send requests to the
@@ -16,11 +16,11 @@ mod known_peers;
 use crate::{
     api_error::ApiError,
     client::{Access, Client},
-    config::{ApiCredentials, Config, FILE_NAME, NEVER_SIGNED, NodeConfig, TrustedBlock, take_never_signed},
+    config::{ApiCredentials, FILE_NAME, NEVER_SIGNED, NodeConfig, TrustedBlock, take_never_signed},
     driver::{self, MAX_WAITING_REQUESTS},
     endpoints::{
         ethereum,
-        substrate::{self, Options, Runtime},
+        substrate::{self, Options},
     },
     error::Error,
     log_marks,
@@ -72,22 +72,13 @@ struct DriverThread {
 }
 
 /// Starts a node. When this function returns, the database is open and the node accepts connections from peers and
-/// clients. This node has no Substrate endpoint; use [`run`] to get one.
-pub async fn spawn(config: Config) -> Result<Handle, Error> {
-    start(config.completed(), None, Syncs::On).await
+/// clients. This node has no Substrate endpoint.
+pub async fn spawn(config: NodeConfig) -> Result<Handle, Error> {
+    start(config, None, Syncs::On).await
 }
 
-/// Runs a node until `stop` resolves. `runtime` computes the answers of the Substrate endpoint.
-pub async fn run(
-    config: Config,
-    runtime: &'static dyn Runtime,
-    stop: impl Future<Output = ()>,
-) -> Result<(), Error> {
-    run_with(config.completed(), &Options::new(runtime), Syncs::On, stop).await
-}
-
-/// Like [`run`], with options for the Substrate endpoint and the database.
-pub(crate) async fn run_with(
+/// Runs a node with its Substrate endpoint until `stop` resolves.
+pub(crate) async fn run(
     config: NodeConfig,
     options: &Options,
     syncs: Syncs,
@@ -328,7 +319,7 @@ async fn check_later_steps(config: &NodeConfig, syncs: Syncs) -> Result<(), Erro
 }
 
 fn open_store(config: &NodeConfig, syncs: Syncs, migration: Option<Migration>) -> Result<RocksStore, Error> {
-    let history = config.settings.history();
+    let history = config.history();
     let free_mib = config.settings.storage.free_mib;
     let mut store =
         RocksStore::open_with(&config.database(), &config.genesis, history, syncs, free_mib, migration)?;
@@ -441,12 +432,12 @@ async fn join_peers(
         listen: parse("listen", &p2p.listen)?,
         peers: parse("peers", &p2p.peers)?,
         limits: taonet_p2p::Limits::default(),
-        link_faults: links::load(&config.dir, &config.genesis)?,
+        link_faults: links::load(&config.dir, config.genesis.is_dev())?,
     };
     let extras = taonet_p2p::Extras {
         discovery,
         network_id: NetworkId::among_peers(&config.dir).map(|id| id.0),
-        version: None,
+        ..Default::default()
     };
     Ok(taonet_p2p::spawn_with(settings, extras, registry).await?)
 }

@@ -13,9 +13,9 @@
 //!    networks have no protocol in common.
 //!
 //! The tags and the order of the variants of `Request` and `Response` are on the wire. An older node counts an unknown
-//! request as a violation, so a new variant goes to the end, and is sent only to peers that list its capability
-//! (`capability.rs`). After a revert, gossip payloads and `Request::Message` also begin with a prefix that names the
-//! branch. `branch.rs` adds and removes it, so the functions here never see it.
+//! request as a violation, so a new variant goes to the end, and is sent only to peers whose version knows it. After a
+//! revert, gossip payloads and `Request::Message` also begin with a prefix that names the branch. `branch.rs` adds and
+//! removes it, so the functions here never see it.
 
 use crate::{
     Error,

@@ -53,14 +53,11 @@ impl SwarmLoop {
 
     /// Enters a peer of this network into the routing table, if it takes part in discovery.
     pub(crate) fn add_to_routing_table(&mut self, peer: PeerId, info: &identify::Info) {
-        let bootnode = self.dialer.bootnode_address(&peer).cloned();
         if !info.protocols.contains(&self.names.kademlia) {
-            if let Some(address) = bootnode {
-                tracing::warn!(%address, "this bootnode is too old to support peer discovery; upgrade it");
-            }
             return;
         }
 
+        let bootnode = self.dialer.bootnode_address(&peer).cloned();
         let is_bootnode = bootnode.is_some();
         let bootnode = bootnode.map(|address| self.resolved.of(&address));
         let announced = self.remote_addresses.get(&peer).and_then(|remote| {

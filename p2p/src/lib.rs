@@ -38,7 +38,6 @@ mod address;
 mod admission;
 mod batch;
 mod branch;
-mod capability;
 mod codec;
 mod config;
 mod connections;
@@ -74,9 +73,7 @@ pub use discovery::Discovery;
 #[doc(hidden)]
 pub use failures::DialFailure;
 pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
-pub use network::{Config, Network, spawn};
-#[doc(hidden)]
-pub use network::{Extras, spawn_with};
+pub use network::{Config, Extras, Network, spawn, spawn_with};
 pub use queue::{Event, Events, GossipId};
 #[doc(hidden)]
 pub use reports::{NoAnswer, Reports};
@@ -97,13 +94,6 @@ pub use {
     dial_error::Cause,
     resolver::{LOOKUP_TIME, Resolver},
     tcp::connect,
-};
-
-// The names that the first release had.
-#[doc(hidden)]
-pub use {
-    faults::{FaultControl as Links, NodeFaults as Conditions},
-    taonet_consensus::{Link, LinkStatus as Passage},
 };
 
 /// Why a network cannot start, an address is invalid, or a connection is refused.

@@ -55,9 +55,8 @@ pub struct Config {
     pub link_faults: NodeFaults,
 }
 
-/// The settings that came after [`Config`], which cannot get new fields.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default)]
+/// The settings that a small node does not need.
+#[derive(Clone, Default)]
 pub struct Extras {
     /// Tells apart networks with the same genesis. Two nodes that have different ids do not connect.
     pub network_id: Option<Hash>,
@@ -65,6 +64,8 @@ pub struct Extras {
     pub discovery: Discovery,
     /// The version to tell peers instead of the real one, so that a test can mock a node of another release.
     pub version: Option<Version>,
+    /// Looks up host names.
+    pub resolver: Resolver,
 }
 
 /// A running network. It ends when `events` or all senders of `commands` are dropped.
@@ -115,17 +116,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
 }
 
 /// Like [`spawn`], with further settings.
-#[doc(hidden)]
 pub async fn spawn_with(config: Config, extras: Extras, registry: &mut Registry) -> Result<Network, Error> {
-    spawn_with_resolver(config, extras, Resolver::default(), registry).await
-}
-
-pub(crate) async fn spawn_with_resolver(
-    config: Config,
-    extras: Extras,
-    resolver: Resolver,
-    registry: &mut Registry,
-) -> Result<Network, Error> {
     let metrics = Metrics::new(registry);
     let (started, network) = oneshot::channel();
     let failed = |error: io::Error| Error::Setup(format!("failed to start the network thread: {error}"));
@@ -139,7 +130,7 @@ pub(crate) async fn spawn_with_resolver(
             Err(error) => return drop(started.send(Err(failed(error)))),
         };
 
-        match runtime.block_on(start(config, extras, resolver, metrics, ended)) {
+        match runtime.block_on(start(config, extras, metrics, ended)) {
             Ok((network, swarm_loop)) => {
                 // If the caller is gone, `network` is dropped, and the loop ends at once.
                 drop(started.send(Ok(network)));
@@ -160,7 +151,6 @@ pub(crate) async fn spawn_with_resolver(
 async fn start(
     config: Config,
     extras: Extras,
-    resolver: Resolver,
     metrics: Metrics,
     ended: oneshot::Receiver<()>,
 ) -> Result<(Network, SwarmLoop), Error> {
@@ -178,7 +168,7 @@ async fn start(
     let throttle = Throttle::new(&config.limits);
     let identity = Identity::new(extras.network_id);
     let resolved = Resolved::default();
-    let tcp = Tcp::new(&config.listen, resolver, resolved.clone());
+    let tcp = Tcp::new(&config.listen, extras.resolver, resolved.clone());
     let transport =
         transport::build(tcp, &key, identity, &links, Arc::clone(&throttle), config.limits.unread_time)?;
 

@@ -17,7 +17,7 @@
 //! `opened`, then `admit` or `refuse`, and `closed`. A `PeerId` is libp2p's name for the same key that consensus calls
 //! a `NodeId`.
 
-use crate::{address::peer_id, capability::Capability, config::*};
+use crate::{address::peer_id, config::*};
 use libp2p::{PeerId, gossipsub::TopicHash, request_response::OutboundRequestId};
 use std::collections::{HashMap, HashSet, VecDeque};
 use taonet_consensus::NodeId;
@@ -31,8 +31,6 @@ struct Peer {
     /// The time at which the peer is disconnected, unless it is admitted before then.
     deadline: Option<Instant>,
     refused: bool,
-    /// `None` until the peer has named its version.
-    capabilities: Option<Vec<Capability>>,
     /// The requests with messages that help a node that was away (`Message::is_for_healing`). The swarm loop removes
     /// the finished ones when it counts them.
     healing: Vec<OutboundRequestId>,
@@ -102,7 +100,6 @@ impl Peers {
             topics: HashSet::new(),
             deadline: Some(now + HANDSHAKE_TIME),
             refused: false,
-            capabilities: None,
             healing: Vec::new(),
             reputation: reputation.unwrap_or_else(|| Reputation::clean(now)),
             waiting: 0,
@@ -143,18 +140,6 @@ impl Peers {
         peer.admitted = true;
         peer.deadline = None;
         Some(peer.node)
-    }
-
-    /// Records the agent version of a peer.
-    pub(crate) fn identified(&mut self, id: &PeerId, agent_version: &str) {
-        if let Some(peer) = self.connected.get_mut(id) {
-            peer.capabilities = Some(Capability::named_in(agent_version));
-        }
-    }
-
-    /// Whether a peer has a capability; `None` if it has not named its version.
-    pub(crate) fn has(&self, id: &PeerId, capability: Capability) -> Option<bool> {
-        Some(self.connected.get(id)?.capabilities.as_ref()?.contains(&capability))
     }
 
     /// The requests with messages for healing that were sent to a peer.

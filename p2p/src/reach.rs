@@ -10,8 +10,7 @@
 //!    votes still find their way around a missing or mute link, and to a node with a single peer.
 //! 3. An announcement can be outdated or false. The votes that a node misses because of this are sent in response to
 //!    its `Status`. Proposals and transactions are always forwarded.
-//! 4. Only peers with this capability get announcements (`capability.rs`).
-//! 5. The first announcement goes with the node's first vote. Before that, nobody has a use for it.
+//! 4. The first announcement goes with the node's first vote. Before that, nobody has a use for it.
 
 use crate::{
     address::node_id,

@@ -3,8 +3,7 @@
 //! Rules:
 //! 1. A *report* is some bytes that the node writes and reads; this crate only carries them. The network's thread
 //!    answers, so a report also comes from a node whose replica is busy or on another branch.
-//! 2. Only peers with this capability are asked (`capability.rs`).
-//! 3. A request counts as a useless message, which limits the rate. A report above [`MAX_REPORT_BYTES`] is a violation.
+//! 2. A request counts as a useless message, which limits the rate. A report above [`MAX_REPORT_BYTES`] is a violation.
 
 use crate::codec::{Frames, Request, Response};
 use libp2p::{
@@ -74,7 +73,7 @@ impl Reporting {
         (Reporting { questions, own, open: HashMap::new() }, reports)
     }
 
-    /// Sends the node's question. `peer` is the node that it is for, if that node offers reports.
+    /// Sends the node's question. `peer` is the node that it is for, if that node is connected.
     pub(crate) fn ask(&mut self, direct: &mut Behaviour<Frames>, peer: Option<PeerId>, reply: Reply) {
         match peer {
             Some(peer) => {

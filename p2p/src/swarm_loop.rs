@@ -27,7 +27,6 @@ use crate::{
     address::{node_id, peer_id},
     admission::Admission,
     batch::Batch,
-    capability::{self, Capability},
     codec::{self, Announcement, Frames, Names, Request},
     config::{
         DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, HEALING_BACKLOG, REFUSED_RETRY,
@@ -67,9 +66,7 @@ use std::{
     sync::Arc,
 };
 use taonet_chain::Transaction;
-use taonet_consensus::{
-    Acceptance, Lane, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, message::Recollection,
-};
+use taonet_consensus::{Acceptance, Lane, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until},
@@ -133,7 +130,7 @@ impl Behaviour {
     ) -> Result<Behaviour, Error> {
         let discovers = !discovery.bootnodes.is_empty();
         let identify = identify::Config::new(names.network.clone(), key.public())
-            .with_agent_version(capability::agent_version(version))
+            .with_agent_version(version.agent_version())
             .with_hide_listen_addrs(!discovers || discovery.external_address.is_some())
             .with_cache_size(0);
         Ok(Behaviour {
@@ -238,8 +235,7 @@ impl SwarmLoop {
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
                 Some((node, reply)) = self.reporting.questions.recv() => {
-                    let offers = |peer: &PeerId| self.peers.has(peer, Capability::Report) == Some(true);
-                    let peer = self.peers.id_of(&node).filter(offers);
+                    let peer = self.peers.id_of(&node).filter(|peer| self.peers.is_admitted(peer));
                     self.reporting.ask(&mut self.swarm.behaviour_mut().direct, peer, reply);
                 }
                 // After a change to the injected faults, a link may work again. So the dialer retries immediately.
@@ -341,16 +337,6 @@ impl SwarmLoop {
             tracing::debug!(node = %to, "message not sent: the peer is not connected");
             return self.metrics.dropped(DropReason::NotConnected);
         };
-
-        // An old node cannot read the messages for healing, which help a node that was away. A `Recall` is answered
-        // here on its behalf. A peer that has not named its version yet (`None`) is not treated as old.
-        if message.is_for_healing() && self.peers.has(&peer, Capability::Healing) == Some(false) {
-            if let Message::Recall { asked } = *message {
-                let message = Message::Recollection(Recollection::of_old_node(asked));
-                self.events.push(message.lane(), Event::Received { from: *to, message, id: None }, 0);
-            }
-            return tracing::debug!(node = %to, "message not sent: the peer's version does not support it");
-        }
 
         let Some(bytes) = self.encode(message) else { return };
         if self.is_surplus(&peer, message) || !self.peers.reserve(&peer, bytes.len()) {
@@ -585,10 +571,7 @@ impl SwarmLoop {
         match (counted, event) {
             (Err(violation), _) => self.add_violation(peer_id, violation),
             (Ok(()), Received { info, .. }) => {
-                self.peers.identified(&peer_id, &info.agent_version);
-                if self.peers.has(&peer_id, Capability::Reach) == Some(true) {
-                    self.reach.add_listener(peer_id);
-                }
+                self.reach.add_listener(peer_id);
                 self.on_identified(peer_id, &info.protocol_version);
                 if self.peers.is_welcome(&peer_id) {
                     self.set_version(&peer_id, Version::named_in(&info.agent_version));

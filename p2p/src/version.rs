@@ -21,6 +21,12 @@ impl Version {
         numbers.collect::<Option<Vec<u16>>>()?.try_into().ok().map(Version)
     }
 
+    /// The agent version of a node of this release. Version 0.10.0 sends announcements of its reach, questions for
+    /// reports and the messages for healing only to a peer that lists the three words.
+    pub(crate) fn agent_version(self) -> String {
+        format!("taonet/{self} reach report healing")
+    }
+
     /// The version in a peer's agent version, which every release sends.
     pub(crate) fn named_in(agent_version: &str) -> Option<Version> {
         Version::parse(agent_version.strip_prefix("taonet/")?.split(' ').next()?)

@@ -19,6 +19,18 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
+impl Mempool {
+    /// Inserts a transaction whose signature nobody has checked yet.
+    fn submit(
+        &mut self,
+        state: &dyn StateRead,
+        height: u64,
+        transaction: Transaction,
+    ) -> Result<Hash, Error> {
+        self.insert(state, height, transaction, &|_| false)
+    }
+}
+
 fn ledger() -> (Genesis, MemoryState) {
     let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
     let mut state = MemoryState::default();
@@ -67,7 +79,7 @@ fn a_block_is_offered_the_best_tips_in_the_order_of_nonces() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (account, nonce, tip) in [(0, 0, 10), (0, 1, 900), (1, 0, 500), (2, 1, 10_000), (3, 0, 5)] {
-        pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
+        pool.submit(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
     }
     // Account 2 lacks nonce 0. Account 0's transaction with the small tip must precede the one with the large tip.
     assert_eq!(tips(&offered(&mut pool, &state, 1)), [(500, 0), (10, 0), (900, 1), (5, 0)]);
@@ -85,11 +97,11 @@ fn waiting_transactions_of_a_thief_cannot_keep_out_a_freeze() {
     for first in [0, 1] {
         let mut pool = bounded(MAX_QUEUE_LENGTH, MAX_BYTES);
         for nonce in (first..).take(MAX_QUEUE_LENGTH) {
-            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 9)).expect("it is valid");
+            pool.submit(&state, 1, transfer(&genesis, 0, nonce, 9)).expect("it is valid");
         }
-        assert!(pool.insert(&state, 1, forged.clone()).is_err() && pool.len() == MAX_QUEUE_LENGTH);
-        assert_eq!(pool.insert(&state, 1, freeze.clone()), Ok(freeze.id()));
-        assert_eq!(pool.insert(&state, 1, transfer(&genesis, 0, 0, 900)), Err(Error::AccountFull));
+        assert!(pool.submit(&state, 1, forged.clone()).is_err() && pool.len() == MAX_QUEUE_LENGTH);
+        assert_eq!(pool.submit(&state, 1, freeze.clone()), Ok(freeze.id()));
+        assert_eq!(pool.submit(&state, 1, transfer(&genesis, 0, 0, 900)), Err(Error::AccountFull));
         assert_eq!(offered(&mut pool, &state, 1), std::slice::from_ref(&freeze));
     }
 }
@@ -111,10 +123,10 @@ fn a_freeze_is_replaced_only_by_one_that_lasts_as_long() {
         ((0, u64::MAX), (1_000_000, u64::MAX), true),
     ] {
         let mut pool = Mempool::default();
-        pool.insert(&state, 1, freeze(old)).expect("it is valid");
+        pool.submit(&state, 1, freeze(old)).expect("it is valid");
         // The thief tips nearly the whole balance. The owner must still be able to pay the tip of a new freeze.
-        pool.insert(&state, 1, transfer(&genesis, 0, 1, nearly_all)).expect("it is valid");
-        assert_eq!(pool.insert(&state, 1, freeze(new)).is_ok(), replaces, "old {old:?}, new {new:?}");
+        pool.submit(&state, 1, transfer(&genesis, 0, 1, nearly_all)).expect("it is valid");
+        assert_eq!(pool.submit(&state, 1, freeze(new)).is_ok(), replaces, "old {old:?}, new {new:?}");
     }
 }
 
@@ -123,8 +135,8 @@ fn among_equal_tips_the_earlier_transaction_goes_first() {
     let (genesis, state) = ledger();
     for [early, late] in [[0, 1], [1, 0]] {
         let mut pool = Mempool::default();
-        pool.insert(&state, 1, transfer(&genesis, early, 0, 0)).expect("it is valid");
-        pool.insert(&state, 2, transfer(&genesis, late, 0, 0)).expect("it is valid");
+        pool.submit(&state, 1, transfer(&genesis, early, 0, 0)).expect("it is valid");
+        pool.submit(&state, 2, transfer(&genesis, late, 0, 0)).expect("it is valid");
         assert_eq!(places(&genesis, &offered(&mut pool, &state, 3)), [(early, 0), (late, 0)]);
     }
 }
@@ -173,7 +185,7 @@ fn among_equal_tips_accounts_take_turns() {
     for (rule, waiting, expected) in table {
         let mut pool = Mempool::default();
         for &(account, nonce, tip) in waiting {
-            pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
+            pool.submit(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
         }
         assert_eq!(places(&genesis, &offered(&mut pool, &state, 1)), expected, "{rule}");
     }
@@ -184,7 +196,7 @@ fn an_account_offers_no_more_after_a_transaction_that_was_not_taken() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (account, nonce, tip) in [(0, 0, 900), (0, 1, 900), (0, 2, 900), (1, 0, 5), (1, 1, 5)] {
-        pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
+        pool.submit(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
     }
     let mut offer = pool.offer(&state, 1);
     let offered: Vec<_> = [true, false, true, true]
@@ -206,7 +218,7 @@ fn a_block_without_room_for_free_calls_is_offered_none() {
     let free = Transaction::sign(&key, free);
     let mut pool = Mempool::default();
     for transaction in [free, transfer(&genesis, 0, 0, 0)] {
-        pool.insert(&state, 1, transaction).expect("it is valid");
+        pool.submit(&state, 1, transaction).expect("it is valid");
     }
     for (takes_free, expected) in [(true, 2), (false, 1)] {
         let mut offer = pool.offer(&state, 1);
@@ -242,7 +254,7 @@ fn the_next_nonce_follows_the_consecutive_ones() {
     for (waiting, expected) in table {
         let mut pool = Mempool::default();
         for &nonce in waiting {
-            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("it is valid");
+            pool.submit(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("it is valid");
         }
         assert_eq!(pool.next_nonce(&state, &signer), expected, "{waiting:?}");
     }
@@ -256,26 +268,26 @@ fn invalid_transactions_are_refused() {
     let refused = Error::Invalid;
     let mut forged = good.clone();
     forge(&mut forged);
-    assert_eq!(pool.insert(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
+    assert_eq!(pool.submit(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
     // A failing free call is refused with the call's error. If its signature is forged, the call is not even executed.
     let mut free = good.body.clone();
     free.call = Call::SetWeights { netuid: 999, uids: vec![0], values: vec![1], version_key: 0 };
     let mut free = Transaction::sign(&Keypair::from_uri("//Alice").expect("a constant"), free);
-    assert!(matches!(pool.insert(&state, 1, free.clone()), Err(Error::Invalid(InvalidTransaction::Call(_)))));
+    assert!(matches!(pool.submit(&state, 1, free.clone()), Err(Error::Invalid(InvalidTransaction::Call(_)))));
     forge(&mut free);
-    assert_eq!(pool.insert(&state, 1, free), Err(refused(InvalidTransaction::BadSignature)));
+    assert_eq!(pool.submit(&state, 1, free), Err(refused(InvalidTransaction::BadSignature)));
     // The signature is also checked before the signer's stakes are searched.
     let body = Body { signer: AccountId([7; 32]), tip: Tao::ZERO, ..good.body.clone() };
     let call = Call::UnstakeAll { hotkey: AccountId([8; 32]), min_received: Tao::ZERO };
     let forged = Transaction { body: Body { call, ..body }, proof: good.proof.clone() };
-    assert_eq!(pool.insert(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
-    assert_eq!(pool.insert(&state, 51, good.clone()), Err(refused(InvalidTransaction::Expired(50))));
+    assert_eq!(pool.submit(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
+    assert_eq!(pool.submit(&state, 51, good.clone()), Err(refused(InvalidTransaction::Expired(50))));
     assert_eq!(
-        pool.insert(&state, 1, transfer(&genesis, 0, 1_025, 0)),
+        pool.submit(&state, 1, transfer(&genesis, 0, 1_025, 0)),
         Err(refused(InvalidTransaction::NonceAhead(0)))
     );
-    assert_eq!(pool.insert(&state, 1, good.clone()), Ok(good.id()));
-    assert_eq!(pool.insert(&state, 1, good), Err(Error::Known));
+    assert_eq!(pool.submit(&state, 1, good.clone()), Ok(good.id()));
+    assert_eq!(pool.submit(&state, 1, good), Err(Error::Known));
     assert_eq!((pool.len(), pool.bytes), (1, transfer(&genesis, 0, 0, 100).size()));
 }
 
@@ -284,7 +296,7 @@ fn a_tenth_more_replaces() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (tip, expected) in [(100, true), (109, false), (110, true), (110, false), (50, false)] {
-        let result = pool.insert(&state, 1, transfer(&genesis, 0, 0, tip));
+        let result = pool.submit(&state, 1, transfer(&genesis, 0, 0, tip));
         assert_eq!(result.is_ok(), expected, "{tip}: {result:?}");
     }
     assert_eq!(tips(&offered(&mut pool, &state, 1)), [(110, 0)]);
@@ -295,10 +307,10 @@ fn transactions_per_account_are_limited() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for nonce in 0..MAX_QUEUE_LENGTH as u64 {
-        pool.insert(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("there is room");
+        pool.submit(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("there is room");
     }
     let next = transfer(&genesis, 0, MAX_QUEUE_LENGTH as u64, 1_000_000);
-    assert_eq!(pool.insert(&state, 1, next), Err(Error::AccountFull));
+    assert_eq!(pool.submit(&state, 1, next), Err(Error::AccountFull));
     let signer = Keypair::from_uri("//Alice").expect("a constant").account();
     assert_eq!(pool.next_nonce(&state, &signer), MAX_QUEUE_LENGTH as u64);
 }
@@ -340,11 +352,11 @@ fn a_full_pool_evicts_the_lowest_rank() {
     for (rule, waiting, (account, nonce, tip), leaves) in table {
         let mut pool = bounded(4, MAX_BYTES);
         for (account, nonce, tip) in waiting {
-            pool.insert(&state, 1, transfer(&genesis, account, nonce, tip * 100)).expect("there is room");
+            pool.submit(&state, 1, transfer(&genesis, account, nonce, tip * 100)).expect("there is room");
         }
         let newcomer = transfer(&genesis, account, nonce, tip * 100);
         let expected = if leaves.is_some() { Ok(newcomer.id()) } else { Err(Error::MempoolFull) };
-        assert_eq!(pool.insert(&state, 1, newcomer), expected, "{rule}");
+        assert_eq!(pool.submit(&state, 1, newcomer), expected, "{rule}");
         for (account, nonce, tip) in waiting {
             let stays = pool.contains(&transfer(&genesis, account, nonce, tip * 100).id());
             assert_eq!(stays, leaves != Some((account, nonce)), "{rule}: ({account}, {nonce})");
@@ -358,12 +370,12 @@ fn nobody_leaves_for_nothing() {
     let small = transfer(&genesis, 0, 0, 0).size();
     let mut pool = bounded(100, 4 * small);
     for (account, tip) in [(0, 100), (1, 900), (2, 900), (3, 900)] {
-        pool.insert(&state, 1, transfer(&genesis, account, 0, tip)).expect("there is room");
+        pool.submit(&state, 1, transfer(&genesis, account, 0, tip)).expect("there is room");
     }
     // The long transaction outranks only the first transaction, and evicting that one frees too little room.
     let long = long(&genesis, 4, 600);
     assert!(long.size() > 2 * small);
-    assert_eq!(pool.insert(&state, 1, long), Err(Error::MempoolFull));
+    assert_eq!(pool.submit(&state, 1, long), Err(Error::MempoolFull));
     assert_eq!((pool.len(), pool.bytes), (4, 4 * small));
     assert!(pool.contains(&transfer(&genesis, 0, 0, 100).id()), "nothing was evicted");
 }
@@ -389,11 +401,11 @@ fn a_nonce_used_in_a_block_closes_a_gap() {
     let (genesis, state) = ledger();
     let mut pool = bounded(2, MAX_BYTES);
     for (account, nonce) in [(0, 1), (1, 0)] {
-        pool.insert(&state, 1, transfer(&genesis, account, nonce, 500)).expect("there is room");
+        pool.submit(&state, 1, transfer(&genesis, account, nonce, 500)).expect("there is room");
     }
     // The transaction with the missing nonce arrives in a block, without ever having been in this pool.
     pool.settle([&transfer(&genesis, 0, 0, 0)], 2);
-    assert_eq!(pool.insert(&state, 2, transfer(&genesis, 2, 0, 500)), Err(Error::MempoolFull));
+    assert_eq!(pool.submit(&state, 2, transfer(&genesis, 2, 0, 500)), Err(Error::MempoolFull));
 }
 
 #[test]
@@ -401,7 +413,7 @@ fn included_and_expired_transactions_are_removed() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (account, nonce) in [(0, 0), (0, 1), (0, 2), (1, 0)] {
-        pool.insert(&state, 1, transfer(&genesis, account, nonce, 0)).expect("there is room");
+        pool.submit(&state, 1, transfer(&genesis, account, nonce, 0)).expect("there is room");
     }
     pool.settle([&transfer(&genesis, 0, 1, 0)], 2);
     assert_eq!(pool.len(), 2, "nonces 0 and 1 of the first account are used");
@@ -415,7 +427,7 @@ fn included_and_expired_transactions_are_removed() {
 fn transactions_that_became_invalid_are_dropped() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
-    pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("there is room");
+    pool.submit(&state, 1, transfer(&genesis, 0, 0, 0)).expect("there is room");
     let poor = MemoryState::default();
     assert!(offered(&mut pool, &poor, 1).is_empty());
     assert!(pool.is_empty());
@@ -427,15 +439,15 @@ fn the_balance_must_cover_all_waiting_tips() {
     let mut pool = Mempool::default();
     let balance = accounts::balance(&state, &transfer(&genesis, 0, 0, 0).body.signer).units();
     let half = balance / 2;
-    pool.insert(&state, 1, transfer(&genesis, 0, 0, half)).expect("it can be paid");
+    pool.submit(&state, 1, transfer(&genesis, 0, 0, half)).expect("it can be paid");
     for (nonce, tip, is_backed) in [(1, half, false), (1, half - 1_000_000, true), (2, 1_000_000, false)] {
-        let result = pool.insert(&state, 1, transfer(&genesis, 0, nonce, tip));
+        let result = pool.submit(&state, 1, transfer(&genesis, 0, nonce, tip));
         let refused = matches!(result, Err(Error::Invalid(InvalidTransaction::CannotPayFee { .. })));
         assert_eq!((result.is_ok(), refused), (is_backed, !is_backed), "{nonce}, {tip}: {result:?}");
     }
     // Once the first transaction has left the pool, its tip no longer counts against the balance.
     pool.settle([&transfer(&genesis, 0, 0, 0)], 2);
-    pool.insert(&state, 2, transfer(&genesis, 0, 2, 1_000_000)).expect("it can be paid");
+    pool.submit(&state, 2, transfer(&genesis, 0, 2, 1_000_000)).expect("it can be paid");
 }
 
 #[test]
@@ -449,12 +461,12 @@ fn transactions_that_cannot_be_paid_any_more_take_no_room_in_a_block() {
     let amount = accounts::balance(&chain.state, &gone.signer).saturating_sub(Tao::new(1_000_000));
     gone.call = Call::Transfer { to: AccountId([7; 32]), amount };
     let key = Keypair::from_uri(taonet_chain::keys::DEV_ACCOUNTS[0]).expect("a constant");
-    pool.insert(&chain.state, 1, Transaction::sign(&key, gone)).expect("it is valid");
+    pool.submit(&chain.state, 1, Transaction::sign(&key, gone)).expect("it is valid");
     for nonce in 1..64 {
-        pool.insert(&chain.state, 1, transfer(&genesis, 0, nonce, 2_000_000)).expect("it is valid so far");
+        pool.submit(&chain.state, 1, transfer(&genesis, 0, nonce, 2_000_000)).expect("it is valid so far");
     }
     for account in [1, 2] {
-        pool.insert(&chain.state, 1, transfer(&genesis, account, 0, 0)).expect("it is valid");
+        pool.submit(&chain.state, 1, transfer(&genesis, account, 0, 0)).expect("it is valid");
     }
     let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut pool.offer(&chain.state, 1));
     assert_eq!(block.transactions.len(), 3);
@@ -472,10 +484,10 @@ fn only_free_calls_of_neurons_wait_for_a_missing_nonce() {
     let mut pool = Mempool::default();
     let free = |uri| signed(&genesis, uri, 1, Call::SetCommitment { netuid: 1, fields: Vec::new() });
     let refusal = Error::Invalid(InvalidTransaction::NonceAhead(0));
-    assert_eq!(pool.insert(&state, 1, free("//nobody")), Err(refusal));
-    pool.insert(&state, 1, free("//m1")).expect("a neuron may submit after a nonce gap");
-    pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("it is valid");
-    pool.insert(&state, 1, free("//Alice")).expect("no nonce is missing");
+    assert_eq!(pool.submit(&state, 1, free("//nobody")), Err(refusal));
+    pool.submit(&state, 1, free("//m1")).expect("a neuron may submit after a nonce gap");
+    pool.submit(&state, 1, transfer(&genesis, 0, 0, 0)).expect("it is valid");
+    pool.submit(&state, 1, free("//Alice")).expect("no nonce is missing");
 }
 
 #[test]
@@ -492,8 +504,8 @@ fn a_transaction_takes_as_much_room_as_it_needs_memory() {
     for transaction in [batch, resets] {
         assert!(transaction.size() < 3_000);
         assert!(crate::Message::Transaction(transaction.clone()).extra_memory() > 50_000);
-        assert_eq!(bounded(100, 50_000).insert(&state, 1, transaction.clone()), Err(Error::MempoolFull));
-        bounded(100, 500_000).insert(&state, 1, transaction).expect("there is room");
+        assert_eq!(bounded(100, 50_000).submit(&state, 1, transaction.clone()), Err(Error::MempoolFull));
+        bounded(100, 500_000).submit(&state, 1, transaction).expect("there is room");
     }
 }
 
@@ -503,7 +515,7 @@ fn a_node_that_never_proposes_drops_invalid_transactions_and_repeats_valid_ones(
     let mut chain = MemoryChain::new(&genesis).expect("a preset");
     let mut pool = bounded(4, MAX_BYTES);
     for (account, nonce) in [(0, 1), (0, 2), (0, 3), (1, 0)] {
-        pool.insert(&chain.state, 1, transfer(&genesis, account, nonce, 9_000)).expect("there is room");
+        pool.submit(&chain.state, 1, transfer(&genesis, account, nonce, 9_000)).expect("there is room");
     }
     // The first account gives away all its TAO, so it can no longer pay the tips that it promised.
     let all = Call::TransferAll { to: AccountId([7; 32]), keep_alive: false };
@@ -512,7 +524,7 @@ fn a_node_that_never_proposes_drops_invalid_transactions_and_repeats_valid_ones(
     assert_eq!(pool.recheck(&chain.state, 2), [transfer(&genesis, 1, 0, 9_000)]);
     assert_eq!(pool.recheck(&chain.state, 2), [], "the pool is no longer nearly full");
     for account in 2..5 {
-        pool.insert(&chain.state, 2, transfer(&genesis, account, 0, 0)).expect("it fits, or evicts another");
+        pool.submit(&chain.state, 2, transfer(&genesis, account, 0, 0)).expect("it fits, or evicts another");
     }
 }
 
@@ -542,7 +554,7 @@ proptest! {
             let entry = Entry::new(transfer(&genesis, account, nonce, tip * 100));
             let newcomer = worth(&before, &entry.account(), Some(&entry));
             let least = before.accounts.keys().map(|account| (worth(&before, account, None), *account)).min();
-            match pool.insert(&state, 1, entry.transaction.clone()) {
+            match pool.submit(&state, 1, entry.transaction.clone()) {
                 Err(Error::MempoolFull) => {
                     let (least, of) = least.expect("it is full");
                     prop_assert!(newcomer <= least || of == entry.account(), "{newcomer:?} {least:?}");
@@ -569,9 +581,9 @@ proptest! {
         let one = transfer(&genesis, 0, 0, 300);
         for (step, (account, nonce, tip)) in crowd.iter().enumerate() {
             if step == from.min(crowd.len() - 1) {
-                prop_assert_eq!(pool.insert(&state, 1, one.clone()), Ok(one.id()));
+                prop_assert_eq!(pool.submit(&state, 1, one.clone()), Ok(one.id()));
             }
-            let _ = pool.insert(&state, 1, transfer(&genesis, *account, *nonce, tip * 100));
+            let _ = pool.submit(&state, 1, transfer(&genesis, *account, *nonce, tip * 100));
         }
         prop_assert!(pool.contains(&one.id()));
     }
@@ -586,7 +598,7 @@ proptest! {
             if settle {
                 pool.settle([&transaction], 1);
             } else {
-                let _ = pool.insert(&state, 1, transaction);
+                let _ = pool.submit(&state, 1, transaction);
             }
             let all: Vec<&Entry> = pool.accounts.values().flat_map(|queue| queue.entries.values()).collect();
             prop_assert_eq!(pool.known.len(), all.len());
@@ -609,7 +621,7 @@ fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
         let (mut pool, mut chain) = (Mempool::default(), MemoryChain::new(&genesis).expect("a preset"));
         let flood = (0..8).flat_map(|nonce| [weights(rival, nonce), transfer(&genesis, 0, nonce, 900)]);
         for transaction in flood.chain([weights(honest, 0)]) {
-            pool.insert(&state, 1, transaction).expect("it is valid");
+            pool.submit(&state, 1, transaction).expect("it is valid");
         }
         // Each block has room for one transaction.
         for height in 1..=4 {
@@ -621,11 +633,11 @@ fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
     }
     let mut full = bounded(2, MAX_BYTES);
     for account in 0..2 {
-        full.insert(&state, 1, transfer(&genesis, account, 0, 900)).expect("it is valid");
+        full.submit(&state, 1, transfer(&genesis, account, 0, 900)).expect("it is valid");
     }
-    let first = full.insert(&state, 1, weights("//val-a", 0)).expect("the call is protected");
-    assert_eq!(full.insert(&state, 1, weights("//val-a", 1)), Err(Error::MempoolFull));
-    full.insert(&state, 1, transfer(&genesis, 2, 0, 9_000)).expect("a higher tip");
+    let first = full.submit(&state, 1, weights("//val-a", 0)).expect("the call is protected");
+    assert_eq!(full.submit(&state, 1, weights("//val-a", 1)), Err(Error::MempoolFull));
+    full.submit(&state, 1, transfer(&genesis, 2, 0, 9_000)).expect("a higher tip");
     assert!(full.contains(&first));
 }
 
@@ -636,9 +648,9 @@ fn a_free_call_that_needs_much_memory_is_not_protected() {
         let call = Call::SetCommitment { netuid: 1, fields: vec![Field::Raw(Vec::new()); fields] };
         let (free, mut pool) = (signed(&genesis, "//m1", 1, call), bounded(1, MAX_BYTES));
         assert!(free.body.cost() <= MAX_PROTECTED_COST);
-        let id = pool.insert(&state, 1, free).expect("a call after a nonce gap is not executed yet");
+        let id = pool.submit(&state, 1, free).expect("a call after a nonce gap is not executed yet");
         pool.settle([&signed(&genesis, "//m1", 0, Call::AcceptGovernance)], 1);
-        let _ = pool.insert(&state, 1, transfer(&genesis, 0, 0, 900));
+        let _ = pool.submit(&state, 1, transfer(&genesis, 0, 0, 900));
         assert_eq!(pool.contains(&id), is_protected);
     }
 }
@@ -661,9 +673,9 @@ fn tips_that_may_never_be_paid_hold_no_place_in_a_full_pool() {
         for transaction in
             [first.clone(), transfer(&genesis, 0, 1, 9_000), honest.clone(), transfer(&genesis, 2, 0, 0)]
         {
-            pool.insert(&state, 1, transaction).expect("it fits, or evicts another");
+            pool.submit(&state, 1, transaction).expect("it fits, or evicts another");
         }
-        assert_eq!(pool.insert(&state, 1, first), Err(Error::MempoolFull));
+        assert_eq!(pool.submit(&state, 1, first), Err(Error::MempoolFull));
     }
 }
 
@@ -676,9 +688,9 @@ fn a_tip_holds_no_place_for_more_than_a_third_of_the_execution_gas() {
             |genesis: &Genesis| contracts::decode(genesis.hash(), &genesis.limits, &raw).expect("it decodes");
         genesis.accounts.push(GenesisAccount { account: sent(&genesis).body.signer, balance: Tao::whole(1) });
         let (state, mut pool) = (MemoryChain::new(&genesis).expect("it builds").state, bounded(1, MAX_BYTES));
-        pool.insert(&state, 1, sent(&genesis)).expect("it is valid");
+        pool.submit(&state, 1, sent(&genesis)).expect("it is valid");
         assert_eq!(
-            pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).err(),
+            pool.submit(&state, 1, transfer(&genesis, 0, 0, 0)).err(),
             stays.then_some(Error::MempoolFull)
         );
     }
@@ -691,8 +703,8 @@ fn a_transaction_that_expires_at_once_cancels_no_other() {
     for call in [body.call, Call::FreezeColdkey { coldkey: body.signer }] {
         for nonce in [0, 1] {
             let mut pool = Mempool::default();
-            let waiting = pool.insert(&state, 1, transfer(&genesis, 0, nonce, 100)).expect("it is valid");
-            let _ = pool.insert(&state, 1, tipped(&genesis, "//Alice", call.clone(), 900, 1));
+            let waiting = pool.submit(&state, 1, transfer(&genesis, 0, nonce, 100)).expect("it is valid");
+            let _ = pool.submit(&state, 1, tipped(&genesis, "//Alice", call.clone(), 900, 1));
             assert!(pool.contains(&waiting));
         }
     }
@@ -728,7 +740,7 @@ fn a_call_whose_entries_delay_a_swap_pays_in_that_block() {
     let honest = signed(&genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
     let attack = [transfer(&genesis, 0, 0, 1_000_000), tipped(&genesis, "//Ferdie", swap, 1_000, 50)];
     for transaction in attack.iter().chain([&honest]) {
-        pool.insert(&chain.state, 1, transaction.clone()).expect("it is valid");
+        pool.submit(&chain.state, 1, transaction.clone()).expect("it is valid");
     }
     assert_eq!(next_block(&mut chain, &mut pool), attack);
     assert_eq!(next_block(&mut chain, &mut pool), [honest]);
@@ -742,7 +754,7 @@ fn a_call_with_entries_that_a_block_refuses_is_dropped() {
     let burn = Call::BurnAlpha { hotkey: AccountId([1; 32]), netuid: 1, amount: Alpha::whole(1) };
     let pause = tipped(&genesis, "//Alice", Call::EnterSafeMode, 900, 50);
     for transaction in [pause.clone(), claim, signed(&genesis, "//Dave", 0, burn)] {
-        pool.insert(&chain.state, 1, transaction).expect("it is valid");
+        pool.submit(&chain.state, 1, transaction).expect("it is valid");
     }
     assert_eq!((next_block(&mut chain, &mut pool), pool.len()), (vec![pause], 0));
 }
@@ -758,11 +770,11 @@ fn in_safe_mode_a_tip_gets_a_rescuer_through_a_full_pool() {
         signed(&genesis, "//Alice", 0, Call::EnterSafeMode),
     ]);
     for uri in ["//Bob", "//Charlie"] {
-        pool.insert(&chain.state, 2, signed(&genesis, uri, 0, freeze.clone())).expect("there is room");
+        pool.submit(&chain.state, 2, signed(&genesis, uri, 0, freeze.clone())).expect("there is room");
     }
     let rescue = |tip| tipped(&genesis, "//Dave", freeze.clone(), tip, 50);
-    assert_eq!(pool.insert(&chain.state, 2, rescue(0)), Err(Error::MempoolFull));
-    pool.insert(&chain.state, 2, rescue(1_000)).expect("it has the highest tip");
+    assert_eq!(pool.submit(&chain.state, 2, rescue(0)), Err(Error::MempoolFull));
+    pool.submit(&chain.state, 2, rescue(1_000)).expect("it has the highest tip");
     assert_eq!(next_block(&mut chain, &mut pool)[0], rescue(1_000));
     assert!(swaps::announcement(&chain.state, &account("//Eve")).is_some_and(|frozen| frozen.disputed));
 }

@@ -107,7 +107,7 @@ impl<S: Store> Replica<S> {
 
         let height = self.height();
         let is_checked = |id: &_| check == SignatureCheck::Done || self.current.has_checked(id);
-        self.mempool.insert_with(&self.chain.store, height, transaction, &is_checked).map(drop)
+        self.mempool.insert(&self.chain.store, height, transaction, &is_checked).map(drop)
     }
 
     pub(super) fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {

@@ -5,9 +5,6 @@
 //! peer answers with a `Recollection`: its height, round and lock, and whether it has its own log. `on_recollection`
 //! keeps the answers of trusted nodes, and calls `rejoin`. That may make the node `abstain`, which is a promise to sign
 //! nothing in the first rounds of this height. Once it has a whole log again, it calls `announce_recovery`.
-//!
-//! An *old* node is one before version 0.4.0. It cannot read the question, so `Recollection::of_old_node` stands in for
-//! its answer.
 
 use super::Replica;
 use crate::{
@@ -101,14 +98,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    pub(super) fn on_recollection(&mut self, from: NodeId, mut answer: Recollection) -> Acceptance {
-        if answer.is_of_old_node() {
-            let Some((_, height)) = self.peers.heights().find(|(peer, _)| *peer == from) else {
-                return Acceptance::Ignore;
-            };
-            answer.height = height;
-        }
-
+    pub(super) fn on_recollection(&mut self, from: NodeId, answer: Recollection) -> Acceptance {
         // This also handles `announce_recovery`, whose `asked` is the sender's own, and so normally differs from
         // ours.
         let has_recovered = answer.remembers && self.recall.recovering.remove(&from);
@@ -143,11 +133,10 @@ impl<S: Store> Replica<S> {
         self.recall = recall;
     }
 
-    /// A node's answer about the height in progress. An old authority has none, because it does not tell its lock.
-    /// `None` also if the node has not answered, or its latest answer is about another height.
+    /// A node's answer about the height in progress; `None` if the node has not answered, or its latest answer is about
+    /// another height.
     pub(super) fn level_answer(&self, node: &NodeId) -> Option<Recollection> {
-        let answer = self.recall.latest.get(node).filter(|answer| answer.height == self.height());
-        answer.filter(|answer| !answer.is_of_old_node() || self.power_of(node) == 0).copied()
+        self.recall.latest.get(node).filter(|answer| answer.height == self.height()).copied()
     }
 
     /// Whether a node has not answered about the height in progress, and nothing suggests that it will.

@@ -311,17 +311,11 @@ impl Client {
         Ok(RawBlock { committed, receipts, events: decoded(&raw.events)? })
     }
 
-    /// Searches the stored blocks up to the height `last` for certain kinds of events. `numbers` lists these kinds; the
-    /// number of a kind is the first byte of an encoded event.
+    /// Searches a range of stored blocks for certain kinds of events. `numbers` lists these kinds; the number of a kind
+    /// is the first byte of an encoded event.
     ///
-    /// Returns the height of the oldest stored block, and each event with its height.
-    pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
-        self.events_in(1..=last, numbers).await
-    }
-
-    /// Like [`Client::past_events`], for a range of blocks. The returned height is not before that range.
-    #[doc(hidden)]
-    pub async fn events_in(
+    /// Returns the height of the oldest stored block of the range, and each event with its height.
+    pub async fn past_events(
         &self,
         blocks: RangeInclusive<u64>,
         numbers: &[u8],

@@ -16,15 +16,10 @@ pub mod secrets;
 pub mod system;
 pub mod trusted_block;
 
-mod old_names;
-
 /// The messages of the API. `proto/generate` generates them.
 pub mod proto {
     #![allow(unreachable_pub, clippy::all, clippy::too_many_lines)]
     include!("../proto/taonet.v1.rs");
-
-    #[doc(hidden)]
-    pub use {AuthoritySetChanges as Turns, ListAuthoritySetChangesRequest as ListTurnsRequest};
 }
 
 pub use {

@@ -16,6 +16,7 @@ const STATUSES: [LinkStatus; 3] = [LinkStatus::Open, LinkStatus::Mute, LinkStatu
 #[serde(deny_unknown_fields)]
 pub struct LinkEntry {
     peer: String,
+    /// The first release wrote this key as `passage`.
     #[serde(default, with = "StatusText", alias = "passage")]
     status: LinkStatus,
     #[serde(default)]

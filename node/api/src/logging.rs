@@ -105,8 +105,7 @@ pub fn print_note(text: &str) {
 /// Starts writing logs to stderr. Only the first call in a process has an effect.
 pub fn init_logging(filter: &str, format: LogFormat) {
     let parse = |text: &str| {
-        let parsed = text.parse::<Targets>().map(crate::old_names::with_moved_targets);
-        parsed
+        text.parse::<Targets>()
             .inspect_err(|error| print_note(&format!("warning: ignoring the log filter {text:?}: {error}")))
             .ok()
     };

@@ -56,30 +56,6 @@ const MAX_VALUES: usize = 400_000;
 /// The maximum total length of the values: many times the weights and bonds of a full subnet.
 const MAX_BYTES: usize = 128 << 20;
 
-/// The genesis of a development network that continues a subnet. `progress` gets the number of values read so far.
-///
-/// # Errors
-/// The node cannot be reached or read, or has no such subnet.
-pub fn fork_subnet<'a>(
-    url: &'a str,
-    netuid: u16,
-    progress: &'a mut dyn FnMut(usize),
-) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    Box::pin(async move { fork_subnet_with(url, netuid, &mut |now| progress(now.done)).await })
-}
-
-/// Like [`fork_subnet`], but `progress` also learns how many values are wanted, and when the node makes the fork wait.
-///
-/// # Errors
-/// The same as for [`fork_subnet`].
-pub fn fork_subnet_with<'a>(
-    url: &'a str,
-    netuid: u16,
-    progress: &'a mut dyn FnMut(&Progress),
-) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    Box::pin(async move { Download::default().fork(url, netuid, None, progress, &mut |_| {}).await })
-}
-
 /// Values of the state, by their raw keys. `None` means that the source has no value for the key. A key that has not
 /// been fetched is not in the map.
 type Values = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
@@ -112,7 +88,8 @@ impl Download {
         Some(Download { block, values, ..Download::default() })
     }
 
-    /// Like [`fork_subnet_with`], but at the block `height` if one is given, and able to resume.
+    /// The genesis of a development network that continues a subnet, from the block `height` if one is given.
+    /// `progress` learns how many values are read and wanted, and when the node makes the fork wait.
     ///
     /// With a `height`, this download is resumed if it is of that block. Without one, it is resumed if the node still
     /// has the state of its block. `save` is called with each page; when resuming, the first page has all earlier

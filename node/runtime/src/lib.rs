@@ -5,7 +5,7 @@
 //! and what taonet lacks is listed in `not_modelled`. The node's endpoint ([`taonet_node::substrate`])
 //! receives the requests, and [`Subtensor`] computes the answers.
 //!
-//! The client side is [`fork_subnet`]: it reads a subnet from a node of taonet or of subtensor.
+//! The client side is [`Download::fork`]: it reads a subnet from a node of taonet or of subtensor.
 //!
 //! This crate compiles without optimizations. The node must not depend on it, because the compiler would then use this
 //! crate's slow copies of generic functions in the node too.
@@ -31,9 +31,7 @@ use taonet_node::{
     substrate::{BlockState, Runtime},
 };
 
-#[doc(hidden)]
 pub use fork::{Check, Compared, Difference, Download};
-pub use fork::{fork_subnet, fork_subnet_with};
 
 /// The runtime that imitates subtensor, the runtime of Bittensor's mainnet.
 pub struct Subtensor;

@@ -1,4 +1,4 @@
-//! The tables of `node.toml`. taonet reads and writes the file only through these types.
+//! The tables of `node.toml`.
 //!
 //! A new setting is a new field. It must not be written while it has its default, because an earlier release refuses a
 //! key that it does not know.
@@ -7,7 +7,7 @@ use super::{TrustedBlock, read};
 use crate::{
     Error,
     operations::telemetry::DEFAULT_LOG,
-    store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY, History},
+    store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -18,7 +18,6 @@ use std::{
 use taonet_consensus::snapshot::MAX_CHUNK_BYTES;
 
 /// The file `node.toml`.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Settings {
@@ -51,7 +50,6 @@ pub struct Settings {
 }
 
 /// How a node connects to its peers.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct P2pTable {
@@ -69,7 +67,6 @@ pub struct P2pTable {
 }
 
 /// How a node serves its clients.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RpcTable {
@@ -89,7 +86,6 @@ pub struct RpcTable {
 }
 
 /// What a node stores.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct StorageTable {
@@ -185,10 +181,5 @@ impl Settings {
         }
 
         toml::to_string(self).map_err(io::Error::other)
-    }
-
-    /// How much history the database keeps.
-    pub(crate) fn history(&self) -> History {
-        if self.storage.archive { History::Archive } else { History::Blocks(self.storage.history.max(1)) }
     }
 }

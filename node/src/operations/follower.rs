@@ -12,7 +12,7 @@
 //!    two histories.
 //! 4. A dropped chain is kept ([`OldChains`]), because it may be the only copy.
 //!
-//! `node::run_with` runs `Follower::follow` beside the node. When that returns a team, it stops the node, calls
+//! `node::run` runs `Follower::follow` beside the node. When that returns a team, it stops the node, calls
 //! `start_afresh`, and starts the node again. A restart of the network shows as another `instance` in a node's
 //! answer. A move to a later branch is only requested here; `node/branches.rs` carries it out.
 

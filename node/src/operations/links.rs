@@ -21,7 +21,7 @@ use crate::{Error, system::files};
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path};
 use taonet_api::links::{LinkEntry, entries, link_faults};
-use taonet_chain::{Genesis, genesis::runtime::read_toml, text::places::line_at};
+use taonet_chain::{genesis::runtime::read_toml, text::places::line_at};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_p2p::{FaultControl, NodeFaults};
 
@@ -37,11 +37,6 @@ struct LinksFile {
     link: Vec<LinkEntry>,
 }
 
-/// Reads the link faults from a node's directory. Without the file there are none.
-pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
-    load_on(dir, genesis.is_dev())
-}
-
 /// Whether `new` differs from `present` only in that faults have ended.
 #[doc(hidden)]
 pub fn only_heals(new: &NodeFaults, present: &NodeFaults) -> bool {
@@ -51,9 +46,9 @@ pub fn only_heals(new: &NodeFaults, present: &NodeFaults) -> bool {
     })
 }
 
-/// Like [`load`], for a caller that knows the kind of network without reading its genesis.
-#[doc(hidden)]
-pub fn load_on(dir: &Path, is_dev: bool) -> Result<NodeFaults, Error> {
+/// Reads the link faults from the directory of a node, whose network is for development if `is_dev` is set. Without
+/// the file there are none.
+pub fn load(dir: &Path, is_dev: bool) -> Result<NodeFaults, Error> {
     let file = dir.join(LINKS_FILE);
     let text = match files::read(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
@@ -71,7 +66,6 @@ pub fn load_on(dir: &Path, is_dev: bool) -> Result<NodeFaults, Error> {
     let LinksFile { seed, link } = read_toml(&text, &[]).map_err(|(message, span)| {
         Error::config_at(&file, span.map(|span| line_at(&text, span.start)), message, remedy)
     })?;
-    crate::old_names::note_passage(&text, &file);
 
     // `FaultControl` checks that the values are within their limits.
     let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
@@ -96,12 +90,8 @@ pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use taonet_chain::{DevOptions, Keypair, genesis::MainnetOptions};
+    use taonet_chain::Keypair;
     use taonet_consensus::{Link, LinkStatus};
-
-    fn dev() -> Genesis {
-        Genesis::dev(DevOptions::default())
-    }
 
     fn link_faults() -> NodeFaults {
         let peer = |n| Keypair::from_seed([n; 32]).account();
@@ -114,9 +104,9 @@ mod tests {
     #[test]
     fn link_faults_round_trip_through_file_and_api() {
         let dir = tempfile::tempdir().unwrap();
-        assert_eq!(load(dir.path(), &dev()).unwrap(), NodeFaults::default(), "the file does not exist");
+        assert_eq!(load(dir.path(), true).unwrap(), NodeFaults::default(), "the file does not exist");
         save(dir.path(), &link_faults()).unwrap();
-        assert_eq!(load(dir.path(), &dev()).unwrap(), link_faults());
+        assert_eq!(load(dir.path(), true).unwrap(), link_faults());
         assert_eq!(from_proto(&to_proto(&link_faults())).unwrap(), link_faults());
         save(dir.path(), &NodeFaults { seed: 9, ..NodeFaults::default() }).unwrap();
         assert!(!dir.path().join(LINKS_FILE).exists());
@@ -133,7 +123,7 @@ mod tests {
                 format!("link = [{{ peer = '{peer}', latency_ms = {latency} }}]"),
             )
             .unwrap();
-            load(dir.path(), &dev()).unwrap()
+            load(dir.path(), true).unwrap()
         };
         assert_eq!(read("'0.04s'"), read("40"));
     }
@@ -151,7 +141,7 @@ mod tests {
         ];
         for text in table {
             fs::write(dir.path().join(LINKS_FILE), &text).unwrap();
-            let error = load(dir.path(), &dev()).expect_err(&text);
+            let error = load(dir.path(), true).expect_err(&text);
             assert!(error.to_string().contains(LINKS_FILE) && !error.remedy().is_empty(), "{error}");
         }
     }
@@ -160,14 +150,7 @@ mod tests {
     fn only_development_networks_have_link_faults() {
         let dir = tempfile::tempdir().unwrap();
         save(dir.path(), &link_faults()).unwrap();
-        let options = MainnetOptions {
-            id: "real".into(),
-            sudo: dev().sudo,
-            authorities: vec![dev().sudo],
-            accounts: Vec::new(),
-        };
-        let error =
-            load(dir.path(), &Genesis::mainnet(options)).expect_err("this is not a development network");
+        let error = load(dir.path(), false).expect_err("this is not a development network");
         assert!(error.to_string().contains("development networks only"), "{error}");
     }
 

@@ -44,7 +44,6 @@ grpc_service! {
     read list_raw_events(ListRawEventsRequest) -> RawEvents = blocks::raw_events;
     read list_authority_set_changes(ListAuthoritySetChangesRequest) -> AuthoritySetChanges
         = history::authority_set_changes;
-    read list_turns(ListAuthoritySetChangesRequest) -> AuthoritySetChanges = history::authority_set_changes;
 
     past get_account(GetAccountRequest) -> Account = state::account;
     past get_coldkey(GetColdkeyRequest) -> Coldkey = state::coldkey;

@@ -6,7 +6,7 @@
 //! 2. Every request gets an answer or an error. The error has a name and a remedy, and does not report a failure of the
 //!    node itself. Nothing panics, and in the end the node makes blocks as before.
 
-use crate::{ApiError, Client, Config, Handle, NodeFile, proto::Production, spawn};
+use crate::{ApiError, Client, Handle, NodeConfig, Settings, proto::Production, spawn};
 use fuzzing::{Random, damaged, damaged_text, fuzz};
 use prost::{
     Message,
@@ -46,11 +46,11 @@ const LONGEST: usize = 1_000;
 async fn node(dir: &Path, is_dev: bool) -> Handle {
     let options = DevOptions { id: "fuzzed".into(), authorities: 1, ..DevOptions::default() };
     let genesis = Genesis { dev: is_dev, ..Genesis::dev(options).with_newest_revision() };
-    let mut settings = NodeFile::default();
+    let mut settings = Settings::default();
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
     let key = Keypair::from_uri("//Bob").expect("a key");
-    spawn(Config { dir: dir.into(), settings, genesis, key }).await.expect("a node")
+    spawn(NodeConfig { dir: dir.into(), settings, genesis, key }).await.expect("a node")
 }
 
 /// Collects values that exist on the node, so that generated requests get past the first validity checks.
@@ -90,7 +90,7 @@ fn every_method_that_older_clients_call_still_exists() {
              SubmitTransaction SubmitTransactions DryRun GetTransaction GetAccount GetColdkey GetHotkey \
              ListSubnets GetSubnet GetEconomy GetAuthorities GetGovernance GetProposal GetMetagraph \
              GetWeights GetCommits GetLocks GetChannel ListParameters GetRawBlock ListRawEvents ReadState \
-             ProveState ListAuthoritySetChanges ListTurns",
+             ProveState ListAuthoritySetChanges",
         ),
         ("Development", "GetControl SetProduction Mine MakeCheckpoint ListCheckpoints Revert"),
         ("Links", "GetLinks SetLinks"),

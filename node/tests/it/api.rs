@@ -11,7 +11,7 @@ use std::{
 };
 use taonet_chain::{AccountId, Call, Code, Genesis, Inner, params::Param};
 use taonet_node::{
-    ApiError, Client, Config, Error, Handle,
+    ApiError, Client, Error, Handle, NodeConfig,
     client::Access,
     config::TlsSettings,
     proto::{
@@ -416,7 +416,7 @@ async fn a_node_that_is_not_paused_refuses() {
 
 const TOKEN: &str = "0123456789abcdef";
 
-fn with_token(fixture: &Fixture, token: &str, mode: u32) -> Config {
+fn with_token(fixture: &Fixture, token: &str, mode: u32) -> NodeConfig {
     let file = fixture.folder.path().join("token");
     fs::write(&file, format!("{token}\n")).expect("written");
     fs::set_permissions(&file, fs::Permissions::from_mode(mode)).expect("a mode");
@@ -521,7 +521,7 @@ async fn an_unencrypted_address_beyond_loopback_needs_permission() {
 }
 
 /// Writes a self-signed certificate for 127.0.0.1 into the folder of the node.
-fn with_tls(fixture: &Fixture, mode: u32) -> Config {
+fn with_tls(fixture: &Fixture, mode: u32) -> NodeConfig {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).expect("a certificate");
     let file = |name: &str| fixture.folder.path().join(name);
     fs::write(file("tls.pem"), made.cert.pem()).expect("written");
@@ -600,7 +600,7 @@ async fn plain_http_and_tls_do_not_mix() {
 #[tokio::test]
 async fn a_certificate_needs_its_key_and_then_replaces_the_permission() {
     let fixture = Fixture::new("weak-tls");
-    let refused = async |config: Config, sentence: &str| match spawn(config).await.err() {
+    let refused = async |config: NodeConfig, sentence: &str| match spawn(config).await.err() {
         Some(Error::Config { sentence: found, remedy, .. }) => {
             assert!(found.contains(sentence) && !remedy.is_empty(), "{found}");
         }

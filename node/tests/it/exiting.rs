@@ -10,7 +10,7 @@ use std::{
     sync::mpsc,
     thread,
 };
-use taonet_node::{Config, spawn, store::RocksStore};
+use taonet_node::{NodeConfig, spawn, store::RocksStore};
 use tokio::runtime::Runtime;
 
 /// In a child process, this variable lists the folders of its nodes.
@@ -21,7 +21,7 @@ const NODES: usize = 4;
 const RUNS: usize = 20;
 
 /// In the test's own process, runs the test [`RUNS`] times as a child. In a child, runs `program`.
-fn assert_exits_cleanly(program: fn(Vec<Config>)) {
+fn assert_exits_cleanly(program: fn(Vec<NodeConfig>)) {
     if let Some(folders) = env::var_os(FOLDERS_VARIABLE) {
         let configs = env::split_paths(&folders).map(|folder| load(&folder));
         return program(configs.collect());
@@ -48,8 +48,8 @@ fn assert_exits_cleanly(program: fn(Vec<Config>)) {
     }
 }
 
-fn load(folder: &Path) -> Config {
-    Config::load(folder).expect("a node's folder")
+fn load(folder: &Path) -> NodeConfig {
+    NodeConfig::load(folder).expect("a node's folder")
 }
 
 /// Dropping a handle only asks its node to stop, so the databases are closed while `main` returns.

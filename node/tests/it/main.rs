@@ -12,7 +12,7 @@ mod transactions;
 
 use std::path::Path;
 use taonet_chain::{AccountId, Call, DevOptions, Genesis, Keypair};
-use taonet_node::{Client, Config, Error, Handle, NodeFile, config, proto, spawn};
+use taonet_node::{Client, Error, Handle, NodeConfig, Settings, config, proto, spawn};
 use taonet_subnets::amount::Tao;
 
 /// A folder with everything a node needs.
@@ -26,15 +26,16 @@ impl Fixture {
         let folder = tempfile::tempdir().expect("a folder");
         write_genesis(folder.path(), network);
         config::save_key(&folder.path().join("key"), &key("//Bob")).expect("a key file");
-        let mut settings = NodeFile { name: "n0".into(), ..NodeFile::default() };
+        let mut settings = Settings { name: "n0".into(), ..Settings::default() };
         settings.p2p.listen = vec!["127.0.0.1:0".into()];
         settings.rpc.address = ([127, 0, 0, 1], 0).into();
-        std::fs::write(folder.path().join(config::FILE_NAME), settings.to_toml()).expect("settings");
+        std::fs::write(folder.path().join(config::FILE_NAME), settings.to_toml().expect("UTF-8"))
+            .expect("settings");
         Fixture { folder }
     }
 
-    fn config(&self) -> Config {
-        Config::load(self.folder.path()).expect("a node's folder")
+    fn config(&self) -> NodeConfig {
+        NodeConfig::load(self.folder.path()).expect("a node's folder")
     }
 
     async fn start(&self) -> Handle {

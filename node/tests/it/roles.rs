@@ -4,7 +4,7 @@ use clap::{CommandFactory, Parser};
 use std::{net::SocketAddr, path::Path};
 use taonet_chain::{DevOptions, Genesis, Keypair};
 use taonet_node::{
-    Config, Handle, NodeFile,
+    Handle, NodeConfig, Settings,
     cli::Global,
     client::Access,
     config::{TlsSettings, save_key},
@@ -22,7 +22,7 @@ const TOKEN: &str = "0123456789abcdef";
 async fn node(dir: &Path, network: &str, locked: bool) -> Handle {
     let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() })
         .with_newest_revision();
-    let mut settings = NodeFile::default();
+    let mut settings = Settings::default();
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
     let dir = dir.join(network);
@@ -31,11 +31,11 @@ async fn node(dir: &Path, network: &str, locked: bool) -> Handle {
         lock(&dir, &mut settings);
     }
     let key = Keypair::from_uri("//Bob").expect("a key");
-    spawn(Config { dir, settings, genesis, key }).await.expect("a node")
+    spawn(NodeConfig { dir, settings, genesis, key }).await.expect("a node")
 }
 
 /// Makes a node require TLS and a token.
-fn lock(dir: &Path, settings: &mut NodeFile) {
+fn lock(dir: &Path, settings: &mut Settings) {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".into()]).expect("a certificate");
     let secret = made.key_pair.serialize_pem();
     let files = [("tls.pem", made.cert.pem()), ("tls.key", secret), ("token", TOKEN.into())];

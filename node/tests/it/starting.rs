@@ -3,7 +3,7 @@
 use crate::{Fixture, balance, key, status, transfer, write_genesis};
 use std::{fs, path::Path, time::Duration};
 use taonet_chain::{DevOptions, Genesis, Keypair};
-use taonet_node::{Config, Error, Handle, NodeFile, config, spawn};
+use taonet_node::{Error, Handle, NodeConfig, Settings, config, spawn};
 use taonet_subnets::amount::RAO_PER_TAO;
 use tempfile::TempDir;
 use tokio::time::timeout;
@@ -157,12 +157,12 @@ fn a_missing_or_wrong_genesis_is_named() {
     ];
     for (name, text) in table {
         fs::write(&file, text).expect("written");
-        let error = Config::load(fixture.folder.path()).expect_err(name);
+        let error = NodeConfig::load(fixture.folder.path()).expect_err(name);
         assert_eq!(error.exit_code(), 78, "{name}");
         assert!(error.to_string().contains("genesis.toml") && !error.remedy().is_empty(), "{name}: {error}");
     }
     fs::remove_file(&file).expect("removed");
-    let error = Config::load(fixture.folder.path()).expect_err("missing");
+    let error = NodeConfig::load(fixture.folder.path()).expect_err("missing");
     assert!(error.to_string().ends_with("genesis.toml: there is no such file"), "{error}");
 }
 
@@ -201,17 +201,18 @@ fn folder(genesis: &Genesis, index: u16, peers: Vec<String>) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     config::save_key(&folder.path().join("key"), &authority_key(index)).expect("a key file");
     config::create_never_signed(folder.path()).expect("a new key");
-    let mut settings = NodeFile { name: format!("n{index}"), ..NodeFile::default() };
+    let mut settings = Settings { name: format!("n{index}"), ..Settings::default() };
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.p2p.peers = peers;
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
     std::fs::write(folder.path().join("genesis.toml"), genesis.to_toml()).expect("a genesis file");
-    std::fs::write(folder.path().join(config::FILE_NAME), settings.to_toml()).expect("settings");
+    std::fs::write(folder.path().join(config::FILE_NAME), settings.to_toml().expect("UTF-8"))
+        .expect("settings");
     folder
 }
 
 async fn start(folder: &TempDir) -> Handle {
-    spawn(Config::load(folder.path()).expect("settings")).await.expect("a running node")
+    spawn(NodeConfig::load(folder.path()).expect("settings")).await.expect("a running node")
 }
 
 async fn reach(node: &Handle, height: u64) {

@@ -2,8 +2,7 @@
 
 use super::{Node, config, start, within};
 use crate::{
-    Address, Command, Config, Event, Extras, config::DIALS, dial_error::Cause, network::spawn_with_resolver,
-    resolver::Resolver,
+    Address, Command, Config, Event, Extras, config::DIALS, dial_error::Cause, resolver::Resolver, spawn_with,
 };
 use prometheus_client::registry::Registry;
 use std::{io, net::SocketAddr, sync::Arc};
@@ -42,7 +41,8 @@ async fn a_late_answer_connects_and_reconnects_while_other_lookups_hang() {
     let (resolver, mut lookups) = mock_resolver();
     let mut registry = Registry::default();
     let network =
-        spawn_with_resolver(Config { peers, ..config(1) }, Extras::default(), resolver, &mut registry).await;
+        spawn_with(Config { peers, ..config(1) }, Extras { resolver, ..Extras::default() }, &mut registry)
+            .await;
     let mut node = Node { id: config(1).key.account(), network: network.expect("it starts"), registry };
 
     // Each name is dialed several times before it is reported, but looked up only once.

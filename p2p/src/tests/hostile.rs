@@ -21,7 +21,7 @@ use libp2p::{
     request_response::{self, Event, ResponseChannel},
     swarm::{self, SwarmEvent},
 };
-use taonet_consensus::{MAX_MESSAGE_BYTES, Misbehavior, message::Recollection};
+use taonet_consensus::{MAX_MESSAGE_BYTES, Misbehavior};
 use tokio::{io::AsyncReadExt, net::TcpStream};
 
 /// The hostile node's size limit for gossip frames. It is far above what honest nodes accept.
@@ -476,21 +476,6 @@ async fn each_useless_transaction_of_a_page_counts_unless_an_authority_has_sent_
         while !matches!(victim.event().await, NodeEvent::Branch) {}
         assert_eq!(victim.count("taonet_p2p_offences_total{reason=\"Useless\"}"), u64::from(violations));
     }
-}
-
-#[tokio::test]
-async fn the_network_answers_for_a_peer_that_is_too_old_to_read_the_question() {
-    let (mut node, key) = (start(config(1)).await, Keypair::from_seed([66; 32]));
-    let version =
-        identify::Config::new(Names::of(&NETWORK).unwrap().network, keypair(&key).unwrap().public());
-    let mut old = Hostile::changed(66, &node, |all| all.identify = identify::Behaviour::new(version)).await;
-    tokio::spawn(async move { old.until(|_| false).await });
-    // The node asks again and again, because it learns the peer's version only after a while.
-    let (commands, to) = (node.network.commands.clone(), key.account());
-    tokio::spawn(async move {
-        while commands.send(Command::Send { to, message: Message::Recall { asked: 7 } }).await.is_ok() {}
-    });
-    assert_eq!(node.message().await, (to, Message::Recollection(Recollection::of_old_node(7)), None));
 }
 
 #[tokio::test]

@@ -35,7 +35,7 @@ use std::{
 };
 use taonet_node::{
     cli::{Global, NodeCommand},
-    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names_from},
+    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names},
 };
 use taonet_orchestrator::{
     network::{process::open_files, wrap},
@@ -185,7 +185,7 @@ pub fn run() -> ExitCode {
     output::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
 
     let for_logs = names.clone();
-    use_names_from(move |account| for_logs.of_account(account));
+    use_names(move |account| for_logs.of_account(account));
 
     // The name of a subnet can be resolved only once the network is known, which needs a second parse.
     same_network::remember(&matches, &global);

@@ -10,7 +10,7 @@ use std::{
 };
 use taonet_api::system::connections::locked;
 use taonet_chain::AccountId;
-use taonet_neuron::roles::use_names_from;
+use taonet_neuron::roles::use_names;
 use tracing::{Dispatch, Event, Level};
 use tracing_subscriber::{
     Registry,
@@ -27,7 +27,7 @@ static NAMES: Mutex<BTreeMap<AccountId, String>> = Mutex::new(BTreeMap::new());
 /// Makes all logs show this name in place of the hotkey.
 pub(crate) fn name(hotkey: AccountId, name: &str) {
     locked(&NAMES).insert(hotkey, name.to_owned());
-    use_names_from(|hotkey| locked(&NAMES).get(hotkey).cloned());
+    use_names(|hotkey| locked(&NAMES).get(hotkey).cloned());
 }
 
 /// Writes to `file`. Warnings also go to the output of the test, which Cargo shows if it fails.

@@ -130,7 +130,6 @@ pub struct Report {
     /// Authorities that ran a second node with the same key.
     pub twins: u64,
     /// Byzantine authorities.
-    #[serde(alias = "liars")]
     pub byzantine: u64,
     /// Submitted calls that can change the set of authorities.
     pub set_changes: u64,
@@ -141,7 +140,6 @@ pub struct Report {
     /// The number of times that a block included a piece of evidence against a Byzantine authority.
     pub punished: u64,
     /// The number of recoveries in which only a quorum of nodes was connected.
-    #[serde(alias = "cores", alias = "bare_quorums")]
     pub quorum_recoveries: u64,
     /// The largest number of rounds that it took to decide a block after a period of faults.
     pub rounds: u32,

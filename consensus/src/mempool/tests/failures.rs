@@ -48,7 +48,7 @@ fn causes(pool: &mut Mempool) -> Vec<Cause> {
 fn a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
     let (mut chain, mut pool) = (chain(), Mempool::default());
     let mut insert =
-        |signer: &str, nonce, uid| pool.insert(&chain.state, 1, weights(&chain, signer, nonce, uid));
+        |signer: &str, nonce, uid| pool.submit(&chain.state, 1, weights(&chain, signer, nonce, uid));
     for stranger in 0..MAX_FAILING + 50 {
         let refusal = insert(&format!("//flood-{stranger}"), 0, 3).err();
         let cause = Error::Invalid(InvalidTransaction::Call(CallError::HotKeyNotRegisteredInSubNet));
@@ -59,7 +59,7 @@ fn a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
     let blocks = [(); 5].map(|()| mine(&mut chain, &mut pool));
     assert_eq!(blocks, [(1, 64), (0, 64), (0, 64), (0, 64), (0, 0)]);
     assert!(pool.is_empty() && causes(&mut pool).is_empty());
-    pool.insert(&chain.state, 6, weights(&chain, "//flood-0", 1, 3)).expect("there is room again");
+    pool.submit(&chain.state, 6, weights(&chain, "//flood-0", 1, 3)).expect("there is room again");
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn under_495_a_second_commit_within_the_rate_limit_is_refused() {
         let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("a genesis"), Mempool::default());
         let commit = |chain: &MemoryChain, pool: &mut Mempool, signer: &str, nonce| {
             let commit = extrinsic(chain, signer, nonce, ([7u8, 96], 1u16, [nonce as u8; 32]));
-            pool.insert(&chain.state, chain.head.height + 1, commit).err()
+            pool.submit(&chain.state, chain.head.height + 1, commit).err()
         };
         assert_eq!(commit(&chain, &mut pool, "//val-a", 0), None);
         assert_eq!(commit(&chain, &mut pool, "//val-a", 1), second);
@@ -93,7 +93,7 @@ fn under_495_a_second_commit_within_the_rate_limit_is_refused() {
 fn the_failures_of_one_signer_wait_for_later_blocks() {
     let (mut chain, mut pool) = (chain(), Mempool::default());
     for nonce in 0..10 {
-        pool.insert(&chain.state, 1, weights(&chain, "//val-a", nonce, 200)).expect("the pool accepts it");
+        pool.submit(&chain.state, 1, weights(&chain, "//val-a", nonce, 200)).expect("the pool accepts it");
     }
     assert_eq!([(); 3].map(|()| mine(&mut chain, &mut pool)), [(0, 4), (0, 4), (0, 2)]);
 }
@@ -102,7 +102,7 @@ fn the_failures_of_one_signer_wait_for_later_blocks() {
 fn failures_that_the_pool_has_not_counted_cannot_wait() {
     let (mut chain, mut pool) = (chain(), Mempool::default());
     for (nonce, uid) in (0..).zip([3, 200, 200, 200, 200, 200]) {
-        pool.insert(&chain.state, 1, weights(&chain, "//val-a", nonce, uid)).expect("the pool accepts it");
+        pool.submit(&chain.state, 1, weights(&chain, "//val-a", nonce, uid)).expect("the pool accepts it");
     }
     assert_eq!(mine(&mut chain, &mut pool), (1, 4));
     assert_eq!(causes(&mut pool), [Cause::LeftOut]);
@@ -113,13 +113,13 @@ fn every_dropped_transaction_has_its_cause() {
     let (genesis, state) = ledger();
     let mut pool = bounded(2, MAX_BYTES);
     for (account, tip) in [(0, 10), (0, 20), (1, 30), (2, 40)] {
-        pool.insert(&state, 1, transfer(&genesis, account, 0, tip)).expect("it ranks higher");
+        pool.submit(&state, 1, transfer(&genesis, account, 0, tip)).expect("it ranks higher");
     }
-    assert_eq!(pool.insert(&state, 1, transfer(&genesis, 3, 0, 1)), Err(Error::MempoolFull));
+    assert_eq!(pool.submit(&state, 1, transfer(&genesis, 3, 0, 1)), Err(Error::MempoolFull));
     assert_eq!(causes(&mut pool), [Cause::Replaced, Cause::Evicted]);
     pool.settle(&[transfer(&genesis, 1, 0, 30), transfer(&genesis, 2, 0, 99)], 2);
     assert_eq!(causes(&mut pool), [Cause::Replaced], "an executed transaction is not dropped");
-    pool.insert(&state, 2, transfer(&genesis, 3, 5, 1)).expect("there is room");
+    pool.submit(&state, 2, transfer(&genesis, 3, 5, 1)).expect("there is room");
     pool.settle(&[], 51);
     assert_eq!(causes(&mut pool), [Cause::Invalid(InvalidTransaction::Expired(50))]);
 }
@@ -132,7 +132,7 @@ fn a_node_that_never_proposes_drops_a_free_call_that_has_become_invalid() {
     let body = Body { signer: key.account(), call, ..transfer(&genesis, 0, 0, 0).body };
 
     let mut pool = Mempool::default();
-    pool.insert(&state, 1, Transaction::sign(&key, body)).expect("it is valid");
+    pool.submit(&state, 1, Transaction::sign(&key, body)).expect("it is valid");
     assert!(pool.recheck(&state, 10).is_empty() && pool.len() == 1);
 
     // Another node's block raises the version that weights need.
@@ -141,7 +141,7 @@ fn a_node_that_never_proposes_drops_a_free_call_that_has_become_invalid() {
     let call = Call::DevSetParam { netuid: Some(1), param: ParamId::weights_version_key, value: 7 };
     let body = Body { call, ..transfer(&genesis, 0, 0, 0).body };
     let change = Transaction::sign(&Keypair::from_uri("//Alice").expect("a URI"), body);
-    other_pool.insert(&state, 1, change).expect("it is valid");
+    other_pool.submit(&state, 1, change).expect("it is valid");
     assert_eq!(mine(&mut elsewhere, &mut other_pool), (1, 0));
     state = elsewhere.state;
 
@@ -158,11 +158,11 @@ fn a_free_call_that_will_fail_is_not_protected_and_only_free_calls_count_as_behi
     let mut pool = Mempool::default();
     let failing = weights(&chain, "//val-a", 0, 200);
     let signer = failing.body.signer;
-    pool.insert(&chain.state, 1, failing).expect("the pool accepts it");
+    pool.submit(&chain.state, 1, failing).expect("the pool accepts it");
     assert!(pool.get(&signer, 0).is_some_and(|entry| !entry.is_protected));
 
-    pool.insert(&chain.state, 1, weights(&chain, "//Alice", 0, 3)).expect("the pool accepts it");
-    pool.insert(&chain.state, 1, transfer(&ledger().0, 0, 1, 0)).expect("it is valid");
+    pool.submit(&chain.state, 1, weights(&chain, "//Alice", 0, 3)).expect("the pool accepts it");
+    pool.submit(&chain.state, 1, transfer(&ledger().0, 0, 1, 0)).expect("it is valid");
     assert_eq!(pool.failing.len(), 2);
 }
 
@@ -177,7 +177,7 @@ fn a_refused_transaction_is_dropped_only_if_it_is_both_free_and_an_extrinsic() {
     ];
     for (name, transaction, dropped) in cases {
         let mut pool = Mempool::default();
-        pool.insert(&chain.state, 1, transaction).expect("it is valid");
+        pool.submit(&chain.state, 1, transaction).expect("it is valid");
 
         let mut offer = pool.offer(&chain.state, 1);
         while offer.next(false, &|_| true).is_some() {}
@@ -194,7 +194,7 @@ fn a_commit_conflicts_neither_from_behind_a_gap_nor_with_the_one_that_it_replace
     let commit = |nonce| extrinsic(&chain, "//val-a", nonce, ([7u8, 96], 1u16, [1u8; 32]));
 
     let mut pool = Mempool::default();
-    pool.insert(&chain.state, 1, commit(0)).expect("it is valid");
+    pool.submit(&chain.state, 1, commit(0)).expect("it is valid");
     for (nonce, expected) in [(0, Ok(())), (1, Err(Error::Conflict)), (2, Ok(()))] {
         let mut entry = Entry::new(commit(nonce));
         entry.classify(&chain.state, 1);

@@ -26,7 +26,7 @@ fn until(valid_until: u64, transaction: Transaction) -> Transaction {
 
 /// Inserts a transaction at height 1 without checking its signature.
 fn insert(pool: &mut Mempool, state: &dyn StateRead, transaction: Transaction) -> Result<(), Error> {
-    pool.insert_with(state, 1, transaction, &|_| true).map(drop)
+    pool.insert(state, 1, transaction, &|_| true).map(drop)
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn a_transaction_has_at_most_32_kib() {
     let longest = 32 * 1024 - signed(&genesis, "//Alice", 0, remark(0)).size();
 
     for (length, is_too_large) in [(longest, false), (longest + 1, true)] {
-        let result = Mempool::default().insert(&state, 1, signed(&genesis, "//Alice", 0, remark(length)));
+        let result = Mempool::default().submit(&state, 1, signed(&genesis, "//Alice", 0, remark(length)));
         assert_eq!(result == Err(Error::Invalid(InvalidTransaction::TooLarge)), is_too_large, "{result:?}");
     }
 }
@@ -123,7 +123,7 @@ fn a_full_pool_refuses_before_it_checks_the_signature() {
         insert(&mut pool, &state, transfer(&genesis, 0, 0, 0)).expect("there is room");
         let mut forged = transfer(&genesis, 1, 0, 0);
         forge(&mut forged);
-        assert_eq!(pool.insert(&state, 1, forged), Err(Error::MempoolFull));
+        assert_eq!(pool.submit(&state, 1, forged), Err(Error::MempoolFull));
     }
 }
 
@@ -330,7 +330,7 @@ fn an_arrival_at_the_height_of_the_block_counts_like_one_a_height_earlier() {
     let orders = [[1, 2], [2, 1]].map(|arrivals| {
         let mut pool = Mempool::default();
         for (account, height) in arrivals.into_iter().enumerate() {
-            pool.insert(&state, height, transfer(&genesis, account, 0, 0)).expect("it is valid");
+            pool.submit(&state, height, transfer(&genesis, account, 0, 0)).expect("it is valid");
         }
         offered(&mut pool, &state, 2)
     });

@@ -30,9 +30,8 @@ fn reopen_empty(mut node: TestReplica, branch: u32, trust_empty: bool) -> TestRe
 impl TestReplica {
     /// These peers answer that they have their logs, and have not started `height`.
     fn hear_witnesses(&mut self, peers: &[usize], height: u64) {
-        let old = Recollection::of_old_node(self.replica.recall.asked);
         for peer in peers {
-            let answer = Recollection { height, round: None, unreached_round: 1, ..old };
+            let answer = Recollection { height, ..self.witness() };
             self.receive(*peer, Message::Recollection(answer));
         }
     }

@@ -116,20 +116,6 @@ fn a_witness_that_loses_its_log_later_still_counts_for_a_lost_node() {
 }
 
 #[test]
-fn an_old_node_answers_with_its_status_and_only_for_a_follower_is_that_enough() {
-    let mut node = Setup::lost().open();
-    let old = Recollection::of_old_node(NOW);
-    node.step(Incoming::Configured(vec![Some(node.id(FOLLOWER))]));
-    node.report(FOLLOWER, 1);
-    assert_eq!(node.receive(1, Message::Recollection(old)), Acceptance::Ignore);
-
-    node.report(1, 1);
-    node.hear(&[1, FOLLOWER], old);
-    assert_eq!(node.replica.level_answer(&node.id(1)), None);
-    assert!(node.replica.level_answer(&node.id(FOLLOWER)).is_some());
-}
-
-#[test]
 fn an_authority_is_silent_unless_it_has_answered_about_this_height_or_still_can() {
     for (height, is_connected, is_silent) in [(1, false, false), (2, true, false), (2, false, true)] {
         let mut node = Setup::lost().open();

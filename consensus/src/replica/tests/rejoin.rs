@@ -23,7 +23,6 @@ enum Says {
     Nothing,
     HasLog,
     LostLog,
-    IsOld,
 }
 
 #[test]
@@ -33,23 +32,21 @@ fn a_node_votes_after_the_first_height_that_a_quorum_of_witnesses_had_not_reache
     let cases = [
         ([(HasLog, 2), (HasLog, 2), (HasLog, 2), (Nothing, 2)], Some(4)),
         ([(HasLog, 2), (HasLog, 4), (HasLog, 3), (HasLog, 9)], Some(6)),
-        ([(IsOld, 2), (IsOld, 3), (HasLog, 2), (Nothing, 2)], Some(5)),
-        ([(IsOld, 1), (IsOld, 1), (IsOld, 1), (Nothing, 1)], Some(3)),
+        ([(HasLog, 2), (HasLog, 3), (HasLog, 2), (Nothing, 2)], Some(5)),
+        ([(HasLog, 1), (HasLog, 1), (HasLog, 1), (Nothing, 1)], Some(3)),
         ([(HasLog, 2), (HasLog, 2), (LostLog, 3), (HasLog, 2)], None),
         ([(Nothing, 1), (Nothing, 1), (Nothing, 1), (HasLog, 7)], None),
     ];
     for (peers, expected) in cases {
         let mut node = wiped(Surroundings::default());
         for (peer, (says, height)) in (1..).zip(peers) {
-            let old = Recollection::of_old_node(NOW);
-            let new =
-                |remembers| Recollection { height, remembers, round: Some(0), unreached_round: 1, ..old };
+            let witness = node.witness();
+            let answer = |remembers| Recollection { height, remembers, round: Some(0), ..witness };
             node.report(peer, height);
             match says {
                 Nothing => continue,
-                HasLog => node.receive(peer, Message::Recollection(new(true))),
-                LostLog => node.receive(peer, Message::Recollection(new(false))),
-                IsOld => node.receive(peer, Message::Recollection(old)),
+                HasLog => node.receive(peer, Message::Recollection(answer(true))),
+                LostLog => node.receive(peer, Message::Recollection(answer(false))),
             };
         }
         let first = blocks.iter().find_map(|CommittedBlock { block, certificate }| {
@@ -70,7 +67,7 @@ fn witnesses_that_believe_the_chain_new_let_nobody_vote_below_its_last_signature
     let last_signed = Some(LogPosition { branch: 0, height: 4, checksum: 1 });
     let mut node = wiped(Surroundings { last_signed, ..Surroundings::default() });
     for peer in 1..FOLLOWER {
-        let witness = Recollection { height: 1, unreached_round: 1, ..Recollection::of_old_node(NOW) };
+        let witness = Recollection { height: 1, ..node.witness() };
         node.receive(peer, Message::Recollection(witness));
     }
     assert_eq!(node.replica.rejoining(), Some(Rejoining::BelowLastSigned));
@@ -119,8 +116,7 @@ fn a_shared_network_takes_blocks_from_the_owner_and_from_configured_peers_but_no
 
 /// A question of a peer that has lost its log, and its answer to this node's question.
 fn hear_of_loss(node: &mut TestReplica, peer: usize) {
-    let lost =
-        Recollection { height: 1, remembers: false, unreached_round: 1, ..Recollection::of_old_node(NOW) };
+    let lost = Recollection { height: 1, remembers: false, ..node.witness() };
 
     node.receive(peer, Message::Recall { asked: 7 });
     node.receive(peer, Message::Recollection(lost));
@@ -129,7 +125,7 @@ fn hear_of_loss(node: &mut TestReplica, peer: usize) {
 #[test]
 fn a_lost_quorum_fetches_blocks_from_a_guest_and_does_not_vote() {
     let mut node = wiped(Surroundings { owners: Some(Vec::new()), ..Surroundings::default() });
-    let witness = Recollection { height: 1, unreached_round: 1, ..Recollection::of_old_node(NOW) };
+    let witness = Recollection { height: 1, ..node.witness() };
     node.receive(1, Message::Recollection(witness));
 
     hear_of_loss(&mut node, 2);

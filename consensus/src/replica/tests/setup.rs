@@ -84,8 +84,15 @@ impl TestReplica {
 
     /// The answer of a peer that has its log, and has not started the height in progress.
     pub(super) fn witness(&self) -> Recollection {
-        let old = Recollection::of_old_node(self.replica.recall.asked);
-        Recollection { height: self.replica.height(), unreached_round: 1, ..old }
+        Recollection {
+            asked: self.replica.recall.asked,
+            height: self.replica.height(),
+            remembers: true,
+            round: None,
+            unreached_round: 1,
+            locked_round: None,
+            settings: None,
+        }
     }
 
     /// Each of these peers gives this answer.

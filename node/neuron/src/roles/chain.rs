@@ -494,13 +494,7 @@ static NAMES: OnceLock<Box<NameOf>> = OnceLock::new();
 
 /// Sets the function that looks up account names for the logs and errors of this process. Only the first call has an
 /// effect.
-pub fn use_names(name_of: fn(&AccountId) -> Option<&'static str>) {
-    use_names_from(move |account| name_of(account).map(str::to_owned));
-}
-
-/// Like [`use_names`], for a function that owns its names.
-#[doc(hidden)]
-pub fn use_names_from(name_of: impl Fn(&AccountId) -> Option<String> + Send + Sync + 'static) {
+pub fn use_names(name_of: impl Fn(&AccountId) -> Option<String> + Send + Sync + 'static) {
     NAMES.get_or_init(|| Box::new(name_of));
 }
 

@@ -43,8 +43,6 @@ mod tests;
 
 #[doc(hidden)]
 pub use activity::Activity;
-#[doc(hidden)]
-pub use chain::use_names_from;
 pub use chain::{RoleArgs, use_names};
 pub use customer::{BuyerArgs, Market, Purchase};
 pub use gateway::Gateway;

@@ -7,7 +7,7 @@ use super::{
     state::changes,
 };
 use crate::{
-    ApiError, Config, Handle, NodeFile,
+    ApiError, Handle, NodeConfig, Settings,
     endpoints::ethereum,
     node::start,
     rpc::{Guard, MAX_ANSWER_BYTES, without_driver},
@@ -54,7 +54,7 @@ const NAME: &str = r#"{"jsonrpc":"2.0","id":1,"method":"system_name"}"#;
 /// Starts a node whose endpoint has two ports.
 async fn node(has_token: bool, allows_all_origins: bool) -> (TempDir, Handle, [SocketAddr; 2]) {
     let (folder, any) = (tempfile::tempdir().expect("a folder"), SocketAddr::from(([127, 0, 0, 1], 0)));
-    let mut settings = NodeFile::default();
+    let mut settings = Settings::default();
     settings.p2p.listen = vec![any.to_string()];
     (settings.rpc.address, settings.rpc.substrate) = (any, Some(any));
     settings.rpc.token = has_token.then(|| "token".into());
@@ -63,14 +63,14 @@ async fn node(has_token: bool, allows_all_origins: bool) -> (TempDir, Handle, [S
         .and_then(|()| fs::set_permissions(file, PermissionsExt::from_mode(0o600)))
         .expect("a file");
     let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision();
-    let config = Config {
+    let config = NodeConfig {
         dir: folder.path().into(),
         settings,
         genesis,
         key: Keypair::from_uri("//Bob").expect("a key"),
     };
     let options = Options { addresses: vec![any], allows_all_origins, ..Options::new(&Filled) };
-    let node = start(config.completed(), Some(&options), crate::store::Syncs::On).await.expect("a node");
+    let node = start(config, Some(&options), crate::store::Syncs::On).await.expect("a node");
     let ports = node.substrate[..].try_into().expect("two ports");
     (folder, node, ports)
 }

@@ -31,11 +31,8 @@ impl AskFacts for Client {
                 own.key_check = extra.key_check;
             }
             if of_peers {
-                match self.get(VERSIONS_PATH).await.and_then(|bytes| borsh::from_slice(&bytes).ok()) {
-                    Some(versions) => snapshot.versions = versions,
-                    // Releases up to 0.8.0 tell only their own version.
-                    None => snapshot.add_version(&self.status().await?),
-                }
+                let page = self.get(VERSIONS_PATH).await;
+                snapshot.versions = page.and_then(|bytes| borsh::from_slice(&bytes).ok()).unwrap_or_default();
             }
             jail::add_terms(self, &mut snapshot.nodes).await;
             return Ok(snapshot);

@@ -1,9 +1,9 @@
-//! The end of an encoded message that version 0.6.0 did not have.
+//! The end of an encoded message that may be left out.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
-/// A last field that takes no bytes while it has its default value. Version 0.6.0 can then still decode the message.
+/// A last field that takes no bytes while it has its default value. Nodes of 0.10.0 send and expect this form.
 #[derive(Clone, Debug, Default)]
 pub struct Tail<T>(pub(super) T);
 

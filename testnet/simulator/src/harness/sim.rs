@@ -451,7 +451,7 @@ impl SimState {
 
         // The signature that was just made is valid, unless the call needs one of Ethereum.
         let is_signed = transaction.ethereum().is_none();
-        self.mempool.insert_with(state, head.height + 1, transaction, &|_| is_signed)
+        self.mempool.insert(state, head.height + 1, transaction, &|_| is_signed)
     }
 }
 

@@ -148,7 +148,7 @@ impl<'a> View<'a> {
     pub fn admit(&self, key: &Keypair, call: Call) -> Result<(), taonet_consensus::Error> {
         let nonce = accounts::nonce(self.state, &key.account());
         let transaction = sign(settings(self.state).genesis, self.height, key, call, nonce, Tao::ZERO);
-        Mempool::default().insert(self.state, self.height + 1, transaction).map(drop)
+        Mempool::default().insert(self.state, self.height + 1, transaction, &|_| false).map(drop)
     }
 
     /// Checks the invariants of the ledger (economics.md section 5).

@@ -5,7 +5,7 @@
 //! anyway?" if it returns `true`. A *seat* is a place in the authority set. A *guest* is a node that somebody else has
 //! joined to a shared network. The comparison uses the set on which the elections will settle, not the next era's.
 
-use super::{effects::acting, old_nodes, session::Session};
+use super::{effects::acting, session::Session};
 use crate::cli::{
     input::{lookup, names::Names},
     output::for_stderr,
@@ -71,7 +71,6 @@ fn moves_root_stake(call: &Call) -> bool {
 }
 
 /// Prints what a call will do to the authorities. Returns whether it will stop the chain, or let guest nodes stop it.
-/// Fails if an authority is too old for the call.
 pub(super) async fn foresee(
     session: &Session,
     signer: AccountId,
@@ -79,8 +78,6 @@ pub(super) async fn foresee(
     status: &Status,
     is_dry_run: bool,
 ) -> Result<bool, ApiError> {
-    old_nodes::check(session, call).await?;
-
     let (actor, call) = acting(signer, call);
     if !is_about_seats(call) && !moves_root_stake(call) {
         return Ok(false);

@@ -346,7 +346,7 @@ impl Node {
     fn past_events(&self, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), CliError> {
         let mut screen = self.output.screen();
         screen.status(" reading past blocks");
-        let events = self.client.ask(|client| client.past_events(self.height, numbers));
+        let events = self.client.ask(|client| client.past_events(1..=self.height, numbers));
         screen.end_status();
         Ok(events?)
     }

@@ -12,7 +12,6 @@ pub(crate) mod history;
 pub(crate) mod market_note;
 mod missing_arguments;
 pub(crate) mod money_events;
-mod old_nodes;
 mod proof;
 pub(crate) mod proxy_calls;
 pub(crate) mod queries;

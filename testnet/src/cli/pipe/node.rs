@@ -101,7 +101,7 @@ impl Node {
             let dropped = [EventKind::TimelockedWeightsDropped.number()];
             let mut events = Vec::new();
             if height > check.after {
-                (_, events) = client.ask(|client| client.events_in(check.after + 1..=height, &dropped))?;
+                (_, events) = client.ask(|client| client.past_events(check.after + 1..=height, &dropped))?;
             }
 
             let hotkeys = working_validators(&record, height);

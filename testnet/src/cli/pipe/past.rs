@@ -63,7 +63,7 @@ pub(super) fn events(
     since: Option<u64>,
 ) -> Result<Span<(u64, Event)>, ApiError> {
     let first = since.unwrap_or(1).max(1);
-    let search = |last: u64, numbers: &[u8]| client.ask(|client| client.events_in(first..=last, numbers));
+    let search = |last: u64, numbers: &[u8]| client.ask(|client| client.past_events(first..=last, numbers));
 
     let mut numbers = kind.map_or_else(|| Vec::from_iter(0..=u8::MAX), |kind| vec![kind.number()]);
     let (complete_from, mut items) = search(client.ask(Client::status)?.height, &numbers)?;
@@ -112,7 +112,7 @@ pub(super) fn results(client: &BlockingClient, netuid: u16, last: u64) -> Result
 
     let mut progress = Progress::new();
     let mut epoch_blocks = Vec::new();
-    let (complete_from, _) = client.ask(|client| client.past_events(last, &[]))?;
+    let (complete_from, _) = client.ask(|client| client.past_events(1..=last, &[]))?;
     for height in first + 1..=last {
         if height.is_multiple_of(BLOCKS_PER_REPORT) {
             progress.show(height - first, last - first, "blocks");

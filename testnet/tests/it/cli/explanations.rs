@@ -22,7 +22,7 @@ use std::{
     process::{Command, Stdio},
 };
 use taonet_chain::{DevOptions, Genesis, Keypair};
-use taonet_node::{Config, Handle, NodeFile, config};
+use taonet_node::{Handle, NodeConfig, Settings, config};
 
 /// A network with one node and no neuron processes. The node makes a block for each transaction.
 struct Net(Home);
@@ -48,11 +48,12 @@ impl Net {
         };
         fs::write(folder.join("genesis.toml"), genesis.to_toml()).expect("a genesis");
         config::save_key(&folder.join("key"), &Keypair::from_uri("//Bob").expect("a key")).expect("a file");
-        let mut settings = NodeFile { name: "n0".into(), ..NodeFile::default() };
+        let mut settings = Settings { name: "n0".into(), ..Settings::default() };
         settings.p2p.listen = vec!["127.0.0.1:0".into()];
         settings.rpc.address = ([127, 0, 0, 1], 0).into();
-        fs::write(folder.join(config::FILE_NAME), settings.to_toml()).expect("settings");
-        let node = taonet_node::spawn(Config::load(folder).expect("a node's folder")).await.expect("a node");
+        fs::write(folder.join(config::FILE_NAME), settings.to_toml().expect("UTF-8")).expect("settings");
+        let node =
+            taonet_node::spawn(NodeConfig::load(folder).expect("a node's folder")).await.expect("a node");
         (Net(home), node)
     }
 

@@ -20,7 +20,7 @@ use taonet_chain::{
 };
 use taonet_consensus::Store;
 use taonet_node::{
-    ApiError, Client, Config,
+    ApiError, Client, NodeConfig,
     proto::{RevertRequest, mine_request::Until},
     store::RocksStore,
 };
@@ -328,7 +328,7 @@ fn exhaustive_every_event_passes_every_reader() {
         include_str!("../../../../docs/book/events.md").lines().filter(|line| line.starts_with("| "));
     assert_eq!(all.len(), documented.filter(|row| row.as_bytes()[2].is_ascii_digit()).count());
     let events = Vec::from_iter(all.into_iter().flat_map(|Cases { single, whole }| [single, whole].concat()));
-    let config = Config::load(Path::new(text(&nodes(&network)[0], "dir"))).expect("a node");
+    let config = NodeConfig::load(Path::new(text(&nodes(&network)[0], "dir"))).expect("a node");
     let mut store = RocksStore::open(&config.database(), &config.genesis, config.history()).expect("a store");
     let first = store.head().height + 1;
     // A view of the explorer has 100 events.
@@ -393,7 +393,7 @@ async fn a_node_goes_on_if_its_log_breaks() {
     taonet_node::refusals::name_signers(move |signer| {
         (*signer == four).then(|| panic!("planted fault {}", BROKEN_LINES.fetch_add(1, Ordering::Relaxed)))
     });
-    let mut config = Config::load(Path::new(text(&nodes(&network)[0], "dir"))).expect("a node");
+    let mut config = NodeConfig::load(Path::new(text(&nodes(&network)[0], "dir"))).expect("a node");
     (config.settings.rpc.address, config.settings.p2p.listen) = (([127, 0, 0, 1], 0).into(), Vec::new());
     let node = taonet_node::spawn(config).await.expect("it starts");
     let signer = node.client().expect("a client").signer(Keypair::from_uri("//Four").expect("a URI"));

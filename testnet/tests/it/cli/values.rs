@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::{fs, path::Path, process::Command};
 use taonet_chain::{AccountId, DevOptions, Genesis, Keypair, genesis::runtime::read_toml};
 use taonet_consensus::Link;
-use taonet_node::{NodeFile, config, files};
+use taonet_node::{Settings, config, files};
 use taonet_simulator::{
     explain::{amount, grouped},
     scenario::{expr, read_setup},
@@ -265,7 +265,7 @@ fn files_take_every_spelling() {
 
     let folder = tempfile::tempdir().expect("a folder");
     let file = secret_file(folder.path(), "node.toml", b"[storage]\narchive = 'False'\nhistory = '10,000'\n");
-    assert_eq!(NodeFile::load(Path::new(&file)).expect("settings").storage.history, 10_000);
+    assert_eq!(Settings::load(Path::new(&file)).expect("settings").storage.history, 10_000);
 }
 
 #[test]

@@ -21,7 +21,7 @@ use std::{
 use taonet_chain::Network;
 use taonet_consensus::{Incoming, Replica, Timer};
 use taonet_node::{
-    Client, Config,
+    Client, NodeConfig,
     proto::{Production, mine_request::Until},
     store::RocksStore,
 };
@@ -358,7 +358,7 @@ fn exhaustive_a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
 /// Lets the replica of n0 decide one block while its clock is fast, and returns the time of that block.
 fn decide_ahead(net: &Net, ahead_ms: u64) -> u64 {
     net.run("net kill n0");
-    let config = Config::load(&net.file("n0")).expect("its files");
+    let config = NodeConfig::load(&net.file("n0")).expect("its files");
     let store =
         RocksStore::open(&config.database(), &config.genesis, config.history()).expect("its database");
     let settings = taonet_consensus::Config {

@@ -9,7 +9,7 @@ use std::{
     path::Path,
     process::{Command, Stdio},
 };
-use taonet_node::{config::NodeFile, proto::RevertRequest};
+use taonet_node::{config::Settings, proto::RevertRequest};
 
 /// The output of `taonet dev blocks` for every node.
 fn standing(home: &Home) -> Vec<Value> {
@@ -340,7 +340,7 @@ fn exhaustive_a_network_without_neurons_pauses_at_the_same_block_however_long_it
         // A node that loses its database later must not hold itself again.
         for node in nodes(&network) {
             let settings =
-                NodeFile::load(&Path::new(text(&node, "dir")).join("node.toml")).expect("settings");
+                Settings::load(&Path::new(text(&node, "dir")).join("node.toml")).expect("settings");
             assert!(!settings.held);
         }
     }

@@ -1,8 +1,7 @@
 //! Tests that what users wrote for earlier releases still works: scripts, files and crates.
 
-use crate::support::home::{Home, nodes, text};
-use serde_json::Value;
-use std::{fs, path::Path, process::Output};
+use crate::support::home::{Home, text};
+use std::{fs, process::Output};
 use taonet_chain::{DevOptions, Genesis};
 use taonet_node::config::load_genesis;
 
@@ -40,38 +39,6 @@ fn an_old_network_file_starts_a_network_and_serves_a_scenario() {
         [[assert]]\nexpr = \"price('coins') > 0\"\n";
     fs::write(&scenario, story).expect("a file");
     succeeded(&home.taonet(&["scenario", "check", &scenario.to_string_lossy()]));
-}
-
-#[test]
-fn nodes_with_quic_addresses_and_an_old_links_file_reach_each_other() {
-    let home = Home::new();
-    let (result, _) = succeeded(&home.taonet(&["up", "-d", "--json", "--bare", "--nodes", "2"]));
-    let nodes = nodes(&serde_json::from_str::<Value>(&result).expect("JSON")["network"]);
-    for (node, other) in nodes.iter().zip(nodes.iter().rev()) {
-        let dir = Path::new(text(node, "dir"));
-        let mut file: toml::Table =
-            fs::read_to_string(dir.join("node.toml")).expect("a file").parse().expect("TOML");
-        let quic = |address: &toml::Value| {
-            let mut parts: Vec<&str> = address.as_str().expect("an address").split('/').collect();
-            parts[3] = "udp";
-            parts.insert(5, "quic-v1");
-            toml::Value::from(parts.join("/"))
-        };
-        let (listen, peer) = (file["p2p"]["listen"][0].clone(), quic(&file["p2p"]["peers"][0]));
-        file["p2p"]["listen"] = vec![quic(&listen), listen].into();
-        file["p2p"]["peers"] = vec![peer].into();
-        fs::write(dir.join("node.toml"), file.to_string()).expect("a file");
-        let link = format!(
-            "[[link]]\npeer = \"{}\"\npassage = \"open\"\nlatency_ms = 3\n",
-            text(other, "authority")
-        );
-        fs::write(dir.join("links.toml"), link).expect("a file");
-    }
-    succeeded(&home.taonet(&["net", "restart", "n0", "n1"]));
-    let height = home.json(&["--json", "query", "status"])["height"].as_u64().expect("a height");
-    succeeded(&home.taonet(&["wait", "block", &(height + 2).to_string()]));
-    let log = fs::read_to_string(text(&nodes[0], "log")).expect("a log");
-    assert!(log.contains("is now `/tcp/PORT`") && log.contains("`passage` is now `status`"), "{log}");
 }
 
 /// Runs a command that must succeed, and returns its stderr on one line.

@@ -1,9 +1,8 @@
 //! No setting gets lost between a file and the released structs. `taonet-testkit` tests the writing of network files.
 
 use crate::support::home::{Home, refused, run};
-use std::{env, fs, path::Path, process::Command};
-use taonet_chain::{DevOptions, Genesis, Keypair};
-use taonet_node::{Config, NodeFile, config::Settings};
+use std::fs;
+use taonet_node::Settings;
 use taonet_simulator::{
     harness::{NetworkSpec, spec::PresetName},
     scenario::read_setup,
@@ -80,50 +79,7 @@ fn any_settings_of_a_node_are_written_and_read_again() {
         let written = settings.to_toml().expect("UTF-8");
         assert_has(&written.parse().expect("TOML"), &text.parse().expect("TOML"));
         assert_eq!(load(&written), settings);
-
-        let view = NodeFile::from(settings);
-        assert_has(&written.parse().expect("TOML"), &view.to_toml().parse().expect("TOML"));
     }
-}
-
-#[test]
-fn the_defaults_have_no_key_that_an_earlier_release_would_refuse() {
-    assert_eq!(Table::try_from(Settings::default()), Table::try_from(NodeFile::default()));
-}
-
-#[test]
-fn the_released_struct_names_the_key_that_it_loses() {
-    // The test runs itself as a program, to read that program's stderr.
-    if let Some(file) = env::var_os("FILE_TO_LOAD") {
-        NodeFile::load(Path::new(&file)).expect("valid");
-        return;
-    }
-
-    let warnings = |text: &str| {
-        let file = tempfile::NamedTempFile::new().expect("a file");
-        fs::write(&file, text).expect("written");
-
-        let mut program = Command::new(env::current_exe().expect("the tests"));
-        program.args(["the_released_struct_names_the_key_that_it_loses", "--nocapture"]);
-        let output = program.env("FILE_TO_LOAD", file.path()).output().expect("it runs");
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stderr).expect("text")
-    };
-    assert!(warnings("p2p.bootnodes = ['127.0.0.1:1']").contains("`p2p.bootnodes`"));
-    assert_eq!(warnings("p2p.bootnodes = []\nrpc.token = 'token'"), "");
-}
-
-#[tokio::test]
-async fn a_node_that_a_program_starts_takes_the_newer_keys_from_its_folder() {
-    let dir = tempfile::tempdir().expect("a folder");
-    fs::write(dir.path().join("node.toml"), "p2p.bootnodes = ['nowhere']").expect("written");
-    let mut settings = NodeFile::default();
-    settings.rpc.address.set_port(0);
-
-    let genesis = Genesis::dev(DevOptions::default());
-    let config = Config { dir: dir.path().into(), settings, genesis, key: Keypair::from_seed([7; 32]) };
-    let error = taonet_node::spawn(config).await.map(drop).expect_err("an invalid bootnode");
-    assert!(error.to_string().contains("nowhere"), "{error}");
 }
 
 #[test]

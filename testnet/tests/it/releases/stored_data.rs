@@ -16,7 +16,7 @@ use std::{
 };
 use taonet_chain::memory::MemoryChain;
 use taonet_consensus::Store;
-use taonet_node::{Config, store::RocksStore};
+use taonet_node::{NodeConfig, store::RocksStore};
 
 /// The release with database format 2.
 const FIRST: &str = "6c52541";
@@ -87,7 +87,7 @@ impl Stored {
 
     /// Executes the blocks of the first node again, compares their results, and returns the height.
     fn replay(&self) -> u64 {
-        let config = Config::load(&self.network.join("n0")).expect("node.toml, the key and the genesis");
+        let config = NodeConfig::load(&self.network.join("n0")).expect("node.toml, the key and the genesis");
         let store =
             RocksStore::open(&config.database(), &config.genesis, config.history()).expect("it opens");
         let mut chain = MemoryChain::new(&config.genesis).expect("block 0");

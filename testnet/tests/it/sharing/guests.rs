@@ -18,7 +18,7 @@ use std::{
     net::TcpStream,
     path::{Path, PathBuf},
 };
-use taonet_node::{NodeFile, config::TlsSettings, files, health::AskFacts, proto::GetTeamRequest};
+use taonet_node::{Settings, config::TlsSettings, files, health::AskFacts, proto::GetTeamRequest};
 
 const UP: &str = "up -d --name a --bare --blocks instant --no-sync --sdk-port 0";
 
@@ -112,10 +112,10 @@ fn an_added_node_has_the_token_and_the_certificate() {
     for (path, secret) in [("token", TOKEN), ("n0/tls/pem", &certificate), ("n0/tls/key", &key)] {
         files::create(&net.file(path), secret.as_bytes(), 0o600).expect("written");
     }
-    let mut file = NodeFile::load(&net.file("n0/node.toml")).expect("settings");
+    let mut file = Settings::load(&net.file("n0/node.toml")).expect("settings");
     file.rpc.token = Some("../token".into());
     file.rpc.tls = Some(TlsSettings { certificate: "tls/pem".into(), key: "tls/key".into() });
-    fs::write(net.file("n0/node.toml"), file.to_toml()).expect("written");
+    fs::write(net.file("n0/node.toml"), file.to_toml().expect("UTF-8")).expect("written");
     net.run("net restart n0");
     net.run("net add");
 

@@ -15,7 +15,7 @@ use std::{
 };
 use taonet_chain::Keypair;
 use taonet_node::{
-    ApiError, Client, NodeFile,
+    ApiError, Client, Settings,
     config::save_key,
     proto::{Production, RevertRequest, mine_request::Until},
 };
@@ -182,7 +182,7 @@ fn neither_the_owner_nor_a_colleague_takes_the_blocks_that_a_visitor_has_mined()
     let colleague = Background::start(&theirs, &["start", "--join", &address]);
     let (their_rpc, folder) = (colleague.after("RPC"), colleague.after("Folder"));
     let settings = fs::read_to_string(Path::new(&folder).join("node.toml")).expect("settings");
-    let settings: NodeFile = toml::from_str(&settings).expect("settings");
+    let settings: Settings = toml::from_str(&settings).expect("settings");
     level(&home, &their_rpc);
 
     // A node that is set up by hand lets its user mine, and then offers the blocks to its peers.
@@ -190,11 +190,11 @@ fn neither_the_owner_nor_a_colleague_takes_the_blocks_that_a_visitor_has_mined()
     let (dir, rpc) = (visitor.0.path(), free_address(63));
     let (ip, port) = address.split_once(':').expect("a port");
     let mut file =
-        NodeFile { genesis: Path::new(text(&network, "dir")).join("genesis.toml"), ..NodeFile::default() };
+        Settings { genesis: Path::new(text(&network, "dir")).join("genesis.toml"), ..Settings::default() };
     file.p2p.peers = vec![format!("{ip}:{}", port.parse::<u16>().expect("a number") + 1)];
     file.p2p.peers.push(settings.p2p.listen[0].replace("0.0.0.0", "127.0.0.1"));
     (file.p2p.listen, file.rpc.address) = (vec!["127.0.0.1:0".into()], rpc.parse().expect("an address"));
-    fs::write(dir.join("node.toml"), file.to_toml()).expect("written");
+    fs::write(dir.join("node.toml"), file.to_toml().expect("UTF-8")).expect("written");
     save_key(&dir.join("key"), &Keypair::from_seed([61; 32])).expect("written");
     let _node = Background::start(&visitor, &["node", "--dir", &dir.display().to_string()]);
     level(&home, &rpc);

@@ -7,7 +7,7 @@ use crate::{
     support::home::{Home, nodes, text, until},
 };
 use std::{fs, path::Path};
-use taonet_node::NodeFile;
+use taonet_node::Settings;
 
 const OPTIONS: &str = "--bare --nodes 1 --blocks instant --no-sync";
 
@@ -51,10 +51,10 @@ fn the_owner_takes_a_lost_chain_from_a_colleague_whose_address_is_configured() {
 
     run(&home, "kill n0");
     fs::remove_dir_all(dir.join("db")).expect("removed");
-    let settings = |dir: &Path| NodeFile::load(&dir.join("node.toml")).expect("settings");
+    let settings = |dir: &Path| Settings::load(&dir.join("node.toml")).expect("settings");
     let mut own = settings(&dir);
     own.p2p.peers.push(settings(Path::new(&folder)).p2p.listen[0].replace("0.0.0.0", "127.0.0.1"));
-    fs::write(dir.join("node.toml"), own.to_toml()).expect("written");
+    fs::write(dir.join("node.toml"), own.to_toml().expect("UTF-8")).expect("written");
     run(&home, "restart n0");
     until("the owner has the chain", || home.node_status()["hash"] == hash);
     makes_a_block(&home);

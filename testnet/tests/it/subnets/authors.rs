@@ -559,7 +559,7 @@ fn the_book_has_every_key_of_the_network_file() {
 fn the_book_has_every_default_of_a_node() {
     let page = include_str!("../../../../docs/book/node-file.md");
     let shown = page.split("```").find_map(|block| block.strip_prefix("toml")).expect("the defaults");
-    let defaults = toml::to_string(&taonet_node::NodeFile::default()).expect("TOML");
+    let defaults = toml::to_string(&taonet_node::Settings::default()).expect("TOML");
     let table = |text: &str| toml::from_str::<toml::Table>(text).expect("a table");
     assert_eq!(table(shown), table(&defaults));
 }

@@ -36,9 +36,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     builder
         .type_attribute(".", "#[derive(serde::Serialize)]")
         .type_attribute(".taonet.v1.NeuronFaults", "#[derive(serde::Deserialize)]")
-        // In Rust, the former names of these two messages are aliases of the new ones.
-        .extern_path(".taonet.v1.ListTurnsRequest", "crate::proto::ListAuthoritySetChangesRequest")
-        .extern_path(".taonet.v1.Turns", "crate::proto::AuthoritySetChanges")
         .out_dir(&written)
         .compile_fds(files.clone())?;
 

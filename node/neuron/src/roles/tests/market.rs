@@ -77,10 +77,10 @@ async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
     let folder = tempfile::tempdir().expect("a folder");
     let key = |uri| Keypair::from_uri(uri).expect("a URI");
     let genesis = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision();
-    let mut settings = taonet_node::NodeFile::default();
+    let mut settings = taonet_node::Settings::default();
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
-    let config = taonet_node::Config { dir: folder.path().into(), settings, genesis, key: key("//Bob") };
+    let config = taonet_node::NodeConfig { dir: folder.path().into(), settings, genesis, key: key("//Bob") };
     let node = taonet_node::spawn(config).await.expect("a node");
     let client = taonet_api::Client::connect(&node.address().to_string()).await.expect("a client");
 

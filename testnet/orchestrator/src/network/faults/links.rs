@@ -65,7 +65,7 @@ impl Faults {
 
         let mut faults = Faults::default();
         for (from, node) in record.nodes.iter().enumerate() {
-            let link_faults = links::load_on(&node.dir, is_dev).map_err(io::Error::other)?;
+            let link_faults = links::load(&node.dir, is_dev).map_err(io::Error::other)?;
             faults.seed = faults.seed.max(link_faults.seed);
             for (to, peer) in accounts.iter().enumerate() {
                 faults.set(from, to, link_faults.link(peer));

@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
 };
-use taonet_node::{config::NodeFile, files};
+use taonet_node::{config::Settings, files};
 use taonet_subnets::neurons::task::{SerdeTask, Task};
 
 /// Creates a folder that is called "café" in Latin-1.
@@ -45,9 +45,9 @@ fn a_new_node_does_not_get_empty_settings() {
     files::replace(&secrets.join("token"), b"0123456789abcdef0123456789abcdef").expect("a token");
     symlink(&secrets, dir.join("secrets")).expect("a link");
     let file = dir.join("n0/node.toml");
-    let mut settings = NodeFile::load(&file).expect("settings");
+    let mut settings = Settings::load(&file).expect("settings");
     settings.rpc.token = Some("../secrets/token".into());
-    fs::write(&file, settings.to_toml()).expect("written");
+    fs::write(&file, settings.to_toml().expect("UTF-8")).expect("written");
     run(&home, "restart n0");
 
     assert_names_the_path(&home.taonet(&["net", "add", "n1"]));

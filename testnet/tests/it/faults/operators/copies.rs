@@ -6,7 +6,7 @@ use crate::{
     support::home::{Home, run},
 };
 use std::{fs, os::unix::fs::FileExt};
-use taonet_node::Config;
+use taonet_node::NodeConfig;
 
 fn make_archive(home: &Home, node: &str) {
     let file = home.0.path().join(format!("a/{node}/node.toml"));
@@ -17,7 +17,7 @@ fn make_archive(home: &Home, node: &str) {
 
 fn archives(home: &Home, network: &str) -> [bool; 3] {
     ["n0", "n1", "n2"].map(|node| {
-        Config::load(&home.0.path().join(network).join(node)).expect("a node").settings.storage.archive
+        NodeConfig::load(&home.0.path().join(network).join(node)).expect("a node").settings.storage.archive
     })
 }
 

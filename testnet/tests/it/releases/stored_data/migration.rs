@@ -14,7 +14,7 @@ use taonet_chain::{
     state::{MemoryState, StateRead},
 };
 use taonet_consensus::Store;
-use taonet_node::{Config, store::RocksStore};
+use taonet_node::{NodeConfig, store::RocksStore};
 
 /// A plain `taonet node`, which is killed when this value is dropped.
 struct Node(Child);
@@ -51,7 +51,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 fn open(dir: &Path) -> Result<RocksStore, taonet_node::Error> {
-    let config = Config::load(dir).expect("the node's files");
+    let config = NodeConfig::load(dir).expect("the node's files");
     RocksStore::open(&config.database(), &config.genesis, config.history())
 }
 
@@ -218,12 +218,12 @@ async fn a_refused_start_leaves_the_database_as_it_was() {
         let dir = stored.network.join("n0");
         let old = contents(&dir.join("db"));
         let config = || {
-            let mut config = Config::load(&dir).expect("the node's files");
+            let mut config = NodeConfig::load(&dir).expect("the node's files");
             // A port that this process has just closed stays open while another test starts a program.
             config.settings.rpc.address.set_port(0);
             config
         };
-        let refused = async |config: Config, says: &str| {
+        let refused = async |config: NodeConfig, says: &str| {
             let error = taonet_node::node::spawn(config).await.err().expect("refused");
             assert!(error.to_string().contains(says), "{release}: {error}");
             assert!(contents(&dir.join("db")) == old, "{release}: the database was changed before: {error}");

@@ -137,7 +137,6 @@ async fn read(url: &str, method: &str) -> Result<(), ApiError> {
             get_locks(GetLocksRequest) get_channel(GetChannelRequest) list_parameters(ListParametersRequest)
             get_raw_block(GetBlockRequest) list_raw_events(ListRawEventsRequest) read_state(ReadStateRequest)
             prove_state(ProveStateRequest) list_authority_set_changes(ListAuthoritySetChangesRequest)
-            list_turns(ListTurnsRequest)
         }
         calls_client::CallsClient {
             list_calls(ListCallsRequest)

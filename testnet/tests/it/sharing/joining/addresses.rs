@@ -9,7 +9,7 @@ use std::{
     net::{SocketAddr, TcpListener},
     path::Path,
 };
-use taonet_node::NodeFile;
+use taonet_node::Settings;
 use taonet_p2p::Address;
 
 /// The address `offset` ports above `first`.
@@ -31,11 +31,11 @@ fn a_guest_resumes_on_free_ports_if_other_programs_have_taken_its_own() {
     level(&owner, &guest.after("RPC"));
     drop(guest);
 
-    let settings = NodeFile::load(&file).expect("settings");
+    let settings = Settings::load(&file).expect("settings");
     let for_peers = settings.p2p.listen[0].parse::<Address>().expect("an address").socket();
     let old = [settings.rpc.address, settings.rpc.substrate.expect("an endpoint"), for_peers];
     let _taken = old.map(|address| TcpListener::bind(address).expect("the guest has left its port"));
-    fs::write(&file, COMMENT.to_owned() + &settings.to_toml()).expect("written");
+    fs::write(&file, COMMENT.to_owned() + &settings.to_toml().expect("UTF-8")).expect("written");
 
     let guest = Background::start(&home, &["start", "--join", &address]);
     let rpc = guest.after("RPC");

@@ -18,7 +18,7 @@ use std::{
     process::{Child, Command, Output},
 };
 use taonet_chain::{AccountId, ConsensusMode, Genesis, Timing, roles::payments::customer_key};
-use taonet_node::{Config, config::load_key};
+use taonet_node::{NodeConfig, config::load_key};
 
 /// Unlike the default network in every respect. Bob's public key is also that of n0.
 const NETWORK: &str = r#"
@@ -63,8 +63,8 @@ impl Export {
         text(&self.printed["nodes"][index], field)
     }
 
-    fn config(&self, index: usize) -> Config {
-        Config::load(Path::new(self.node(index, "dir"))).expect("a node's folder")
+    fn config(&self, index: usize) -> NodeConfig {
+        NodeConfig::load(Path::new(self.node(index, "dir"))).expect("a node's folder")
     }
 
     fn start(&self, index: usize) -> Background {
@@ -149,7 +149,7 @@ fn the_default_is_four_nodes_on_this_computer_with_twelve_second_blocks() {
 fn other_hosts_are_open_to_peers_but_not_to_clients() {
     let export =
         Export::new(Some(NETWORK), "--hosts a.example,192.0.2.7,A.example --consensus authority --blocks 2s");
-    let Config { settings, genesis, .. } = export.config(2);
+    let NodeConfig { settings, genesis, .. } = export.config(2);
 
     assert_eq!(settings.p2p.listen, ["/ip4/0.0.0.0/tcp/30334"]);
     assert!(settings.p2p.peers[0].starts_with("/dns4/a.example/tcp/30333/p2p/"), "{settings:?}");

@@ -15,7 +15,7 @@ use std::{
     net::{Ipv4Addr, SocketAddr, TcpStream},
     path::{Path, PathBuf},
 };
-use taonet_node::{NodeFile, files, store::Saved, team::Team};
+use taonet_node::{Settings, files, store::Saved, team::Team};
 
 pub(super) const TOKEN: &str = "0123456789abcdef";
 
@@ -66,10 +66,10 @@ impl Colleague {
     }
 }
 
-pub(super) fn edit(file: &Path, change: impl FnOnce(&mut NodeFile)) {
-    let mut settings = NodeFile::load(file).expect("settings");
+pub(super) fn edit(file: &Path, change: impl FnOnce(&mut Settings)) {
+    let mut settings = Settings::load(file).expect("settings");
     change(&mut settings);
-    fs::write(file, settings.to_toml()).expect("written");
+    fs::write(file, settings.to_toml().expect("UTF-8")).expect("written");
 }
 
 /// The branch and the height of the node in this folder.

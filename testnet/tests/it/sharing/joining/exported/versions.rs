@@ -1,7 +1,7 @@
 //! A network whose nodes run different releases.
 
 use super::{Export, own_hosts, status};
-use crate::support::home::{said, until};
+use crate::support::home::until;
 use std::fs;
 use taonet_chain::{Keypair, Network};
 use taonet_p2p::{Config, Extras, Limits, NodeFaults, Version, spawn_with};
@@ -36,42 +36,23 @@ fn mock_peer(export: &Export, key: &Keypair, version: &str) -> Runtime {
 }
 
 #[test]
-fn status_names_other_versions_and_only_an_old_authority_prevents_closing() {
-    let file = "network = { slot_ms = 100, params = { restrict_dev = false } }";
-    let export = Export::new(Some(file), &own_hosts(179, 2));
+fn status_names_other_versions_until_all_nodes_have_the_same() {
+    let export = Export::new(Some("network.slot_ms = 100"), &own_hosts(179, 2));
     let mut genesis = export.config(0).genesis;
     genesis.authorities[0].power = 100;
     fs::write(export.dir.join("genesis.toml"), genesis.to_toml()).expect("written");
 
     let _node = export.start(0);
-    let rpc = export.node(0, "rpc");
-    let authority = export.config(1).key;
-    let close = "dev set-param restrict_dev true -k keys/sudo";
-    let assert_refused = |line: &str| {
-        let output = export.output(rpc, line);
-        let reason = format!("too old to read the transaction: {} (0.7.3)", authority.account());
-        assert!(!output.status.success() && said(&output).contains(&reason), "{line}: {}", said(&output));
-    };
+    let authority = mock_peer(&export, &export.config(1).key, "0.10.0");
+    let follower = mock_peer(&export, &Keypair::from_seed([7; 32]), "0.100.0");
+    let health = export.health();
+    assert!(
+        health.contains("different versions") && health.contains(&format!("{OWN_VERSION} on n0")),
+        "{health}"
+    );
 
-    let old = mock_peer(&export, &authority, "0.7.3");
-    assert!(export.health().contains(&format!("{OWN_VERSION} on n0")));
-    assert_refused(close);
-    assert_refused("hparams set restrict_dev false -k keys/sudo --dry-run");
-    export.run(0, "dev set-param era_length 30 -k keys/sudo");
-
-    // Stopping a node does not upgrade it.
-    drop(old);
-    until("it is gone", || status(rpc)["peers"] == 0);
-    assert_refused(close);
-
-    // As text, this version would sort before the old one.
-    let newer = mock_peer(&export, &authority, "0.100.0");
-    let follower = mock_peer(&export, &Keypair::from_seed([7; 32]), "0.6.0");
-    let output = export.output(rpc, close);
-    assert!(output.status.success() && said(&output).contains("will stop following"), "{}", said(&output));
-
-    drop([newer, follower]);
-    until("they are gone", || status(rpc)["peers"] == 0);
+    drop([authority, follower]);
+    until("they are gone", || status(export.node(0, "rpc"))["peers"] == 0);
     let _upgraded = export.start(1);
     until("all versions are the same", || !export.health().contains("different versions"));
 }
