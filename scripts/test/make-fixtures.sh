@@ -15,7 +15,7 @@ packages="$packages eth-account==0.13.7"
 # shellcheck disable=SC2086 # a list of packages
 once "$cache" "$packages" pip_install "$cache" $packages
 
-mkdir -p "$releases/$2"
-[ -f "$releases/$2/network.toml" ] || cp "$releases/0.4.0/network.toml" "$releases/$2"
+[ -f "$releases/$2/network.toml" ] ||
+    die "$releases/$2 has no network files" "copy network.toml and files/ from the previous release, and extend them"
 "$cache/bin/python" "$releases/make.py" "$program" "$2"
 echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --workspace --test it encodings" >&2

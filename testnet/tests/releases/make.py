@@ -8,6 +8,7 @@ The result is `stored.tar.xz` in the release's folder:
     grown.taonet    what `taonet save` wrote for it
     named/forked/   a fork that has made blocks (since 0.2.0)
     named/team/     a shared network, and in named/joined-*/ the node of a colleague who has a seat (since 0.4.0)
+    named/NAME/     a network of files/NAME.toml, for each such file (since 0.10.0)
     exported/       what `taonet export nodes` wrote, after its nodes have made blocks (since 0.7.0)
     fork.toml       what `taonet fork` printed
     story.toml      what `taonet scenario new` wrote
@@ -48,7 +49,7 @@ PLACES = {
     "height": [],
 }
 SHARED = "127.0.0.1:19850"
-PARTS = ["kept", "checkpoint", "ethereum", "setup", "fork", "grown", "team", "exported", "scenario"]
+PARTS = ["kept", "checkpoint", "ethereum", "setup", "fork", "grown", "team", "exported", "scenario", "files"]
 reported = {part: [] for part in PARTS}
 
 
@@ -161,6 +162,18 @@ def step_contract():
         reported["ethereum"].append([request, ethereum(*request)])
 
 
+def step_deposit() -> None:
+    """Pays an account's deposit address, and claims the TAO with a transaction and with an extrinsic."""
+    signer = Keypair.create_from_uri("//Wallet")
+    address = f"0x{signer.public_key[:20].hex()}"
+    taonet(f"dev fund {address} 3")
+    PLACES["block"].append(taonet("tx evm-withdraw --amount 1 --key sdk://Wallet")["height"])
+    with SubstrateInterface(network["nodes"][0]["substrate"]) as chain:
+        call = chain.compose_call("EVM", "withdraw", {"address": address, "value": 10**9})
+        assert chain.submit_extrinsic(chain.create_signed_extrinsic(call, signer), True).is_success
+    PLACES["block"].append(taonet("query status")["height"])
+
+
 def step_lag():
     """Leaves n1 behind, as a node is that was killed, or that was stopped just before a block."""
     taonet("net kill n1")
@@ -241,6 +254,16 @@ def grow_network() -> None:
         taonet("save grown.taonet")
     finally:
         taonet("down --keep")
+
+
+def keep_networks_of_files() -> None:
+    """Keeps a network for each file in the release's folder `files`, and records its genesis."""
+    for file in sorted(RELEASE.glob("files/*.toml")):
+        taonet(f"up --detach --name {file.stem} --sdk-port 0 --setup {file}")
+        try:
+            reported["files"].append([file.stem, taonet("query status")["genesis"]])
+        finally:
+            taonet(f"down --keep {file.stem}")
 
 
 def share_network() -> None:
@@ -327,6 +350,7 @@ with tempfile.TemporaryDirectory() as temporary:
     os.environ["TAONET_HOME"] = f"{Path.cwd()}/named"
     grow_network()
     keep_fork()
+    keep_networks_of_files()
     share_network()
     export_network()
     subprocess.run([PROGRAM, "scenario", "new", "story", "--like", "clipping"], check=True)

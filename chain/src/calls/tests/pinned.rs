@@ -606,3 +606,28 @@ fn revision_4_has_the_results_of_0_9_0() {
     ];
     assert_eq!(Run::through(&genesis, 12, &[timelocks]).roots(), roots);
 }
+
+fn deposits(run: &mut Run) {
+    let [native, of_sdk] = ["//Eve", "//Bob"].map(|name| Address::for_deposits(&account(name)));
+    run.ok("//Alice", send(native.account(), 3));
+    run.ok("//Alice", send(of_sdk.account(), 3));
+
+    run.ok("//Eve", Call::EvmWithdraw { address: native, amount: Tao::whole(1) });
+    let withdraw = |address: Address, tao: u64| ([22u8, 0], address.0, tao * 1_000_000_000).encode();
+    assert_eq!(run.extrinsic("//Bob", &withdraw(native, 1)), Err(BadOrigin));
+    assert_eq!(run.extrinsic("//Bob", &withdraw(of_sdk, 4)), Err(FundsUnavailable));
+    assert_eq!(run.extrinsic("//Bob", &withdraw(of_sdk, 3)), Ok(()));
+}
+
+#[test]
+fn revision_4_has_the_results_of_0_10_0() {
+    let of_425 = [
+        "e827249dfef9e29d8d9f5c75ecb0b2a0ab0707007aa529ed8b4f1eaf3466313e",
+        "cd8f836257fd2f68bab02057db384ae066944a457821a78e0886eb8197643033",
+    ];
+    let of_495 = [
+        "1cca6bac412c1242829130205575af5092d0e6ca5c2ccbd5b33fcd5c47516834",
+        "a2c43006e8921faf0e6f38fbbb097c0da2d2d38fa31460d41584dfd307135515",
+    ];
+    assert_eq!(under_both_runtimes("4", 113, &[deposits]), [of_425, of_495]);
+}

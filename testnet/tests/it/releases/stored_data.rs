@@ -30,7 +30,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 10, "{names:?}");
+    assert!(names.len() >= 11, "{names:?}");
     names
 }
 
@@ -45,7 +45,7 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
-        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" => 4,
+        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -257,7 +257,9 @@ kept_networks! {
     exhaustive_the_kept_network_of_0_7_0_has_its_values_and_goes_on "0.7.0";
     #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
     exhaustive_the_kept_network_of_0_8_0_has_its_values_and_goes_on "0.8.0";
-    the_kept_network_of_0_9_0_has_its_values_and_goes_on "0.9.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_9_0_has_its_values_and_goes_on "0.9.0";
+    the_kept_network_of_0_10_0_has_its_values_and_goes_on "0.10.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -360,6 +362,37 @@ fn exhaustive_a_grown_network_resumes_with_its_file_and_starts_from_its_saved_st
     }
 }
 
+/// `taonet up` resumes a network only with a file that still gives the genesis whose hash the release has stored.
+#[test]
+fn a_network_resumes_with_the_file_that_created_it() {
+    for release in releases().iter().filter(|release| folder(release).join("files").exists()) {
+        let created = Stored::of(release);
+        assert!(created.answers("files").next().is_some(), "{release} has recorded no network");
+
+        for (name, genesis) in created.answers("files") {
+            let name = name.as_str().expect("a name");
+            let stored = Stored::named(release, name).with_free_ports_in(&["network.json", "n0/node.toml"]);
+            let file = folder(release).join(format!("files/{name}.toml"));
+            let resume = |file: &Path| {
+                let output =
+                    stored.home.taonet(&["up", "-d", "--name", name, "--setup", &file.to_string_lossy()]);
+                (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
+            };
+
+            let edited = stored.home.0.path().join("edited.toml");
+            let original = fs::read_to_string(&file).expect("a file");
+            fs::write(&edited, format!("{original}[[account]]\nname = 'more'")).expect("written");
+            let (has_resumed, talk) = resume(&edited);
+            assert!(!has_resumed && talk.contains("different genesis"), "{name} of {release}: {talk}");
+
+            let (has_resumed, talk) = resume(&file);
+            assert!(has_resumed, "{name} of {release}: {talk}");
+            assert_eq!(&stored.run("query status")["genesis"], genesis, "{name} of {release}");
+            stored.pay();
+        }
+    }
+}
+
 #[test]
 #[cfg(target_os = "linux")]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
@@ -413,7 +446,7 @@ fn resumes_with_its_guest_node(release: &str) {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_exported_network_has_its_values_and_goes_on() {
-    for release in ["0.7.0", "0.8.0", "0.9.0"] {
+    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0"] {
         export_has_its_values_and_goes_on(release);
     }
 }
