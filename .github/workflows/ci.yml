@@ -24,6 +24,8 @@ jobs:
       CHROMIUM: google-chrome
     steps:
       - uses: actions/checkout@v6
+      - name: Fetch the last release, for the suite last-release
+        run: git fetch --depth 1 origin "$(cat testnet/tests/last-release/commit.txt)"
       - uses: actions/setup-python@v6
         id: python
         with:
@@ -35,7 +37,7 @@ jobs:
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # A newer Rust has new lints, and describes an API in another format.
+      # A newer Rust has new lints.
       - name: Install the Rust version that Cargo.toml names
         run: |
           version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)

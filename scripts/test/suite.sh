@@ -47,6 +47,7 @@ sdk)
     # On a new computer, compiling subxt can take longer than the time limit of a test.
     [ "${1:-subxt}" != subxt ] || sh scripts/test/sdk.sh compile-subxt
     within 15 sh scripts/test/sdk.sh "$@" ;;
+last-release) within 30 sh scripts/test/last-release.sh "$@" ;;
 lessons) within 15 sh scripts/test/python.sh lessons ;;
 hosts)
     within 20 sh scripts/test/hosts.sh "$@"

@@ -337,9 +337,13 @@ impl Reader {
 
     /// Returns the text of a page, and prepares the working directory for its commands.
     pub(crate) fn open(&self, page: &str) -> String {
-        let page = fs::read_to_string(root().join(page)).expect("a page");
+        self.open_in(root(), page)
+    }
+
+    fn open_in(&self, clone: &Path, page: &str) -> String {
+        let page = fs::read_to_string(clone.join(page)).expect("a page");
         if asks_for_a_clone(&page) {
-            for entry in fs::read_dir(root()).expect("the repository").flatten() {
+            for entry in fs::read_dir(clone).expect("the repository").flatten() {
                 symlink(entry.path(), self.here.path().join(entry.file_name())).expect("a link");
             }
         }
@@ -374,6 +378,22 @@ fn as_on_the_page(printed: &str) -> String {
 #[test]
 fn the_commands_of_the_readme_work() {
     Reader::new().reads("README.md");
+}
+
+/// Compares no output, except where a command waits for it. The suite `last-release` runs its pages through this test:
+/// `TAONET_MANUAL` is the folder of that release, and `TAONET_PAGE` a path in it.
+#[test]
+fn the_commands_of_a_page_succeed() {
+    let clone = env::var_os("TAONET_MANUAL").unwrap_or_else(|| root().into());
+    let page = env::var("TAONET_PAGE").unwrap_or_else(|_| "docs/book/lesson-pool.md".to_owned());
+    let reader = Reader::new();
+
+    for mut step in steps(&reader.open_in(Path::new(&clone), &page)) {
+        if !step.lines.iter().any(|line| line.contains("# repeat until")) {
+            step.shown.clear();
+        }
+        reader.takes(&step);
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use crate::support::home::{Home, TAONET, nodes, number, text, until};
 use std::{
+    env,
     fs::{self, File},
     path::{Path, PathBuf},
     process::{Child, Command},
@@ -17,7 +18,9 @@ impl SmallNode {
     /// Starts a node with the folder `name`, on a free port.
     fn start(home: &Home, name: &str, words: &[&str]) -> SmallNode {
         // Cargo compiles the examples with the tests, unless it is told to compile only one target.
-        let program = Path::new(TAONET).with_file_name("examples/small_node");
+        let built = Path::new(TAONET).with_file_name("examples/small_node");
+        // The suite `last-release` names its own.
+        let program = env::var_os("TAONET_SMALL_NODE").map_or(built, PathBuf::from);
         assert!(program.exists(), "{} is missing: run `make test ARGS=small_node`", program.display());
         let (dir, log) = (home.0.path().join(name), home.0.path().join(format!("{name}.log")));
         let file = File::create(&log).expect("a log");

@@ -1,35 +1,37 @@
 """What commands answer: the exit codes, the JSON fields with their types, some values, metrics and methods.
 
-The commands of `session.txt` run on a real network, in a temporary folder.
+The commands of `session.txt` run on a real network, in a temporary folder. A fact is a pair: a line of the session,
+and something that scripts can rely on about its answer. As a program, this records the facts of a release in
+`outputs.txt`, where each line of the session is followed by its facts, indented and separated by semicolons:
+
+    python3 testnet/tests/last-release/outputs.py target/debug/taonet
 """
 
 import json
 import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 import urllib.request
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from facts import Fact
+Fact = tuple[str, str]
 
 # A command that takes longer than this many seconds is taken to hang.
 TIMEOUT = 300
-SDK_PORT = 9944
+COLUMNS = 120
 # The session finds this network file as `market.toml`.
 MARKET = Path(__file__).resolve().parents[1] / "releases/0.3.0/network.toml"
 TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list", dict: "object"}
 # The fields that differ from run to run, even in commands whose values are recorded. Prices change with every block,
 # and the number of blocks that a network makes while it starts is not fixed.
 CHANGING = re.compile(r"\b(height|block|last_update|timestamp_ms|price|moving_price|worth|proceeds)\b")
-# What a release recorded about the items of a list that is now always empty. The list itself must still exist.
-EMPTY_LISTS: set[Fact] = {("explain error SubnetNotExists", "[].raised_by[]: text")}
 
 
 def fields(path: str, value: Any, with_values: bool) -> Iterator[str]:
@@ -67,10 +69,10 @@ def methods(status: Any) -> list[str]:
         return list(json.load(page)["result"]["methods"])
 
 
-def session(program: Path, folder: str) -> Iterator[Fact]:
+def session(program: str, commands: Path, folder: str) -> Iterator[Fact]:
     previous: Any = {}
     shutil.copy(MARKET, Path(folder, "market.toml"))
-    for line in Path(__file__).with_name("session.txt").read_text("utf-8").splitlines():
+    for line in commands.read_text("utf-8").splitlines():
         if line in ("metrics", "methods"):
             read = metrics if line == "metrics" else methods
             yield from ((line, name) for name in read(previous)) if "nodes" in previous else []
@@ -87,7 +89,7 @@ def session(program: Path, folder: str) -> Iterator[Fact]:
                 yield from ((line, fact) for fact in fields("", previous, line.startswith("=")))
 
 
-def run(program: Path, folder: str, words: list[str]) -> "subprocess.CompletedProcess[str]":
+def run(program: str, folder: str, words: list[str]) -> "subprocess.CompletedProcess[str]":
     environment = {"PATH": os.environ["PATH"], "HOME": folder, "TAONET_HOME": f"{folder}/home"}
     return subprocess.run(
         [program, "--json", *words],
@@ -100,18 +102,46 @@ def run(program: Path, folder: str, words: list[str]) -> "subprocess.CompletedPr
     )
 
 
-def facts(program: Path) -> set[Fact]:
-    with tempfile.TemporaryDirectory() as folder, socket.socket() as sdk:
-        # While this port is taken, a network chooses a free one, which no other network takes during a restart.
-        with suppress(OSError):
-            sdk.bind(("127.0.0.1", SDK_PORT))
-            sdk.listen()
+def stop_networks(program: str, folder: str) -> None:
+    for network in json.loads(run(program, folder, ["ls"]).stdout):
+        run(program, folder, ["down", network["id"]])
+
+
+def facts(program: str, commands: Path) -> set[Fact]:
+    with tempfile.TemporaryDirectory() as folder:
         try:
-            return set(session(program, folder))
+            return set(session(program, commands, folder))
         finally:
-            run(program, folder, ["down"])
+            stop_networks(program, folder)
 
 
-def shortened(found: set[Fact]) -> set[Fact]:
-    """Leaves out that a field exists where its type says so."""
-    return found - {(subject, f"{fact.split(': ')[0]} exists") for subject, fact in found if ": " in fact}
+def read(record: Path) -> set[Fact]:
+    found: set[Fact] = set()
+    command = ""
+    for line in record.read_text("utf-8").splitlines():
+        if line.startswith("  "):
+            found.update((command, fact) for fact in line[2:].split("; "))
+        else:
+            command = line
+    return found
+
+
+def write(record: Path, found: set[Fact]) -> None:
+    # That a field exists goes without saying where it has a type.
+    implied = {(command, f"{fact.split(': ')[0]} exists") for command, fact in found if ": " in fact}
+    lines = []
+    for command, group in groupby(sorted(found - implied), key=lambda pair: pair[0]):
+        lines.append(command)
+        for number, (_, fact) in enumerate(group):
+            assert "; " not in fact and "\n" not in fact, fact
+            if number > 0 and len(lines[-1]) + 2 + len(fact) <= COLUMNS:
+                lines[-1] += f"; {fact}"
+            else:
+                lines.append(f"  {fact}")
+    record.write_text("".join(f"{line}\n" for line in lines), "utf-8")
+
+
+if __name__ == "__main__":
+    released, listed = os.path.abspath(sys.argv[1]), Path(__file__).with_name("session.txt")
+    # What only some runs show depends on timing.
+    write(listed.with_name("outputs.txt"), set.intersection(*(facts(released, listed) for _ in range(3))))
