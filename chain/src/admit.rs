@@ -139,7 +139,6 @@ pub fn admit_verified(
 ///
 /// # Errors
 /// The first check that fails.
-#[doc(hidden)]
 pub fn predict_failure(
     state: &dyn StateRead,
     height: u64,

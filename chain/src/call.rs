@@ -17,7 +17,6 @@
 
 mod filters;
 mod nesting;
-#[doc(hidden)]
 pub mod stake_flow;
 
 pub(crate) use filters::Filter;
@@ -82,7 +81,6 @@ macro_rules! calls {
 
         impl Call {
             /// All fields of all calls: the name of the call, the name of the field, and its type.
-            #[doc(hidden)]
             pub const FIELDS: &[[&str; 3]] = &[$($($([stringify!($name), stringify!($field), stringify!($type)],)*)?)*];
 
             /// The name of the call in subtensor.
@@ -106,7 +104,6 @@ macro_rules! calls {
             }
 
             /// Whether the call with this name sets, commits or reveals a validator's weights.
-            #[doc(hidden)]
             pub fn is_about_weights(name: &str) -> bool {
                 let flags: &[Flag] = match name { $(stringify!($name) => &[$(Flag::$flag),*],)* _ => &[] };
                 flags.contains(&Flag::Weights)
@@ -578,7 +575,6 @@ impl Call {
     }
 
     /// Whether a neuron signs the call with its hotkey, and not with its coldkey.
-    #[doc(hidden)]
     pub fn is_signed_by_hotkey(&self) -> bool {
         self.has(Flag::Hotkey) || self.has(Flag::Weights)
     }

@@ -60,12 +60,10 @@ pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings])
 }
 
 /// A mechanism's index, a UID, the weights that its commits have revealed, and its commits that are still open.
-#[doc(hidden)]
 pub type Commits = (u16, u16, Option<Row>, Vec<CommitTime>);
 
 /// Stores the weight commits of a recorded run as they stood at the epoch in `block`. This chain cannot decrypt those
 /// commits, so the recording supplies the revealed weights, and the times of the commits that were still open.
-#[doc(hidden)]
 pub fn record_commits(state: &mut Overlay<'_>, netuid: u16, block: u64, recorded: Vec<Commits>) {
     let neurons = neurons::neurons(state, netuid);
     for (index, uid, revealed, mut open) in recorded {

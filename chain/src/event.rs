@@ -39,7 +39,6 @@ macro_rules! events {
         }
 
         /// An event without its fields, for code that gets or requests events by their names or numbers.
-        #[doc(hidden)]
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum EventKind {
             $($event = $number),*

@@ -138,7 +138,6 @@ pub fn build_from(
 }
 
 /// Like [`build_from`], but computes epochs with `epoch`, and reports the block step to `observer`.
-#[doc(hidden)]
 pub fn build_observed(
     network: &Network,
     head: &Head,

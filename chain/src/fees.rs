@@ -54,7 +54,6 @@ pub fn fee(settings: &Settings, body: &Body) -> Tao {
 }
 
 /// Like [`fee`], but with the free calls of the network's revision.
-#[doc(hidden)]
 pub fn due(state: &dyn StateRead, settings: &Settings, body: &Body) -> Tao {
     if calls::is_free(state, &body.call) { body.tip } else { fee(settings, body) }
 }

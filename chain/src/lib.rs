@@ -45,7 +45,6 @@ pub mod call;
 pub mod calls;
 pub mod conformance;
 pub mod crypto;
-#[doc(hidden)]
 pub mod encoding;
 pub mod error;
 pub mod event;
@@ -63,7 +62,6 @@ pub mod query;
 pub mod roles;
 pub mod state;
 pub mod step;
-#[doc(hidden)]
 pub mod stricter;
 #[cfg(test)]
 mod testing;
@@ -88,7 +86,6 @@ pub use extensions::{
 };
 pub use genesis::{DevOptions, Genesis, MainnetOptions, Timing};
 pub use ledger::invariants::violations;
-#[doc(hidden)]
 pub use ledger::network_kind::NetworkKind;
 pub use light::{AuthoritySetChange, CertifiedHeader, LightChain};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, SigningKey, Transaction};

@@ -88,7 +88,6 @@ impl MemoryChain {
     }
 
     /// Like [`MemoryChain::commit`], but takes the changes out of the outcome. Returns the changes that undo the block.
-    #[doc(hidden)]
     pub fn commit_for_undo(&mut self, block: &Block, outcome: &mut Outcome) -> Changes {
         self.head = next_head(block, outcome);
         self.tree.apply(take(&mut outcome.delta));

@@ -18,13 +18,11 @@
 //! `ledger/added_params.rs`.
 
 pub mod names;
-#[doc(hidden)]
 pub mod revisions;
 pub mod rules;
 pub mod runtimes;
 mod table;
 mod text;
-#[doc(hidden)]
 pub mod unused;
 
 use crate::error::CallError;
@@ -43,7 +41,6 @@ pub struct ParamId(pub u16);
 
 impl ParamId {
     /// The parameter's name in files, commands and the API. Each constant of this type has one.
-    #[doc(hidden)]
     pub fn name(self) -> &'static str {
         Param::by_id(self).map_or("an unknown parameter", |param| param.name)
     }
@@ -191,7 +188,6 @@ impl fmt::Display for Param {
 impl Param {
     /// Subtensor's storage item that holds just this parameter's integer: `Pallet.Item`, or only `Item` in the pallet
     /// `SubtensorModule`. No two parameters have the same.
-    #[doc(hidden)]
     pub fn storage_item(&self) -> Option<&'static str> {
         table::ITEMS.iter().find(|(id, _)| *id == self.id).map(|(_, item)| *item)
     }

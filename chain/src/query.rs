@@ -8,7 +8,6 @@
 mod keys;
 pub(crate) mod mined;
 mod network;
-#[doc(hidden)]
 pub mod payout;
 mod subnets;
 

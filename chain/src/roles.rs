@@ -89,7 +89,6 @@ pub struct Rules {
 }
 
 /// When a validator lets its committed weights be revealed.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RevealTiming {
     /// Just before the epoch that ends the reveal period, so that they count in that epoch.
@@ -208,7 +207,6 @@ impl Subnet {
     }
 
     /// Like [`Subnet::sealed_to`], for either timing. Everything that commits weights gets its round from here.
-    #[doc(hidden)]
     pub fn reveal_round(&self, rules: &Rules, timing: RevealTiming) -> Option<u64> {
         // A period of 1 means the next epoch.
         let further_epochs = rules.reveal_period?.saturating_sub(1);
@@ -229,7 +227,6 @@ impl Subnet {
 }
 
 /// [`Subnet::reveal_round`] with the network's timing, in the state after `height`. It reads no neurons.
-#[doc(hidden)]
 pub fn reveal_round(state: &dyn StateRead, height: u64, netuid: u16) -> Option<u64> {
     let clock = query::epoch_info(state, netuid)?;
     let next_epoch = clock.next_block.unwrap_or(height);
@@ -267,7 +264,6 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
 
 /// The calls that renew the weights of `validators` in the block after `height`, with the keys that sign them. A warp
 /// asks before each of its blocks, so it does not matter at which heights one warp ends and the next begins.
-#[doc(hidden)]
 pub fn renewals(state: &dyn StateRead, height: u64, validators: &[AccountId]) -> Vec<(Keypair, Call)> {
     if !height.is_multiple_of(RENEWAL_INTERVAL) {
         return Vec::new();

@@ -1,7 +1,6 @@
 //! Makes untrusted text safe to show. Control characters could otherwise change what a terminal, a page, a table or a
 //! printed command displays. Also explains characters that cannot be seen in a pasted file.
 
-#[doc(hidden)]
 pub mod places;
 
 use std::borrow::Cow;
@@ -78,7 +77,6 @@ pub fn pasted(text: &str, at: usize) -> Option<&'static str> {
 
 /// Cuts the middle out of a message that is too long to read: first out of its long words, then out of the whole. The
 /// end stays, because it says what to do.
-#[doc(hidden)]
 pub fn shortened(message: String) -> String {
     if message.chars().nth(LONGEST_MESSAGE).is_none() {
         return message;

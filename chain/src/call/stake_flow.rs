@@ -83,7 +83,6 @@ impl<'a> StakeFlow<'a> {
 impl Call {
     /// The call's own flow of stake, without that of inner calls. It is `None` also if the state decides which stake
     /// changes, as in a claim or a key swap.
-    #[doc(hidden)]
     #[rustfmt::skip]
     pub fn stake_flow(&self) -> Option<StakeFlow<'_>> {
         use {Call::*, Kind::*};

@@ -122,7 +122,6 @@ impl Change<'_> {
 }
 
 /// The errors of a parameter's bounds, in their order.
-#[doc(hidden)]
 pub fn errors_of_bounds(param: Id) -> impl Iterator<Item = CallError> {
     BOUNDS.iter().filter(move |(id, ..)| *id == param).map(|(_, error, _)| *error)
 }

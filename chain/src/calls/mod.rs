@@ -22,9 +22,7 @@ mod stake_moves;
 pub(crate) mod weights;
 
 pub use crate::extensions::restrictions::{max_fee, payer};
-#[doc(hidden)]
 pub use crate::extensions::{choices::terms, restrictions::is_free};
-#[doc(hidden)]
 pub use bounds::errors_of_bounds;
 pub use create::lock_cost;
 pub(crate) use create::{check_creation_rate, check_price_signed, create_subnet, free_symbol};

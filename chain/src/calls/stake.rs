@@ -272,7 +272,6 @@ pub(super) fn unstake_all_alpha(
 }
 
 /// How many stakes `unstake_all` and `unstake_all_alpha` try to sell; `None` for all.
-#[doc(hidden)]
 pub fn max_unstaked(state: &dyn StateRead) -> Option<usize> {
     has_rule(state, RuntimeRule::BoundedUnstaking).then_some(MAX_UNSTAKED)
 }

@@ -43,7 +43,6 @@ use crate::{
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
-#[doc(hidden)]
 pub use free_failures::Tag;
 pub(crate) use free_failures::{FreeFailures, check_pool, may_fail};
 pub(crate) use origins::dispatch_transaction as dispatch;
@@ -194,7 +193,6 @@ pub fn preempts(state: &dyn StateRead, body: &Body) -> bool {
 }
 
 /// What a transaction uses up, if it is something that only one waiting transaction can have.
-#[doc(hidden)]
 pub fn tag(state: &dyn StateRead, transaction: &Transaction) -> Option<Tag> {
     free_failures::tag(state, &transaction.body.signer, &transaction.body.call)
 }

@@ -24,7 +24,6 @@ pub(crate) mod null;
 pub(crate) mod proposals;
 pub(crate) mod protection;
 pub(crate) mod proxies;
-#[doc(hidden)]
 pub mod records;
 pub(crate) mod root_seats;
 pub(crate) mod substrate;

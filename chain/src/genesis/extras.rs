@@ -34,10 +34,8 @@ pub const SUBSTRATE_HASHES: Extra<bool> = Extra::new(header::SETTING, "Use true 
 pub const FORK: Extra<String> = Extra::new("fork", "Fork the subnet again.");
 /// The hash of the source's block after which a fork was made. [`Genesis::height`](super::Genesis::height) is its
 /// number.
-#[doc(hidden)]
 pub const SOURCE_HASH: Extra<String> = Extra::new("source_block_hash", "Fork the subnet again.");
 /// The subnet of a fork, if `--netuid` has chosen another one than its file names.
-#[doc(hidden)]
 pub const FORKED_NETUID: Extra<u16> = Extra::new("forked_netuid", INTEGER);
 /// The bar of the emission gate, with 64 fraction bits.
 pub const GATE_BAR: Extra<u128> = Extra::new("emission_gate_bar", INTEGER);
@@ -65,7 +63,6 @@ pub(super) fn is_extra(place: Place, key: &str) -> bool {
 
 impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
     /// Declares an entry. Another crate must take its own entries out of the parameters before it builds a genesis.
-    #[doc(hidden)]
     pub const fn new(key: &'static str, hint: &'static str) -> Extra<T> {
         Extra { key, hint, value: PhantomData }
     }

@@ -223,7 +223,6 @@ impl Genesis {
     }
 
     /// The subnet that was forked; `None` if this is no fork.
-    #[doc(hidden)]
     pub fn forked_netuid(&self) -> Option<u16> {
         // `--netuid` overrides the table. The entry reads as 0 if it is absent.
         if let Ok(netuid @ 1..) = FORKED_NETUID.read(&self.params, "params") {

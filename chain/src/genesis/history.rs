@@ -51,7 +51,6 @@ use taonet_subnets::{
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
 
 /// The parameters whose range only limits the calls that set them. The rules work with every value of their type.
-#[doc(hidden)]
 pub const UNBOUNDED: [ParamId; 13] = [
     ParamId::activity_cutoff,
     ParamId::activity_cutoff_factor,
@@ -69,7 +68,6 @@ pub const UNBOUNDED: [ParamId; 13] = [
 ];
 
 /// The parameter and its value, if the parameter is one of [`UNBOUNDED`] and the value is outside its range.
-#[doc(hidden)]
 pub fn unbounded(name: &str, text: &str) -> Option<(&'static Param, i128)> {
     let param = Param::by_name(names::own(name)).filter(|param| UNBOUNDED.contains(&param.id))?;
     let value = param.parse(text)?;
@@ -211,7 +209,6 @@ pub(super) mod text {
 impl GenesisSubnet {
     /// The parameters of [`UNBOUNDED`] that are outside their ranges, with their values. Only a subnet that is copied
     /// from another network may have any.
-    #[doc(hidden)]
     pub fn out_of_range(&self) -> Vec<(&'static Param, i128)> {
         let is_copied = self.history.is_some() || dumps::is_dump(&self.params);
         if !is_copied {

@@ -20,9 +20,7 @@
 //! New settings go into the maps of parameters instead of new fields (`extras.rs`).
 
 mod build;
-#[doc(hidden)]
 pub mod dumps;
-#[doc(hidden)]
 pub mod extras;
 pub mod fork;
 pub mod history;
@@ -324,7 +322,6 @@ impl Genesis {
     }
 
     /// The same network under another revision of the rules.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_revision(mut self, revision: Revision) -> Genesis {
         extras::REVISION.write(&mut self.params, revision);
@@ -332,7 +329,6 @@ impl Genesis {
     }
 
     /// The same network under the revision that new networks get. The presets have the first one.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_newest_revision(self) -> Genesis {
         self.with_revision(Revision::LATEST)
@@ -363,7 +359,6 @@ impl Genesis {
     }
 
     /// The kind of network that this genesis starts. Governance can open or restrict it later.
-    #[doc(hidden)]
     pub fn kind(&self) -> NetworkKind {
         NetworkKind::at_genesis(self.dev, &self.params)
     }

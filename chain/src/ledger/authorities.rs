@@ -317,7 +317,6 @@ fn update_least_stakes(state: &mut Overlay<'_>, era_begins: bool) {
 }
 
 /// The set that the elections will settle on if no stake, candidate or parameter changes. `None` if too few qualify.
-#[doc(hidden)]
 pub fn lasting_choice(state: &dyn StateRead) -> Option<AuthoritySet> {
     // Run the election on a scratch copy of the state, in which every candidate has long had its present stake.
     let mut later = Overlay::new(state);

@@ -94,7 +94,6 @@ pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
 ///
 /// `pending` has built up over a whole tempo, in which the split may have changed. So both the present split and the
 /// amounts themselves must give miners half. Old revisions always pay exactly.
-#[doc(hidden)]
 pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
     // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'
     // (`server`). So "half" allows for a difference of one unit per block of the longest tempo.

@@ -169,7 +169,6 @@ pub fn last_update(state: &dyn StateRead, index: u16) -> Vec<u64> {
 }
 
 /// The key of the only entry that [`last_update`] reads, for a client that fetches it from a node.
-#[doc(hidden)]
 pub fn last_update_key(index: u16) -> Vec<u8> {
     LAST_UPDATE.raw_key(&index)
 }
@@ -318,7 +317,6 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
 }
 
 /// Like [`run`]. In an experiment, `other_rule` replaces the median of Yuma consensus.
-#[doc(hidden)]
 pub fn run_with(
     state: &mut Overlay<'_>,
     netuid: u16,

@@ -130,13 +130,11 @@ pub fn commitments(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Commit
 }
 
 /// The raw key that [`commitment`] reads.
-#[doc(hidden)]
 pub fn commitment_key(netuid: u16, hotkey: AccountId) -> Vec<u8> {
     COMMITMENTS.raw_key(&(netuid, hotkey))
 }
 
 /// The raw keys that [`commitments`] reads.
-#[doc(hidden)]
 pub fn commitment_keys(netuid: u16) -> std::ops::Range<Vec<u8>> {
     let [first, mut end] = [0, u8::MAX].map(|byte| commitment_key(netuid, AccountId([byte; 32])));
     end.push(0);
@@ -144,7 +142,6 @@ pub fn commitment_keys(netuid: u16) -> std::ops::Range<Vec<u8>> {
 }
 
 /// The last block in which a commitment of a hotkey asked for a reset of its bonds. Only clients read this.
-#[doc(hidden)]
 pub fn bonds_reset(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<u64> {
     BONDS_RESETS.get(state, &(netuid, *hotkey))
 }

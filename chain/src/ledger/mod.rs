@@ -42,7 +42,6 @@ pub use crate::extensions::null::tables as null;
 pub use crate::extensions::proposals::tables as proposals;
 pub use crate::extensions::protection::tables as guards;
 pub use crate::extensions::proxies::tables as proxies;
-#[doc(hidden)]
 pub use crate::extensions::records;
 pub use crate::extensions::swaps::tables as swaps;
 pub use crate::extensions::work::tables as work;

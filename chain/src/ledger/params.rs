@@ -132,7 +132,6 @@ pub(super) fn revision(state: &dyn StateRead) -> Revision {
 }
 
 /// Whether the network's revision has a correction.
-#[doc(hidden)]
 pub fn is_corrected(state: &dyn StateRead, correction: Correction) -> bool {
     revision(state).has(correction)
 }

@@ -189,7 +189,6 @@ pub(crate) fn is_of_basket(coldkey: &AccountId) -> bool {
 }
 
 /// All stakes of a subnet by `(hotkey, coldkey)`, ascending.
-#[doc(hidden)]
 pub fn of_subnet(state: &dyn StateRead, netuid: u16) -> Vec<((AccountId, AccountId), Alpha)> {
     let pools = share_pools(state, netuid);
     let mut all = Vec::new();

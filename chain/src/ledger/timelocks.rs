@@ -85,7 +85,6 @@ pub fn revealed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Optio
 }
 
 /// What all hotkeys have revealed on a subnet.
-#[doc(hidden)]
 pub fn all_revealed(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Revealed)> {
     REVEALED.iter_from(state, &netuid).map(|((_, hotkey), revealed)| (hotkey, revealed)).collect()
 }

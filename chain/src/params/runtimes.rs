@@ -250,7 +250,6 @@ impl Runtime {
     }
 
     /// Whether subtensor's runtime with this number is known to have these rules.
-    #[doc(hidden)]
     pub fn has_rules_of(&self, number: u32) -> bool {
         (self.number.into()..=self.last_alike.into()).contains(&number)
     }

@@ -231,7 +231,6 @@ impl Param {
     }
 
     /// If `text` was taken as the raw `value` but would also be valid with a unit, returns it with that unit.
-    #[doc(hidden)]
     pub fn other_reading(&self, text: &str, value: i128) -> Option<String> {
         let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
 

@@ -269,7 +269,6 @@ impl StateRead for Overlay<'_> {
 }
 
 /// [`StateRead::scan_from`] for `base` with `changes` applied.
-#[doc(hidden)]
 pub fn scan_changed<'a>(
     base: &'a dyn StateRead,
     changes: &'a Changes,

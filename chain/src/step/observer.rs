@@ -90,7 +90,6 @@ pub trait StepObserver {
     fn note(&mut self, event: StepEvent);
 
     /// Called after the epochs of a block have paid their rewards, if the block has any epochs.
-    #[doc(hidden)]
     fn after_epochs(&mut self, _state: &dyn StateRead) {}
 }
 

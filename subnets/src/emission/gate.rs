@@ -64,7 +64,6 @@ impl Gate {
     }
 
     /// `bar`, or the lowest share above it at which no subnet's power overflows. Subtensor lacks this step.
-    #[doc(hidden)]
     pub fn bar_without_overflow(&self, mut bar: U64F64, shares: &[U64F64]) -> U64F64 {
         // Even the highest exponent needs 13 times the bar to overflow, so nearer shares need no power.
         let overflows = |bar: U64F64, share: U64F64| {

@@ -99,7 +99,6 @@ impl Split {
 
     /// Checks the limits of a split that is copied from another network. It may burn any part, because it also burns
     /// the parts that have no slot here.
-    #[doc(hidden)]
     pub fn check_copy(&self) -> Result<(), SplitError> {
         self.check_destroying(self.recycle, U96F32::ZERO)
     }

@@ -35,7 +35,6 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 pub const WHOLE: u64 = 65_535;
 
 /// What a verdict calls the baseline's loss. A validator reports only free text, in which screens look for this label.
-#[doc(hidden)]
 pub const BASELINE_LABEL: &str = "baseline";
 
 /// The maximum number of questions in a challenge. Five challenges of this size are enough to distinguish a miner with

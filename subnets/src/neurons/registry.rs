@@ -19,7 +19,6 @@ use crate::Error;
 use std::{collections::BTreeMap, marker::PhantomData};
 
 /// The longest question or answer of an author's subnet, as JSON, unless the author sets another limit.
-#[doc(hidden)]
 pub const DEFAULT_MAX_BYTES: usize = 1 << 20;
 
 /// A type-erased task, with challenges and answers as JSON strings.
@@ -232,13 +231,11 @@ impl AnyTask {
     }
 
     /// The names of the validators that have a judge of their own.
-    #[doc(hidden)]
     pub fn judges(&self) -> impl Iterator<Item = &str> {
         self.judges.keys().map(String::as_str)
     }
 
     /// See [`TaskRegistry::max_bytes`].
-    #[doc(hidden)]
     pub fn max_bytes(&self) -> Option<usize> {
         self.max_bytes
     }

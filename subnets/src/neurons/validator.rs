@@ -113,7 +113,6 @@ impl ValidatorView {
 }
 
 /// How many blocks before an epoch a validator sets its weights: about a quarter of the tempo.
-#[doc(hidden)]
 pub fn lead(tempo: u64) -> u64 {
     (tempo / 4).clamp(SHORTEST_LEAD + 1, LONGEST_LEAD).min(tempo)
 }
@@ -216,20 +215,17 @@ where
     }
 
     /// For a validator that sees one block per epoch: its weights wait for the answers to that block's round.
-    #[doc(hidden)]
     pub fn awaiting_answers(self) -> Self {
         ValidatorRole { awaits_answers: true, ..self }
     }
 
     /// For a simulation. At a short tempo, weights come a block early to leave a copier time. They then include that
     /// block's round, so that this costs them nothing.
-    #[doc(hidden)]
     pub fn answered_at_once(self) -> Self {
         ValidatorRole { is_answered_at_once: true, ..self }
     }
 
     /// For a process, which learns from each round whether its miners answer before the next block.
-    #[doc(hidden)]
     pub fn set_answered_at_once(&mut self, is_answered_at_once: bool) {
         self.is_answered_at_once = is_answered_at_once;
     }
@@ -275,7 +271,6 @@ where
 
     /// Ends the open round of a validator that computes its weights itself, in place of [`ValidatorEvent::Answered`].
     /// New weights replace the ratings, so nothing is averaged.
-    #[doc(hidden)]
     pub fn end_own_round(
         &mut self,
         weights: Option<BTreeMap<Hotkey, u16>>,

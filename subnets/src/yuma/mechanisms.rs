@@ -116,7 +116,6 @@ pub fn epochs_with(
 }
 
 /// How an epoch with a budget for miners rounds its amounts (emission.md section 8.1).
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rounding {
     /// The amounts add up to the budgets.
@@ -127,7 +126,6 @@ pub enum Rounding {
 
 /// Like [`epochs_with`], but miners get `miners` of the emission, as in runtime 495. Without that budget they get half.
 /// The miners of a mechanism in which nobody has an incentive get nothing.
-#[doc(hidden)]
 pub fn funded_epochs(
     count: usize,
     split: Option<&[u16]>,

@@ -20,7 +20,6 @@ mod report;
 mod sparse;
 
 pub use arithmetic::exp;
-#[doc(hidden)]
 pub use {
     arithmetic::{normalized, to_u16},
     liquid::rate as liquid_rate,
@@ -47,12 +46,10 @@ pub fn epoch_after(last: &[u16], subnet: &Subnet, given: &mut [Ballot], block: u
 }
 
 /// Computes each miner's consensus from the weights and the active stake.
-#[doc(hidden)]
 pub type ConsensusStep<'f> = dyn Fn(&Matrix, &Vector) -> Vector + 'f;
 
 /// The whole epoch. The matrices that `trace` gets are sorted by UID, and have no zeros. `other_rule` replaces the
 /// median, for an experiment.
-#[doc(hidden)]
 pub fn epoch_in_steps(
     previous_consensus: &[u16],
     subnet: &Subnet,
@@ -142,14 +139,12 @@ fn stake(subnet: &Subnet, trace: &mut dyn Trace) -> (Array1<u64>, Vector) {
 }
 
 /// Alpha on the subnet counts in full, and TAO on the root network counts by `tao_weight`.
-#[doc(hidden)]
 pub fn total_stake(alpha: u64, tao: u64, tao_weight: u64) -> I64F64 {
     let tao_weight: I64F64 = U96F32::from_ratio(tao_weight, u64::MAX).convert();
     I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(tao_weight))
 }
 
 /// Each stake as a share of their sum.
-#[doc(hidden)]
 pub fn stake_shares(totals: &Array1<I64F64>) -> Vector {
     let all = totals.iter().copied().fold(I64F64::ZERO, I64F64::add);
     totals.mapv(|total| share(total, all))
@@ -221,7 +216,6 @@ fn consensus(params: &Params, weights: &Matrix, active_stake: &Vector, trace: &m
 
 /// The median of one miner's weights, by stake. It lines up the validators from the lowest weight to the highest, and
 /// passes over a minority of `1 - kappa` of the stake. The weight that it then stands at is the median.
-#[doc(hidden)]
 pub fn median(weights: ArrayView1<'_, I32F32>, active_stake: &Vector, kappa: I32F32) -> I32F32 {
     // Normalizing the stake again changes only its rounding.
     let stakes = normalized(&active_stake.mapv(|stake| stake.max(ZERO)));

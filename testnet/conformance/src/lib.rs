@@ -38,7 +38,6 @@ pub struct Failure {
 
 impl Failure {
     /// The failure as `taonet conformance --json` prints it.
-    #[doc(hidden)]
     pub fn json(&self) -> Value {
         let Self { file, case, field, expected, got } = self;
         json!({ "file": file, "case": case, "field": field, "expected": expected, "got": got })

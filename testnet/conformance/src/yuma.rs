@@ -16,7 +16,6 @@
 mod comparison;
 mod versions;
 
-#[doc(hidden)]
 pub use comparison::Comparison;
 
 use super::{

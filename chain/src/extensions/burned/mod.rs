@@ -21,7 +21,6 @@ tables! {
 }
 
 /// Whether the network counts burned alpha, for the takeover of subnets or as a record for clients.
-#[doc(hidden)]
 pub fn is_counted(state: &dyn StateRead) -> bool {
     runtime(state).takeover_by_leader || records::are_kept(state)
 }

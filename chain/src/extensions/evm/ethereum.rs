@@ -54,7 +54,6 @@ impl Address {
     }
 
     /// The address from which `account` can withdraw TAO: its first 20 bytes.
-    #[doc(hidden)]
     pub fn for_deposits(account: &AccountId) -> Address {
         Address(account.0.first_chunk().copied().unwrap_or_default())
     }

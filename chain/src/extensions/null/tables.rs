@@ -29,7 +29,6 @@ tables! {
 }
 
 /// How a subnet's epochs turn weights into payments.
-#[doc(hidden)]
 pub fn consensus(state: &dyn StateRead, netuid: u16) -> EpochConsensus {
     // The read costs gas in a precompile, so it also happens for root.
     let chosen = EpochConsensus::from_number(added_params::subnet(state, netuid).epoch_consensus);

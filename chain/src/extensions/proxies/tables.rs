@@ -104,7 +104,6 @@ pub fn call_hash(call: &Call) -> Hash {
 }
 
 /// Whether the runtime lets a proxy of this type send the batches that its filter allows.
-#[doc(hidden)]
 pub fn may_batch(state: &dyn StateRead, proxy_type: ProxyType) -> bool {
     !matches!(proxy_type, ProxyType::Weights | ProxyType::Validate)
         || !has_rule(state, RuntimeRule::UnbatchedWeightProxies)

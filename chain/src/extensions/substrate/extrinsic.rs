@@ -93,7 +93,6 @@ const MAX_DEPTH: u32 = 8;
 const MAX_SIGNED_BYTES: usize = 256;
 
 /// The signed extensions that an extrinsic has. They are the fields between its signature and its call.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Form {
     /// Without `CheckMetadataHash`.
@@ -118,7 +117,6 @@ impl Form {
 }
 
 /// Whether the metadata of a network wraps the balances of an account in a type of their own.
-#[doc(hidden)]
 pub fn wraps_balances(state: &dyn StateRead) -> bool {
     crate::ledger::added_params::network(state).wrapped_balances
 }
@@ -245,7 +243,6 @@ impl Extrinsic {
     }
 
     /// Whether the signature covers the hash of the metadata.
-    #[doc(hidden)]
     pub fn checks_metadata(&self) -> bool {
         self.parts().is_ok_and(|parts| parts.checks_metadata)
     }

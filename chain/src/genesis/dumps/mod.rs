@@ -23,7 +23,6 @@
 mod pasted;
 
 pub use pasted::as_toml;
-#[doc(hidden)]
 pub use pasted::unreadable;
 
 use crate::{
@@ -94,7 +93,6 @@ pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
 
 /// The parameters of a network file, as its genesis gets them. In a dump, unknown entries are dropped, and entries that
 /// nobody can set get their fixed values.
-#[doc(hidden)]
 pub fn usable(mut params: ParamTexts) -> ParamTexts {
     if is_dump(&params) {
         params.retain(|name, _| !is_unknown(name));

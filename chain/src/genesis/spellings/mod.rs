@@ -169,7 +169,6 @@ fn remarks_on_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<Remark>, BTr
 ///
 /// # Errors
 /// The first such line, with both spellings.
-#[doc(hidden)]
 pub fn check_holdings(text: &str) -> Result<(), String> {
     let Ok(mut file) = DeTable::parse(text) else { return Ok(()) };
 

@@ -17,7 +17,6 @@ const MAX_LINE_BYTES: usize = 900;
 pub const LINE_BREAK: &str = "\u{2028}";
 
 /// Whether a line is a comment: its first word is `#` or a row of them, and it has no tab between its words.
-#[doc(hidden)]
 pub fn is_comment(line: &str) -> bool {
     let line = line.trim();
     let rest = line.trim_start_matches('#');

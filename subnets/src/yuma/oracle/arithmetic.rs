@@ -26,7 +26,6 @@ pub(super) fn column_sums(matrix: &Matrix) -> Vector {
 }
 
 /// Each value divided by the sum of all. If the sum is 0, the values stay as they are.
-#[doc(hidden)]
 pub fn normalized(values: &Vector) -> Vector {
     let total = sum(values);
     if total == ZERO { values.clone() } else { values.mapv(|value| value.div(total)) }
@@ -65,7 +64,6 @@ pub(super) fn from_u16(stored: u16) -> I32F32 {
 }
 
 /// A proportion in 65,535ths, rounded down.
-#[doc(hidden)]
 pub fn to_u16(proportion: I32F32) -> u16 {
     proportion.mul(I32F32::from_int(u16::MAX)).to_u16()
 }

@@ -47,7 +47,6 @@ pub(super) fn moving_average(
 }
 
 /// The rate of one bond. It rises from `alpha_low` to `alpha_high` along a sigmoid, which is halfway at distance 1/2.
-#[doc(hidden)]
 pub fn rate(params: &Params, consensus: I32F32, weight: I32F32, bond: I32F32) -> I32F32 {
     let low = from_u16(params.alpha_low);
     let high = from_u16(params.alpha_high);

@@ -59,7 +59,6 @@ pub struct SubnetOutcome {
 }
 
 /// A table of a comparison, as both the terminal and the HTML page show it.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Section {
     /// What the table shows.
@@ -229,7 +228,6 @@ impl Comparison {
     }
 
     /// All tables. Earnings come first, and the coldkeys' wealth comes last, because it follows from the others.
-    #[doc(hidden)]
     pub fn sections(&self) -> Vec<Section> {
         let wealth = Section {
             title: "Who gains, who loses: the growth of each coldkey's wealth, in τ".to_owned(),

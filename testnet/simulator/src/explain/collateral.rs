@@ -56,7 +56,6 @@ pub fn collateral(state: &dyn StateRead, coldkey: &AccountId, names: &Names) -> 
 }
 
 /// What a hotkey must still earn to release all collateral above its floor.
-#[doc(hidden)]
 pub fn to_earn(entry: &collateral::Collateral) -> u64 {
     let above = u128::from(entry.locked.saturating_sub(entry.min_locked).units());
     // The drain ratio is a fixed-point number with 64 fractional bits. Divide by it, rounding up.

@@ -18,7 +18,6 @@ mod effects;
 mod halvings;
 
 pub use effects::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
-#[doc(hidden)]
 pub use halvings::{AlphaHalving, alpha_halvings, alpha_per_block, halved_note};
 
 use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};

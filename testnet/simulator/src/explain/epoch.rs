@@ -7,19 +7,15 @@
 
 mod averages;
 mod causes;
-#[doc(hidden)]
 pub mod change;
 mod commits;
 mod compute;
 pub(super) mod paid_as;
-#[doc(hidden)]
 pub mod pay;
-#[doc(hidden)]
 pub mod rate_limit;
 mod reasons;
 mod replay;
 mod root_advice;
-#[doc(hidden)]
 mod shortfall;
 #[cfg(test)]
 mod tests;

@@ -4,11 +4,9 @@
 //! one call that has failed.
 
 mod failed_call;
-#[doc(hidden)]
 pub mod fix;
 mod fixes;
 mod funds;
-#[doc(hidden)]
 pub mod hint;
 mod trials;
 

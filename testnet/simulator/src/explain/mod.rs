@@ -14,17 +14,14 @@
 
 pub mod baskets;
 pub mod collateral;
-#[doc(hidden)]
 pub mod dissolution;
 pub mod drift;
 pub mod emission;
 pub mod epoch;
 pub mod error;
-#[doc(hidden)]
 pub mod payout;
 pub mod price;
 pub mod removal;
-#[doc(hidden)]
 pub mod roles;
 pub mod screen;
 pub mod stake;
@@ -32,7 +29,6 @@ pub mod stakers;
 pub mod story;
 mod threshold;
 pub mod trace;
-#[doc(hidden)]
 pub mod worth;
 
 pub(crate) use crate::figures::of_u16 as share_of_u16;
@@ -101,7 +97,6 @@ fn long_decimal(value: U64F64) -> f64 {
 }
 
 /// The number of a subnet, and its name if that says more.
-#[doc(hidden)]
 pub fn numbered(netuid: impl std::fmt::Display, name: &str) -> String {
     if name == format!("subnet {netuid}") { netuid.to_string() } else { format!("{netuid} {name}") }
 }

@@ -186,7 +186,6 @@ pub fn stake(
 }
 
 /// Follows coldkey swaps backwards, to the key that held the stake of `coldkey` at the start of a block.
-#[doc(hidden)]
 pub fn key_in_block(events: &[(u64, Event)], coldkey: &AccountId, block: u64) -> AccountId {
     let mut key = *coldkey;
     for (_, event) in events.iter().rev().take_while(|(height, _)| *height >= block) {

@@ -47,7 +47,6 @@ use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use stored::stored;
-#[doc(hidden)]
 pub use stored::xxhash_128;
 use taonet_subnets::amount::{Alpha, Tao};
 

@@ -12,7 +12,6 @@
 //! The functions that describe types are `#[inline]`. So they are compiled only in the crate that writes the metadata.
 //! That crate is built without optimizations.
 
-#[doc(hidden)]
 pub mod public;
 
 use crate::{

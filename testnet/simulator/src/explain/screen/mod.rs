@@ -36,9 +36,7 @@ mod part;
 mod risks;
 
 pub use baskets::{baskets, shares};
-#[doc(hidden)]
 pub use causes::{told, told_of_epoch, with_causes};
-#[doc(hidden)]
 pub use change::change;
 pub use collateral::collateral;
 pub use drift::drift;

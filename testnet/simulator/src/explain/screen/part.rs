@@ -108,7 +108,6 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
 
 impl PaymentKind {
     /// The shortfalls of those who can get this kind of payment.
-    #[doc(hidden)]
     pub fn shortfalls(&self, pay: &Pay<'_>) -> Vec<Shortfall> {
         self.role.map(|role| pay.shortfalls(Some(role))).unwrap_or_default()
     }

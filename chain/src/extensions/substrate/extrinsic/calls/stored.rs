@@ -64,7 +64,6 @@ static ITEMS: LazyLock<BTreeMap<Vec<u8>, (&str, Content)>> = LazyLock::new(|| {
 });
 
 /// The hash with which Substrate builds storage keys. Its first eight bytes are the 64-bit xxHash.
-#[doc(hidden)]
 pub fn xxhash_128(bytes: impl AsRef<[u8]>) -> Vec<u8> {
     [0, 1].map(|seed| XxHash64::oneshot(seed, bytes.as_ref()).to_le_bytes()).concat()
 }

@@ -18,7 +18,6 @@ use scale_info::{Field, Type, TypeDef, TypeParameter};
 use typenum::{U32, U64};
 
 /// Describes fields for the metadata: `{ name: Type }`, `(Type)`, or nothing.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! field_infos {
     ({ $($name:ident: $type:ty),* }) => {
@@ -30,7 +29,6 @@ macro_rules! field_infos {
 }
 
 /// Declares types with their encoding and their description for the metadata.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! public_types {
     // Emits one declaration, with its encoding and with `$info` as its description.
