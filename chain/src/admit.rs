@@ -31,7 +31,7 @@ use crate::{
 use taonet_subnets::amount::Tao;
 
 /// How far the nonce of a transaction in the mempool may be above its signer's next nonce.
-pub const MAX_NONCE_AHEAD: u64 = 1_024;
+pub(crate) const MAX_NONCE_AHEAD: u64 = 1_024;
 
 errors! {
     /// Why a transaction is rejected.

@@ -22,9 +22,6 @@ use crate::{
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, aead::Aead};
 use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
 
-/// The number of bytes that sealing adds to a payload: the one-time public key and the authentication tag.
-pub const SEAL_BYTES: usize = 32 + 16;
-
 /// The secret of the beacon round at `height`. It is derived from public data, so a network needs no external service.
 pub fn round_secret(genesis: &Hash, height: u64) -> [u8; 32] {
     Hash::of_value(Domain::SEED, &("beacon", genesis, height)).0
@@ -117,7 +114,7 @@ mod tests {
     #[test]
     fn only_the_right_round_opens() {
         let sealed = seal(&round_key(&GENESIS, 9), &[1; 32], b"row");
-        assert_eq!(sealed.len(), SEAL_BYTES + 3);
+        assert_eq!(sealed.len(), 32 + 3 + 16, "the one-time public key, the payload and the tag");
         assert_eq!(open(8, 9, &sealed), Opened::NotYet);
         assert_eq!(open(30, 9, &sealed), Opened::Bytes(b"row".to_vec()));
         assert_eq!(open(30, 8, &sealed), Opened::Never);

@@ -21,7 +21,9 @@ pub mod stake_flow;
 
 pub(crate) use filters::Filter;
 pub use filters::{ProxyType, SMALL_TRANSFER};
-pub use nesting::{ActFor, Inner, InnerCalls, MAX_CALL_DEPTH};
+#[cfg(test)]
+pub(crate) use nesting::MAX_CALL_DEPTH;
+pub use nesting::{ActFor, Inner, InnerCalls};
 
 use crate::{
     authority::{Authority, ConsensusMode},
@@ -673,7 +675,7 @@ pub struct PrometheusInfo {
 
 /// The maximum number of bytes of an axon's certificate: one for the algorithm and 64 for the longest public key in
 /// use.
-pub const MAX_CERTIFICATE_BYTES: usize = 65;
+pub(crate) const MAX_CERTIFICATE_BYTES: usize = 65;
 
 /// A field of a commitment.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]

@@ -31,52 +31,52 @@ pub struct Domain(&'static [u8; 32]);
 
 impl Domain {
     /// The header of a block; its hash is the block's id.
-    pub const HEADER: Domain = Domain(b"taonet.header...................");
+    pub(crate) const HEADER: Domain = Domain(b"taonet.header...................");
     /// A genesis; its hash is the identity of the network.
-    pub const GENESIS: Domain = Domain(b"taonet.genesis..................");
+    pub(crate) const GENESIS: Domain = Domain(b"taonet.genesis..................");
     /// A signed transaction.
-    pub const TRANSACTION: Domain = Domain(b"taonet.transaction..............");
+    pub(crate) const TRANSACTION: Domain = Domain(b"taonet.transaction..............");
     /// The signed part of a transaction.
-    pub const TRANSACTION_BODY: Domain = Domain(b"taonet.transaction-body.........");
+    pub(crate) const TRANSACTION_BODY: Domain = Domain(b"taonet.transaction-body.........");
     /// A prevote or precommit.
     pub const VOTE: Domain = Domain(b"taonet.vote.....................");
     /// A proposal of a block in a round.
     pub const PROPOSAL: Domain = Domain(b"taonet.proposal.................");
     /// A set of authorities.
-    pub const AUTHORITIES: Domain = Domain(b"taonet.authorities..............");
+    pub(crate) const AUTHORITIES: Domain = Domain(b"taonet.authorities..............");
     /// The receipt of one transaction.
-    pub const RECEIPT: Domain = Domain(b"taonet.receipt..................");
+    pub(crate) const RECEIPT: Domain = Domain(b"taonet.receipt..................");
     /// A list of hashes (transactions or receipts of a block).
-    pub const LIST: Domain = Domain(b"taonet.list.....................");
+    pub(crate) const LIST: Domain = Domain(b"taonet.list.....................");
     /// A key of the state.
     pub const STATE_KEY: Domain = Domain(b"taonet.state-key................");
     /// A value of the state.
-    pub const STATE_VALUE: Domain = Domain(b"taonet.state-value..............");
+    pub(crate) const STATE_VALUE: Domain = Domain(b"taonet.state-value..............");
     /// A bucket of the state tree.
-    pub const STATE_BUCKET: Domain = Domain(b"taonet.state-bucket.............");
+    pub(crate) const STATE_BUCKET: Domain = Domain(b"taonet.state-bucket.............");
     /// An inner node of the state tree.
-    pub const STATE_NODE: Domain = Domain(b"taonet.state-node...............");
+    pub(crate) const STATE_NODE: Domain = Domain(b"taonet.state-node...............");
     /// The seed that selects the proposer of a round when the authorities have unequal powers.
-    pub const PROPOSER: Domain = Domain(b"taonet.proposer.................");
+    pub(crate) const PROPOSER: Domain = Domain(b"taonet.proposer.................");
     /// A message between nodes. The hash serves as the message id in gossip.
     pub const MESSAGE: Domain = Domain(b"taonet.message..................");
     /// The cipher key of a timelock-encrypted payload.
-    pub const SEAL: Domain = Domain(b"taonet.seal.....................");
+    pub(crate) const SEAL: Domain = Domain(b"taonet.seal.....................");
     /// A payment channel. The hash serves as the channel's account.
-    pub const CHANNEL: Domain = Domain(b"taonet.channel..................");
+    pub(crate) const CHANNEL: Domain = Domain(b"taonet.channel..................");
     /// A voucher: a signed statement of the total that a payer owes a miner.
-    pub const VOUCHER: Domain = Domain(b"taonet.voucher..................");
+    pub(crate) const VOUCHER: Domain = Domain(b"taonet.voucher..................");
     /// A paid request from a customer to a miner.
-    pub const QUESTION: Domain = Domain(b"taonet.question.................");
+    pub(crate) const QUESTION: Domain = Domain(b"taonet.question.................");
     /// A miner's reply to a paid request.
     pub const ANSWER: Domain = Domain(b"taonet.answer...................");
     /// Seeds that are derived from public data. The built-in miners, the built-in validators and the timelock beacon
     /// use such seeds.
     pub const SEED: Domain = Domain(b"taonet.seed.....................");
     /// A call that a proxy announces.
-    pub const ANNOUNCED_CALL: Domain = Domain(b"taonet.announced-call...........");
+    pub(crate) const ANNOUNCED_CALL: Domain = Domain(b"taonet.announced-call...........");
     /// The new coldkey of a swap that the first release announced.
-    pub const COLDKEY_SWAP: Domain = Domain(b"taonet.coldkey-swap.............");
+    pub(crate) const COLDKEY_SWAP: Domain = Domain(b"taonet.coldkey-swap.............");
 }
 
 /// A 32-byte blake3 hash. `Display` prints lower-case hex, and `Debug` prints the first eight hex digits.
@@ -366,7 +366,7 @@ const PREFIX: u8 = 42;
 
 /// The length of the longest address: 35 bytes in base58. Longer texts are rejected without decoding, because the time
 /// to decode base58 grows with the square of the length.
-pub const MAX_ADDRESS_CHARS: usize = 48;
+pub(crate) const MAX_ADDRESS_CHARS: usize = 48;
 
 /// The SS58 checksum of a prefix followed by an account.
 fn checksum(body: &[u8]) -> [u8; 2] {

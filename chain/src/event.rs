@@ -41,16 +41,19 @@ macro_rules! events {
         /// An event without its fields, for code that gets or requests events by their names or numbers.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum EventKind {
-            $($event = $number),*
+            $($(#[$doc])* $event = $number),*
         }
 
         impl EventKind {
+            /// Every kind of event.
             pub const ALL: &[EventKind] = &[$(EventKind::$event),*];
 
+            /// The name of the variant.
             pub const fn name(self) -> &'static str {
                 match self { $(EventKind::$event => stringify!($event)),* }
             }
 
+            /// The index of the variant in the encoding.
             pub const fn number(self) -> u8 {
                 self as u8
             }

@@ -223,7 +223,7 @@ pub struct Setting {
 
 impl Setting {
     /// Subtensor's name of the event; `None` if there is no such parameter.
-    pub fn event_name(&self) -> Option<String> {
+    pub(crate) fn event_name(&self) -> Option<String> {
         Param::by_id(self.param).map(Param::event_name)
     }
 }

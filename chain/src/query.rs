@@ -21,9 +21,9 @@ pub use network::{
 };
 pub(crate) use subnets::at;
 pub use subnets::{
-    CommitInfo, CommitsInfo, EmissionInfo, EpochInfo, LocksInfo, MAX_LISTED_LOCKS, NeuronInfo, PoolInfo,
-    Price, SubnetInfo, TimelockedInfo, epoch_info, mechanism_weights, metagraph, open_commits, subnet,
-    subnet_locks, subnets, weights,
+    CommitInfo, CommitsInfo, EmissionInfo, EpochInfo, LocksInfo, NeuronInfo, PoolInfo, Price, SubnetInfo,
+    TimelockedInfo, epoch_info, mechanism_weights, metagraph, open_commits, subnet, subnet_locks, subnets,
+    weights,
 };
 
 #[cfg(test)]

@@ -200,13 +200,6 @@ impl Subnet {
 
     /// The beacon round that unlocks weights submitted now; `None` if the subnet does not use commit-reveal. The beacon
     /// reveals one decryption key per block, so a round is a block height.
-    ///
-    /// This ignores the parameter `sdk_reveal_timing`.
-    pub fn sealed_to(&self, rules: &Rules) -> Option<u64> {
-        self.reveal_round(rules, RevealTiming::BeforeEpoch)
-    }
-
-    /// Like [`Subnet::sealed_to`], for either timing. Everything that commits weights gets its round from here.
     pub fn reveal_round(&self, rules: &Rules, timing: RevealTiming) -> Option<u64> {
         // A period of 1 means the next epoch.
         let further_epochs = rules.reveal_period?.saturating_sub(1);
@@ -283,7 +276,7 @@ pub fn renewals(state: &dyn StateRead, height: u64, validators: &[AccountId]) ->
 /// gets one call if at least half of the activity cutoff has passed since the validator's last update there. There is
 /// no call if the validator is already inactive, because its weights no longer count. Weights for replaced neurons are
 /// left out.
-pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
+pub(crate) fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
     let mut calls = Vec::new();
     for (netuid, uid) in neurons::registrations(state, hotkey) {
         let cutoff = activity_cutoff(&epochs::yuma_params(state, netuid));
@@ -448,7 +441,10 @@ mod tests {
     fn one_period_is_the_next_epoch() {
         let sealed = |next_epoch, period| {
             let subnet = Subnet { next_epoch, tempo: 20, ..Subnet::default() };
-            subnet.sealed_to(&Rules { reveal_period: Some(period), ..Rules::default() })
+            subnet.reveal_round(
+                &Rules { reveal_period: Some(period), ..Rules::default() },
+                RevealTiming::BeforeEpoch,
+            )
         };
         assert_eq!([1, 2, 5].map(|period| sealed(40, period)), [Some(40), Some(60), Some(120)]);
         assert_eq!(sealed(u64::MAX, 3), Some(u64::MAX), "the subnet has no epochs");

@@ -30,8 +30,8 @@ use ruint::aliases::U256;
 pub(crate) use power::fractional_power;
 pub use reservoir::Reservoir;
 pub use swap::{
-    Buy, DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, MIN_RESERVE, PoolError, Sell, Side, Trade,
-    max_move, swap_fee,
+    Buy, DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, PoolError, Sell, Side, Trade, max_move,
+    swap_fee,
 };
 
 use crate::{
@@ -319,6 +319,7 @@ pub fn moving_price(
 
 #[cfg(test)]
 mod tests {
+    use super::swap::MIN_RESERVE;
     use proptest::prelude::*;
     use ruint::Uint;
 

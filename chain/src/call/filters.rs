@@ -81,7 +81,7 @@ impl ProxyType {
     }
 
     /// Whether a proxy of this type may add or remove a proxy of the type `other`.
-    pub fn covers(self, other: ProxyType) -> bool {
+    pub(crate) fn covers(self, other: ProxyType) -> bool {
         let is_below_non_transfer = !matches!(
             other,
             Any | NonCritical

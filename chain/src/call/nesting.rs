@@ -10,7 +10,7 @@
 use super::*;
 
 /// The maximum number of calls around a call. A batch in a call for another account in a batch needs three.
-pub const MAX_CALL_DEPTH: usize = 4;
+pub(crate) const MAX_CALL_DEPTH: usize = 4;
 
 /// The calls that a call contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

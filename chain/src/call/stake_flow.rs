@@ -7,6 +7,7 @@ use super::{AccountId, Alpha, Call, ROOT, RangeInclusive};
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct StakeFlow<'a> {
+    /// The kind of change.
     pub kind: Kind,
     /// The hotkey and the netuid of the signer's stake that shrinks.
     pub from: Option<(&'a AccountId, u16)>,
@@ -16,6 +17,7 @@ pub struct StakeFlow<'a> {
     pub recipient: Option<&'a AccountId>,
     /// The alpha that leaves `from`; `None` for all of it.
     pub amount: Option<Alpha>,
+    /// The limit on the price, if the call has one.
     pub limit: Option<Limit>,
     /// The least that must arrive, in base units.
     pub min_received: u64,
@@ -24,22 +26,30 @@ pub struct StakeFlow<'a> {
 /// The kind of change that a call makes to stake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
+    /// TAO becomes stake.
     Buy,
     /// The alpha is burned as soon as it has arrived.
     BuyAndBurn,
+    /// Stake becomes TAO.
     Sell,
     /// A sale on the subnet of `from`, and on all subnets with a higher netuid.
     SellAll,
+    /// Alpha is burned or recycled.
     Destroy,
+    /// Stake goes to another hotkey, coldkey or subnet.
     Move(MoveKind),
 }
 
 /// The call that requests a move. It determines which event is emitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MoveKind {
+    /// To another hotkey.
     Move,
+    /// To another coldkey.
     Transfer,
+    /// To another coldkey and another hotkey.
     TransferAndMove,
+    /// To another subnet.
     Swap,
 }
 

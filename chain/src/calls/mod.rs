@@ -34,7 +34,8 @@ pub(crate) use entries::cost_of_fee_check;
 pub use entries::{can_have_entries, can_have_many_entries, count_entries};
 pub use prelude::MAX_UIDS;
 pub use stake::{least_stake, max_unstaked};
-pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
+pub use weights::{COMMIT_REVEAL_VERSION, check_revealed};
+
 pub(crate) use weights::{Submission, check_and_store_weights};
 
 #[cfg(test)]

@@ -52,7 +52,7 @@ pub const COMMIT_REVEAL_VERSION: u16 = 4;
 
 /// The maximum number of bytes of a timelocked commit. This is enough for the weights of 1,000 UIDs, about four times
 /// as many as a full subnet has.
-pub const MAX_SEALED_BYTES: usize = 5_000;
+pub(crate) const MAX_SEALED_BYTES: usize = 5_000;
 
 /// Weights of a validator.
 #[derive(Clone, Copy, Debug)]

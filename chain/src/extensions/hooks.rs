@@ -164,7 +164,7 @@ impl Extrinsic {
     /// Whether the extrinsic's birth block conflicts with `head`: it is newer, or it has the same height but another
     /// hash. A mempool needs this check in addition to [`admit`](crate::admit()), which knows only the hashes of
     /// the blocks before `head`.
-    pub fn contradicts(&self, head: &Head) -> bool {
+    pub(crate) fn contradicts(&self, head: &Head) -> bool {
         self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
 }

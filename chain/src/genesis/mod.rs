@@ -51,7 +51,9 @@ use taonet_subnets::{
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
 pub use param_text::{ParamText, ParamTexts};
-pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOptions, MainnetOptions};
+#[cfg(test)]
+pub(crate) use presets::DEV_NOMINATOR;
+pub use presets::{DEV_MINERS, DEV_NETUID, DEV_VALIDATORS, DevOptions, MainnetOptions};
 
 /// The initial configuration and state of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An
 /// integer without quotes is in base units, such as RAO.

@@ -40,7 +40,7 @@ pub const DEV_VALIDATORS: [(&str, &str, u64, u64); 3] = [
 ];
 
 /// The nominator of the dev subnet: coldkey, hotkey, and staked alpha.
-pub const DEV_NOMINATOR: (&str, &str, u64) = ("//Two", "//val-b", 1_000);
+pub(crate) const DEV_NOMINATOR: (&str, &str, u64) = ("//Two", "//val-b", 1_000);
 
 /// The hotkey and the coldkey of each miner of the dev subnet. The miners have the UIDs 3 to 7.
 pub const DEV_MINERS: [(&str, &str); 5] =

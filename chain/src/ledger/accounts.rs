@@ -79,7 +79,7 @@ pub fn reserved(state: &dyn StateRead, account: &AccountId) -> Tao {
 }
 
 /// The reserved balances of all accounts together.
-pub fn total_reserved(state: &dyn StateRead) -> Tao {
+pub(crate) fn total_reserved(state: &dyn StateRead) -> Tao {
     RESERVED.iter(state).fold(Tao::ZERO, |sum, (_, held)| sum.saturating_add(held))
 }
 

@@ -87,7 +87,7 @@ tables! {
 
 /// The maximum number of candidates. It is four times the maximum number of authorities, and small enough that a block
 /// can read all candidates.
-pub const MAX_CANDIDATES: usize = 512;
+pub(crate) const MAX_CANDIDATES: usize = 512;
 
 /// A term that has not ended stores this value as its last height.
 const OPEN: u64 = u64::MAX;
@@ -371,7 +371,7 @@ fn install(state: &mut Overlay<'_>, number: u64, set: &AuthoritySet) {
 }
 
 /// Whether an account was, or is, one of the authorities that decide `height`.
-pub fn served(state: &dyn StateRead, authority: &AuthorityId, height: u64) -> bool {
+pub(crate) fn served(state: &dyn StateRead, authority: &AuthorityId, height: u64) -> bool {
     TERMS.iter_from(state, authority).any(|((_, first), last)| first <= height && height <= last)
 }
 
@@ -410,12 +410,12 @@ pub fn jail_term(state: &dyn StateRead, authority: &AuthorityId) -> Option<JailT
 }
 
 /// All jailed accounts, ascending.
-pub fn jail_terms(state: &dyn StateRead) -> Vec<(AuthorityId, JailTerm)> {
+pub(crate) fn jail_terms(state: &dyn StateRead) -> Vec<(AuthorityId, JailTerm)> {
     JAIL.iter(state).collect()
 }
 
 /// The number of slots that an authority has missed in a row.
-pub fn missed_slots(state: &dyn StateRead, authority: &AuthorityId) -> u32 {
+pub(crate) fn missed_slots(state: &dyn StateRead, authority: &AuthorityId) -> u32 {
     MISSED_SLOTS.read(state, authority)
 }
 

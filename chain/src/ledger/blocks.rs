@@ -29,7 +29,7 @@ pub(crate) fn remember_parent(state: &mut Overlay<'_>, now: u64, parent: &Hash) 
 }
 
 /// Whether the ids of this network's blocks are [in Substrate's form](crate::extrinsic::header).
-pub fn has_substrate_hashes(state: &dyn StateRead) -> bool {
+pub(crate) fn has_substrate_hashes(state: &dyn StateRead) -> bool {
     SUBSTRATE_HASHES.get(state, &()).is_some()
 }
 

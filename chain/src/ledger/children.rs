@@ -53,10 +53,10 @@ tables! {
 
 /// An entry in a list of children or parents: the lent fraction (`u64::MAX` is 100%), and the hotkey of the child or
 /// parent.
-pub type Link = (u64, AccountId);
+pub(crate) type Link = (u64, AccountId);
 
 /// The maximum number of children of a hotkey on a subnet.
-pub const MAX_CHILDREN: usize = 5;
+pub(crate) const MAX_CHILDREN: usize = 5;
 
 /// The maximum number of parents of a hotkey on a subnet: twice the number of slots on root.
 pub const MAX_PARENTS: usize = 128;
@@ -115,12 +115,12 @@ pub fn take(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u16 {
 }
 
 /// The block in which a hotkey last requested children on a subnet; 0 for never.
-pub fn clock(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
+pub(crate) fn clock(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
     CHILDREN_CLOCKS.read(state, &(netuid, *hotkey))
 }
 
 /// The block in which the take of a hotkey on a subnet was last set; 0 for never.
-pub fn take_set_at(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
+pub(crate) fn take_set_at(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u64 {
     CHILDKEY_TAKE_SET_AT.read(state, &(netuid, *hotkey))
 }
 

@@ -101,7 +101,7 @@ pub fn owed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Ac
 }
 
 /// The total unclaimed root dividends of a subnet. Each staker's amount is rounded down before it is added.
-pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
+pub(crate) fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
     let mut sum = baskets::waiting_on(state, netuid);
     for ((hotkey, subnet), _) in ROOT_RATES.iter(state) {
         if subnet != netuid {

@@ -68,7 +68,7 @@ pub struct Timelocked {
 }
 
 /// The epoch number that a commit or reveal belongs to, if it is made on this subnet in `block`.
-pub fn now_epoch(state: &dyn StateRead, netuid: u16, block: u64) -> u64 {
+pub(crate) fn now_epoch(state: &dyn StateRead, netuid: u16, block: u64) -> u64 {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     clock.counters(params::subnet(state, netuid).tempo).epoch_of_transactions(block)
 }
@@ -107,7 +107,7 @@ struct CommitTimes {
 
 /// Returns the block of each neuron's oldest open commit. A commit is *open* if it can still be revealed. `epoch` is
 /// the subnet's current epoch number.
-pub fn oldest_open(
+pub(crate) fn oldest_open(
     state: &dyn StateRead,
     index: u16,
     neurons: &[Neuron],

@@ -47,10 +47,10 @@ pub(crate) const SPLIT_PARAMS: [ParamId; 4] =
     [ParamId::split_burn, ParamId::split_recycle, ParamId::split_owner, ParamId::split_validator];
 
 /// The key in `OWNER_CLOCKS` for changes of the split.
-pub const SPLIT_CLOCK: ParamId = ParamId::split_owner;
+pub(crate) const SPLIT_CLOCK: ParamId = ParamId::split_owner;
 
 /// The settings of the emission gate; `None` if the runtime has no gate.
-pub fn gate(state: &dyn StateRead) -> Option<Gate> {
+pub(crate) fn gate(state: &dyn StateRead) -> Option<Gate> {
     if !added_params::runtime(state).emission_gate {
         return None;
     }

@@ -288,7 +288,7 @@ pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
 
 /// What miners, validators and root get of the emission of a subnet's epoch, while that epoch runs. `None` if the
 /// runtime has no splits: the epoch then gives miners half.
-pub fn budgets(state: &dyn StateRead, netuid: u16) -> Option<Pending> {
+pub(crate) fn budgets(state: &dyn StateRead, netuid: u16) -> Option<Pending> {
     BUDGETS.get(state, &netuid)
 }
 

@@ -31,10 +31,10 @@ tables! {
 pub use crate::call::{Field, Identity, SubnetIdentity};
 
 /// The maximum number of bytes of a name or an address in an identity.
-pub const MAX_SHORT_TEXT: usize = 256;
+pub(crate) const MAX_SHORT_TEXT: usize = 256;
 
 /// The maximum number of bytes of a description or a link in an identity.
-pub const MAX_LONG_TEXT: usize = 1_024;
+pub(crate) const MAX_LONG_TEXT: usize = 1_024;
 
 /// A subnet's name is cut to this many characters for display.
 const MAX_SHOWN_NAME: usize = 32;
@@ -46,7 +46,7 @@ pub const MAX_FIELDS: usize = 3;
 pub const MAX_FIELD_BYTES: usize = 512;
 
 /// For the limit on bytes per epoch (rule 3), every commitment counts as at least this many bytes.
-pub const MIN_COUNTED_BYTES: u64 = 100;
+pub(crate) const MIN_COUNTED_BYTES: u64 = 100;
 
 impl Identity {
     /// Whether every field is within its bound.
@@ -71,7 +71,7 @@ fn are_within(bytes: usize, texts: &[&String]) -> bool {
 
 impl Field {
     /// The number of bytes that this field publishes.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         match self {
             Field::Raw(bytes) | Field::BigRaw(bytes) => bytes.len(),
             Field::Timelocked { encrypted, .. } | Field::NotRevealed { encrypted, .. } => encrypted.len(),
@@ -94,7 +94,7 @@ pub struct Commitment {
 
 /// The bytes that a hotkey published in an epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Space {
+pub(crate) struct Space {
     /// The number of the epoch.
     pub epoch: u64,
     /// The bytes.
@@ -202,7 +202,7 @@ pub(crate) fn replace_commitment(
 }
 
 /// Removes everything that a hotkey has committed and revealed on a subnet.
-pub fn forget_commitment(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+pub(crate) fn forget_commitment(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     replace_commitment(state, netuid, hotkey, None);
     timelocks::move_revealed(state, netuid, hotkey, None);
     COMMITMENT_SPACE.remove(state, &(netuid, *hotkey));

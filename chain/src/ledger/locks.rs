@@ -171,7 +171,7 @@ fn locked(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, now: u64) -> 
 }
 
 /// All alpha of a coldkey on a subnet, over all hotkeys.
-pub fn total_alpha(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Alpha {
+pub(crate) fn total_alpha(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Alpha {
     let stake = |hotkey| stakes::stake(state, netuid, &hotkey, coldkey);
     stakes::staking_hotkeys(state, coldkey).into_iter().map(stake).fold(Alpha::ZERO, Alpha::saturating_add)
 }

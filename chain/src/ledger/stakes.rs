@@ -49,10 +49,10 @@ tables! {
 }
 
 /// The key of a share: subnet, hotkey, coldkey.
-pub type ShareKey = (u16, AccountId, AccountId);
+pub(crate) type ShareKey = (u16, AccountId, AccountId);
 
 /// A [`ShareKey`] in a different order: hotkey, coldkey, subnet. Subtensor iterates over shares in this order.
-pub type SharePlace = (AccountId, AccountId, u16);
+pub(crate) type SharePlace = (AccountId, AccountId, u16);
 
 /// The default take: 18 %, in 65,535ths.
 pub const DEFAULT_TAKE: u16 = 11_796;
@@ -232,7 +232,11 @@ pub fn nominations(state: &dyn StateRead, hotkey: &AccountId) -> impl Iterator<I
 
 /// Up to `count` shares, sorted by hotkey, coldkey and subnet. The list starts after `after`, or at the first share if
 /// `after` is `None`.
-pub fn shares_after(state: &dyn StateRead, after: Option<&SharePlace>, count: usize) -> Vec<SharePlace> {
+pub(crate) fn shares_after(
+    state: &dyn StateRead,
+    after: Option<&SharePlace>,
+    count: usize,
+) -> Vec<SharePlace> {
     let place = |(place, ()): (SharePlace, ())| place;
     match after {
         Some(after) => SHARE_ORDER.iter_after(state, after).take(count).map(place).collect(),
@@ -241,7 +245,7 @@ pub fn shares_after(state: &dyn StateRead, after: Option<&SharePlace>, count: us
 }
 
 /// Whether `hotkey` has no owner yet or already belongs to `coldkey`.
-pub fn is_new_or_owned(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> bool {
+pub(crate) fn is_new_or_owned(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> bool {
     owner(state, hotkey).is_none_or(|owner| owner == *coldkey)
 }
 

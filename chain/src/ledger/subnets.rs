@@ -153,7 +153,7 @@ pub struct Clock {
 
 impl Clock {
     /// Combines these counters with the subnet's tempo.
-    pub fn counters(self, tempo: u16) -> Counters {
+    pub(crate) fn counters(self, tempo: u16) -> Counters {
         let Clock {
             last_epoch_block,
             pending_epoch_at,
@@ -221,12 +221,12 @@ pub struct Totals {
 
 impl SubnetState {
     /// All alpha of the subnet, inside and outside the pool.
-    pub fn alpha_issuance(&self) -> Alpha {
+    pub(crate) fn alpha_issuance(&self) -> Alpha {
         self.pool.alpha.saturating_add(self.alpha_out)
     }
 
     /// Lowers `alpha_out`, so that the alpha can be emitted again.
-    pub fn recycle(&mut self, amount: Alpha) {
+    pub(crate) fn recycle(&mut self, amount: Alpha) {
         self.alpha_out = self.alpha_out.saturating_sub(amount);
     }
 }
@@ -242,7 +242,7 @@ pub struct Creation {
 
 /// A dissolution that takes several blocks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Dissolution {
+pub(crate) struct Dissolution {
     /// The TAO that is paid out to the holders of the subnet's alpha.
     pub pot: Tao,
     /// The total alpha among which `pot` is divided.
@@ -255,7 +255,7 @@ pub struct Dissolution {
 /// The values that outlive a dissolved subnet. The next subnet with the same netuid inherits them, as in subtensor
 /// (registration.md section 9).
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Remains {
+pub(crate) struct Remains {
     /// The parameters of the dissolved subnet. The next subnet inherits only some of them.
     pub params: SubnetParams,
     /// The last value of [`SubnetState::root_proportion`].

@@ -43,7 +43,7 @@ const BY_TIME: u8 = 1;
 pub const MAX_TIMELOCKED_FIELD_BYTES: usize = 1_024;
 
 /// The maximum number of revealed payloads that a hotkey keeps on a subnet. A new one replaces the oldest.
-pub const MAX_REVEALED: usize = 10;
+pub(crate) const MAX_REVEALED: usize = 10;
 
 /// Whether the network accepts data that is encrypted for the public beacon, although it can never open such data.
 pub(crate) fn accepts_public(state: &dyn StateRead) -> bool {

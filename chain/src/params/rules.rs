@@ -111,7 +111,7 @@ impl Registration {
 
 impl Payout {
     /// Whether the automatic claims draw all coldkeys equally often.
-    pub const fn draws_claimants_evenly(self) -> bool {
+    pub(crate) const fn draws_claimants_evenly(self) -> bool {
         match self {
             Payout::Exact => false,
             Payout::Fair => true,
@@ -119,7 +119,7 @@ impl Payout {
     }
 
     /// Whether only coldkeys with root stake can be among the claimants of the automatic claims.
-    pub const fn claimants_need_stake(self) -> bool {
+    pub(crate) const fn claimants_need_stake(self) -> bool {
         match self {
             Payout::Exact => false,
             Payout::Fair => true,
@@ -135,7 +135,7 @@ impl Payout {
     }
 
     /// Whether a claim goes on to the other subnets if the sale on one subnet fails.
-    pub const fn skips_failed_sales(self) -> bool {
+    pub(crate) const fn skips_failed_sales(self) -> bool {
         match self {
             Payout::Exact => false,
             Payout::Fair => true,
@@ -144,7 +144,7 @@ impl Payout {
 
     /// Whether root dividends above a hotkey's root stake are credited up to that stake. Otherwise the hotkey's owner
     /// gets them all.
-    pub const fn credits_up_to_root_stake(self) -> bool {
+    pub(crate) const fn credits_up_to_root_stake(self) -> bool {
         match self {
             Payout::Exact => false,
             Payout::Fair => true,
@@ -152,7 +152,7 @@ impl Payout {
     }
 
     /// Whether the dividends of a hotkey without stakers go to its owner. Otherwise nobody gets them.
-    pub const fn pays_owner_without_stakers(self) -> bool {
+    pub(crate) const fn pays_owner_without_stakers(self) -> bool {
         match self {
             Payout::Exact => false,
             Payout::Fair => true,

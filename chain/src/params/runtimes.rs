@@ -214,7 +214,7 @@ impl Runtime {
     pub const LATEST: &Runtime = &Runtime::ALL[Runtime::ALL.len() - 1];
 
     /// The runtime with exactly this number.
-    pub fn by_number(number: u16) -> Option<&'static Runtime> {
+    pub(crate) fn by_number(number: u16) -> Option<&'static Runtime> {
         Runtime::ALL.iter().find(|runtime| runtime.number == number)
     }
 

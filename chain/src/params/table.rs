@@ -485,15 +485,9 @@ params! {
 
 impl NetworkParams {
     /// The minimum value of a nomination, in RAO.
-    pub fn min_nomination(&self) -> u64 {
+    pub(crate) fn min_nomination(&self) -> u64 {
         let product = u128::from(self.min_stake) * u128::from(self.nominator_min_required_stake);
         u64::try_from(product / 1_000_000).unwrap_or(u64::MAX)
-    }
-
-    /// Whether `payout_rule` is `fair`. That rule closes the known loopholes through which stakers lose dividends or
-    /// take the dividends of others. The chain itself uses the more specific methods of [`Payout`].
-    pub const fn pays_fairly(&self) -> bool {
-        matches!(self.payout(), Payout::Fair)
     }
 
     /// The rule that `payout_rule` selects.

@@ -27,7 +27,7 @@ use taonet_subnets::{
 
 /// The maximum number of locks in a list. A full list takes about 200 kB. The list needs a limit because anybody with
 /// stake can add a lock.
-pub const MAX_LISTED_LOCKS: usize = 1_000;
+pub(crate) const MAX_LISTED_LOCKS: usize = 1_000;
 
 /// A price of alpha.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -343,7 +343,7 @@ pub fn mechanism_weights(state: &dyn StateRead, mechanism: Mechanism) -> Option<
 pub struct LocksInfo {
     /// The conviction of each hotkey in base units of alpha, highest first.
     pub convictions: Vec<(AccountId, u64)>,
-    /// The largest locks, largest first; at most [`MAX_LISTED_LOCKS`].
+    /// The largest locks, largest first; at most `MAX_LISTED_LOCKS`.
     pub locks: Vec<LockInfo>,
 }
 

@@ -269,7 +269,7 @@ impl StateRead for Overlay<'_> {
 }
 
 /// [`StateRead::scan_from`] for `base` with `changes` applied.
-pub fn scan_changed<'a>(
+pub(crate) fn scan_changed<'a>(
     base: &'a dyn StateRead,
     changes: &'a Changes,
     prefix: &[u8],

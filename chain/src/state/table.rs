@@ -22,7 +22,7 @@ use taonet_subnets::yuma::mechanisms::netuid_of;
 
 /// The encoded form of a key. It is on the stack, because most keys are needed only for one read. A key of more
 /// than 96 bytes moves to the heap. Its bytes equal those of a `Vec` in both cases.
-pub type RawKey = smallvec::SmallVec<[u8; 96]>;
+pub(crate) type RawKey = smallvec::SmallVec<[u8; 96]>;
 
 /// A key whose encoded form sorts like the key itself.
 pub trait Key: Sized {
@@ -117,42 +117,42 @@ fn raw_key(prefix: u8, key: &impl Key) -> RawKey {
 }
 
 /// A typed part of the state.
-pub struct Table<K, V> {
+pub(crate) struct Table<K, V> {
     prefix: u8,
     types: PhantomData<fn() -> (K, V)>,
 }
 
 impl<K: Key> Table<K, ()> {
     /// Treats the table as a set: adds the key if `is_member` is true, and removes the key otherwise.
-    pub fn set(&self, state: &mut Overlay<'_>, key: &K, is_member: bool) {
+    pub(crate) fn set(&self, state: &mut Overlay<'_>, key: &K, is_member: bool) {
         if is_member { self.put(state, key, &()) } else { self.remove(state, key) }
     }
 }
 
 impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     /// The table whose keys start with `prefix`.
-    pub const fn new(prefix: u8) -> Self {
+    pub(crate) const fn new(prefix: u8) -> Self {
         Table { prefix, types: PhantomData }
     }
 
     /// The first byte of its keys.
-    pub const fn prefix(&self) -> u8 {
+    pub(crate) const fn prefix(&self) -> u8 {
         self.prefix
     }
 
     /// The bytes under which `key` is stored in the state. Proofs of the state refer to these bytes.
-    pub fn raw_key(&self, key: &K) -> Vec<u8> {
+    pub(crate) fn raw_key(&self, key: &K) -> Vec<u8> {
         raw_key(self.prefix, key).to_vec()
     }
 
     /// The value of a key.
-    pub fn get(&self, state: &dyn StateRead, key: &K) -> Option<V> {
+    pub(crate) fn get(&self, state: &dyn StateRead, key: &K) -> Option<V> {
         let bytes = state.get_ref(&raw_key(self.prefix, key))?;
         Some(self.decode(&bytes))
     }
 
     /// The value of a key; the default value if it has none.
-    pub fn read(&self, state: &dyn StateRead, key: &K) -> V
+    pub(crate) fn read(&self, state: &dyn StateRead, key: &K) -> V
     where
         V: Default,
     {
@@ -160,19 +160,19 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     }
 
     /// Whether a key has a value.
-    pub fn contains(&self, state: &dyn StateRead, key: &K) -> bool {
+    pub(crate) fn contains(&self, state: &dyn StateRead, key: &K) -> bool {
         state.get_ref(&raw_key(self.prefix, key)).is_some()
     }
 
     /// Sets the value of a key.
-    pub fn put(&self, state: &mut Overlay<'_>, key: &K, value: &V) {
+    pub(crate) fn put(&self, state: &mut Overlay<'_>, key: &K, value: &V) {
         let mut bytes = Vec::with_capacity(size_of::<V>());
         expect_serialized(value.serialize(&mut bytes));
         state.put(self.raw_key(key), bytes);
     }
 
     /// Sets the value of a key, or removes the key if the value is the default.
-    pub fn put_or_remove(&self, state: &mut Overlay<'_>, key: &K, value: &V)
+    pub(crate) fn put_or_remove(&self, state: &mut Overlay<'_>, key: &K, value: &V)
     where
         V: Default + PartialEq,
     {
@@ -180,12 +180,12 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     }
 
     /// Removes a key.
-    pub fn remove(&self, state: &mut Overlay<'_>, key: &K) {
+    pub(crate) fn remove(&self, state: &mut Overlay<'_>, key: &K) {
         state.remove(self.raw_key(key));
     }
 
     /// Moves the value of a key, if it has one, to another key.
-    pub fn rename(&self, state: &mut Overlay<'_>, old: &K, new: &K) {
+    pub(crate) fn rename(&self, state: &mut Overlay<'_>, old: &K, new: &K) {
         if let Some(value) = state.get(&self.raw_key(old)) {
             state.remove(self.raw_key(old));
             state.put(self.raw_key(new), value);
@@ -193,13 +193,13 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     }
 
     /// Removes all entries whose key starts with `start`, which must be the first fields of a key.
-    pub fn clear(&self, state: &mut Overlay<'_>, start: &impl Key) {
+    pub(crate) fn clear(&self, state: &mut Overlay<'_>, start: &impl Key) {
         self.clear_some(state, start, usize::MAX);
     }
 
     /// Removes entries whose key starts with `start`, in ascending order and up to the limit `most`. Returns whether
     /// the limit was reached.
-    pub fn clear_some(&self, state: &mut Overlay<'_>, start: &impl Key, most: usize) -> bool {
+    pub(crate) fn clear_some(&self, state: &mut Overlay<'_>, start: &impl Key, most: usize) -> bool {
         let raw = raw_key(self.prefix, start);
         let keys: Vec<Vec<u8>> = state.scan(&raw).take(most).map(|(key, _)| key).collect();
         let is_full = keys.len() == most;
@@ -210,12 +210,12 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     }
 
     /// All entries in ascending order of their keys.
-    pub fn iter<'s>(&'s self, state: &'s dyn StateRead) -> impl Iterator<Item = (K, V)> + 's {
+    pub(crate) fn iter<'s>(&'s self, state: &'s dyn StateRead) -> impl Iterator<Item = (K, V)> + 's {
         self.iter_from(state, &())
     }
 
     /// All entries whose key starts with `start`, which must be the first fields of a key.
-    pub fn iter_from<'s, S: Key>(
+    pub(crate) fn iter_from<'s, S: Key>(
         &'s self,
         state: &'s dyn StateRead,
         start: &S,
@@ -225,7 +225,11 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     }
 
     /// All entries whose key is above `key`, in ascending order.
-    pub fn iter_after<'s>(&'s self, state: &'s dyn StateRead, key: &K) -> impl Iterator<Item = (K, V)> + 's {
+    pub(crate) fn iter_after<'s>(
+        &'s self,
+        state: &'s dyn StateRead,
+        key: &K,
+    ) -> impl Iterator<Item = (K, V)> + 's {
         // Appending a zero byte gives the smallest byte string that sorts after `key`.
         let mut from = self.raw_key(key);
         from.push(0);

@@ -26,13 +26,13 @@ use std::{iter::repeat_n, sync::Arc};
 
 /// The number of levels below the root. With 2^16 buckets, a state of up to 100,000 keys has about one entry per
 /// bucket.
-pub const DEPTH: usize = 16;
+pub(crate) const DEPTH: usize = 16;
 
 const BUCKETS: usize = 1 << DEPTH;
 
 /// The maximum number of entries of a valid proof (8 MiB of hashes). An attacker can create accounts that all fall into
 /// one bucket, but pays a fee and the existential deposit for each account.
-pub const MAX_PROOF_ENTRIES: usize = 1 << 17;
+pub(crate) const MAX_PROOF_ENTRIES: usize = 1 << 17;
 
 /// A key's hash and its value's hash.
 type Entry = (Hash, Hash);

@@ -39,7 +39,7 @@ pub const BASELINE_LABEL: &str = "baseline";
 
 /// The maximum number of questions in a challenge. Five challenges of this size are enough to distinguish a miner with
 /// 96 % right answers from a miner with 98 %.
-pub const MAX_QUESTIONS: usize = 64;
+pub(crate) const MAX_QUESTIONS: usize = 64;
 
 /// The maximum number of guesses in a miner's belief. The limit ensures that a full answer fits into one HTTP body.
 const MAX_GUESSES: usize = 16;

@@ -95,7 +95,7 @@ pub struct Point {
 
 impl Point {
     /// The Euclidean distance to `other`, rounded down.
-    pub fn distance(self, other: Point) -> u64 {
+    pub(crate) fn distance(self, other: Point) -> u64 {
         let dx = u64::from(self.x.abs_diff(other.x));
         let dy = u64::from(self.y.abs_diff(other.y));
         (dx * dx + dy * dy).isqrt()

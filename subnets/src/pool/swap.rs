@@ -31,7 +31,7 @@ pub const DEFAULT_SELL_LIMIT: u64 = 1_000;
 pub const MAX_INPUT_RATIO: u64 = 1_000;
 
 /// The minimum size of the output reserve, in base units. If the reserve holds less, a trade is rejected.
-pub const MIN_RESERVE: u64 = 1_000_000;
+pub(crate) const MIN_RESERVE: u64 = 1_000_000;
 
 /// The fee rate that represents 100 %.
 const FEE_SCALE: u16 = u16::MAX;

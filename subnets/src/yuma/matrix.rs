@@ -65,7 +65,7 @@ pub fn proportion_to_u16(x: I32F32) -> u16 {
 
 /// A stored u16 as a proportion: `k / 65535`, truncated.
 #[inline]
-pub fn proportion_from_u16(k: u16) -> I32F32 {
+pub(crate) fn proportion_from_u16(k: u16) -> I32F32 {
     // 2^32 = 65535 * 65537 + 1, so `k * 2^32 / 65535` is `k * 65537 + k / 65535`.
     let k = i64::from(k);
     I32F32::from_bits((k << 16) + k + ((k + 1) >> 16))

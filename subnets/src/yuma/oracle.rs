@@ -41,7 +41,13 @@ pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -
 }
 
 /// The same for [`super::epoch_after`]. `last` is the previous consensus.
-pub fn epoch_after(last: &[u16], subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
+pub(crate) fn epoch_after(
+    last: &[u16],
+    subnet: &Subnet,
+    given: &mut [Ballot],
+    block: u64,
+    emission: u64,
+) -> Output {
     epoch_in_steps(last, subnet, given, block, emission, None, &mut ())
 }
 

@@ -74,7 +74,7 @@ impl Commitment<'_> {
 
 /// Appends a length in SCALE's compact encoding. The encoding takes one, two or four bytes; the two lowest bits of the
 /// first byte indicate the size.
-pub fn push_compact(bytes: &mut Vec<u8>, length: usize) {
+pub(crate) fn push_compact(bytes: &mut Vec<u8>, length: usize) {
     match length {
         0..64 => bytes.push((length as u8) << 2),
         64..0x4000 => bytes.extend_from_slice(&(((length as u16) << 2) | 1).to_le_bytes()),

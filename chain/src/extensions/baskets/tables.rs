@@ -109,7 +109,7 @@ pub struct Holding {
 }
 
 /// Whether `coldkey` is [`ESCROW`], on a network that has baskets.
-pub fn is_escrow(state: &dyn StateRead, coldkey: &AccountId) -> bool {
+pub(crate) fn is_escrow(state: &dyn StateRead, coldkey: &AccountId) -> bool {
     *coldkey == ESCROW && runtime(state).baskets
 }
 
@@ -133,7 +133,7 @@ pub fn holdings(state: &dyn StateRead, hotkey: &AccountId) -> Vec<Holding> {
 }
 
 /// The holding of a basket on one subnet.
-pub fn holding(state: &dyn StateRead, hotkey: &AccountId, netuid: u16) -> Holding {
+pub(crate) fn holding(state: &dyn StateRead, hotkey: &AccountId, netuid: u16) -> Holding {
     let alpha = stakes::stake(state, netuid, hotkey, &ESCROW);
 
     // The sale is only simulated, on a copy of the pool.
@@ -212,7 +212,7 @@ pub fn waiting(state: &dyn StateRead, hotkey: &AccountId) -> Vec<(u16, Alpha)> {
 }
 
 /// All root dividends of a subnet that are not settled yet.
-pub fn waiting_on(state: &dyn StateRead, netuid: u16) -> Alpha {
+pub(crate) fn waiting_on(state: &dyn StateRead, netuid: u16) -> Alpha {
     let there = BASKET_WAITING.iter(state).filter(|((_, subnet), _)| *subnet == netuid);
     there.fold(Alpha::ZERO, |sum, (_, alpha)| sum.saturating_add(alpha))
 }

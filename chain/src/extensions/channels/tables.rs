@@ -72,7 +72,7 @@ impl Channel {
     }
 
     /// Whether the payer signed `voucher` for this channel on this network.
-    pub fn verifies(&self, genesis: Hash, voucher: &Voucher) -> bool {
+    pub(crate) fn verifies(&self, genesis: Hash, voucher: &Voucher) -> bool {
         let bytes = self.signed_bytes(genesis, voucher.branch, voucher.total, voucher.question);
         self.payer.verify(Domain::VOUCHER, &bytes, &voucher.signature)
     }

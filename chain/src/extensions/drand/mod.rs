@@ -23,7 +23,7 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 
 /// The signature of round 1 of drand's *quicknet*.
-pub const SIGNATURE: [u8; 48] = [
+pub(crate) const SIGNATURE: [u8; 48] = [
     0xb5, 0x5e, 0x7c, 0xb2, 0xd5, 0xc6, 0x13, 0xee, 0x0b, 0x2e, 0x28, 0xd6, 0x75, 0x0a, 0xab, 0xbb, 0x78,
     0xc3, 0x9d, 0xcc, 0x96, 0xbd, 0x9d, 0x38, 0xc2, 0xc2, 0xe1, 0x21, 0x98, 0xdf, 0x95, 0x57, 0x1d, 0xe8,
     0xe8, 0xe4, 0x02, 0xa0, 0xcc, 0x48, 0x87, 0x1c, 0x70, 0x89, 0xa2, 0xb3, 0xaf, 0x4b,
@@ -170,11 +170,6 @@ pub fn seal(entropy: &[u8; 32], payload: &[u8]) -> Option<Vec<u8>> {
     let list = |bytes: &[u8]| [&(bytes.len() as u64).to_le_bytes()[..], bytes].concat();
     let inner = [list(&body), list(&nonce)].concat();
     Some([u.compress().to_vec(), list(&v), list(&w), list(&inner), list(b"AES_GCM_")].concat())
-}
-
-/// The randomness of round 1, which is the hash of its signature.
-pub fn randomness() -> [u8; 32] {
-    sha256(&SIGNATURE)
 }
 
 /// Takes a list off the front of `bytes`.

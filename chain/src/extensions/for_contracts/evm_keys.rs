@@ -17,10 +17,10 @@ tables! {
 }
 
 /// The maximum number of neurons of one subnet that have the same Ethereum address.
-pub const MAX_NEURONS_PER_ADDRESS: usize = 32;
+pub(crate) const MAX_NEURONS_PER_ADDRESS: usize = 32;
 
 /// The hash that an Ethereum key signs to be associated with `hotkey`: a message of 64 bytes in the form of EIP-191.
-pub fn signed_hash(hotkey: &AccountId, block_number: u64) -> Hash {
+pub(crate) fn signed_hash(hotkey: &AccountId, block_number: u64) -> Hash {
     let of_block = keccak(&block_number.to_le_bytes());
     keccak(&[b"\x19Ethereum Signed Message:\n64".as_slice(), &hotkey.0, &of_block.0].concat())
 }
@@ -32,7 +32,7 @@ pub fn association(netuid: u16, hotkey: &AccountId, secret: [u8; 32]) -> Option<
 }
 
 /// The address of a hotkey on a subnet, and the block of the association.
-pub fn of_hotkey(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<(Address, u64)> {
+pub(crate) fn of_hotkey(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<(Address, u64)> {
     EVM_KEYS.get(state, &(netuid, *hotkey))
 }
 

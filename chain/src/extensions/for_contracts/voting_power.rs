@@ -20,7 +20,7 @@ tables! {
 }
 
 /// How long tracking goes on after the request to end it: 14 days. Votes in contracts can finish in that time.
-pub const GRACE_BLOCKS: u64 = 100_800;
+pub(crate) const GRACE_BLOCKS: u64 = 100_800;
 
 /// The value of `voting_power_ema_alpha` that means 1.
 const ONE: u128 = 1_000_000_000_000_000_000;

@@ -74,15 +74,14 @@ const METADATA_HASHES: &[(u32, &str)] = &[
 pub const TRANSACTION_VERSION: u32 = 1;
 
 /// The longest life of a mortal extrinsic in blocks, which is the number of block hashes that the state keeps.
-pub const MAX_ERA: u64 = 256;
+pub(crate) const MAX_ERA: u64 = 256;
 
 /// The first byte after the length: signed, version 4.
 const SIGNED: u8 = 0x84;
 /// The first byte after the length: unsigned, version 4.
 const UNSIGNED: u8 = 0x04;
 
-// The first bytes of `System.remark`, `Timestamp.set` and `MevShield.submit_encrypted`: the numbers of pallet and call.
-const REMARK: [u8; 2] = [0, 0];
+// The first bytes of `Timestamp.set` and `MevShield.submit_encrypted`: the numbers of pallet and call.
 const TIMESTAMP_SET: [u8; 2] = [2, 0];
 const ENCRYPTED: [u8; 2] = [30, 1];
 
@@ -298,18 +297,6 @@ impl Extrinsic {
     pub fn hash(&self) -> Hash {
         blake2_256(&self.bytes)
     }
-}
-
-/// The extrinsic `Timestamp.set`, which tools expect at the start of every block. The time is in milliseconds since the
-/// Unix epoch.
-pub fn unsigned_timestamp(timestamp_ms: u64) -> Vec<u8> {
-    // The second `encode` puts the length in front.
-    (UNSIGNED, TIMESTAMP_SET, Compact(timestamp_ms)).encode().encode()
-}
-
-/// The extrinsic `System.remark` with these bytes and without a signature.
-pub fn unsigned_remark(bytes: &[u8]) -> Vec<u8> {
-    (UNSIGNED, REMARK, bytes).encode().encode()
 }
 
 /// BLAKE2b-256, the hash function of mainnet.

@@ -64,7 +64,7 @@ pub(crate) fn is_frozen(state: &dyn StateRead, coldkey: &AccountId) -> bool {
 }
 
 /// Whether a call would freeze its own signer.
-pub fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) -> bool {
+pub(crate) fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) -> bool {
     match call {
         Call::FreezeColdkey { coldkey } => coldkey == signer,
         Call::DisputeColdkeySwap => announcement(state, signer).is_some(),
@@ -73,7 +73,11 @@ pub fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) ->
 }
 
 /// If `signer` has announced a swap or is frozen, checks that it may still make this call.
-pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Result<(), CallError> {
+pub(crate) fn check_not_announced(
+    state: &dyn StateRead,
+    signer: &AccountId,
+    call: &Call,
+) -> Result<(), CallError> {
     match announcement(state, signer) {
         // A frozen signer may still call `ResetColdkeySwap`. Otherwise the governance account could never end a dispute
         // about its own swap.

@@ -24,7 +24,7 @@ tables! {
 const MAX_WORK_AGE_MS: u64 = 60_000;
 
 /// How many of the most recent blocks a proof can be based on.
-pub fn window(state: &dyn StateRead) -> u64 {
+pub(crate) fn window(state: &dyn StateRead) -> u64 {
     MAX_WORK_AGE_MS.div_ceil(params::settings(state).slot_ms.max(1)).clamp(5, KNOWN_BLOCKS)
 }
 

@@ -45,7 +45,7 @@ use taonet_chain::{
 const MAX_FORK_BLOCKS: u64 = 100_000;
 
 /// A progress callback. It gets the number of the run, 0 or 1, and the number of blocks that the run has made.
-pub type Progress<'a> = &'a mut dyn FnMut(usize, u64);
+pub(crate) type Progress<'a> = &'a mut dyn FnMut(usize, u64);
 
 /// Starts the network of a scenario on a backend other than `sim`.
 pub type Start<'a> = &'a dyn Fn(&Checked) -> Result<Box<dyn Backend>, HarnessError>;

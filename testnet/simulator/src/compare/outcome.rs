@@ -327,13 +327,13 @@ impl SubnetOutcome {
     }
 
     /// `Subnet 1, tour`.
-    pub fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let title = format!("Subnet {}", self.netuid);
         if self.name.eq_ignore_ascii_case(&title) { title } else { format!("{title}, {}", self.name) }
     }
 
     /// The emission, the price and the payments, each with its unit in its name.
-    pub fn totals(&self) -> Vec<Row> {
+    pub(crate) fn totals(&self) -> Vec<Row> {
         let payments =
             self.payments.iter().map(|row| Row { name: format!("{}, α", row.name), ..row.clone() });
         [self.emission.clone(), self.price.clone()].into_iter().chain(payments).collect()

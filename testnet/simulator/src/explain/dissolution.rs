@@ -13,6 +13,7 @@ use taonet_chain::{
 /// The dissolution of a subnet, as one coldkey experienced it.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Dissolution {
+    /// The subnet that was dissolved.
     pub netuid: u16,
     /// The block in which it ended.
     pub block: u64,

@@ -69,12 +69,12 @@ pub struct Epoch {
 impl Epoch {
     /// Whether the subnet has Null consensus. The neuron with the most stake then has the whole vote, no weight is
     /// clipped, and there are no bonds.
-    pub const fn is_null(&self) -> bool {
+    pub(crate) const fn is_null(&self) -> bool {
         self.rules.bond_formula == 0
     }
 
     /// Whether the incentive of a neuron was withheld because the neuron belongs to the subnet's owner.
-    pub fn is_withheld(&self, uid: usize) -> bool {
+    pub(crate) fn is_withheld(&self, uid: usize) -> bool {
         self.payments.iter().any(|paid| paid.uid == Some(uid) && paid_as::WITHHELD.contains(&paid.reason))
     }
 
@@ -228,7 +228,7 @@ pub struct Neuron {
 
 impl Neuron {
     /// This validator's weight for the neuron `uid`. If there is no such weight, all fields of the result are zero.
-    pub fn weight_for(&self, uid: usize) -> Weight {
+    pub(crate) fn weight_for(&self, uid: usize) -> Weight {
         self.weights.iter().find(|weight| weight.uid == uid).copied().unwrap_or_default()
     }
 

@@ -12,7 +12,9 @@ const VALIDATOR_STAKE: f64 = 0.1;
 /// The role under which a network file, a scenario or a preset lists a neuron.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NeuronRole {
+    /// It answers requests.
     Miner,
+    /// It sets weights.
     Validator,
 }
 
@@ -25,6 +27,7 @@ impl NeuronRole {
         }
     }
 
+    /// The role that has this [name](NeuronRole::name).
     pub fn named(name: &str) -> Option<NeuronRole> {
         [NeuronRole::Miner, NeuronRole::Validator].into_iter().find(|role| role.name() == name)
     }

@@ -30,7 +30,7 @@ const ANSWERS: [(&str, &str); 3] = [
 ];
 
 /// The story of an epoch; `None` unless Yuma consensus paid two miners different amounts.
-pub fn story(epoch: &Epoch) -> Option<Story> {
+pub(crate) fn story(epoch: &Epoch) -> Option<Story> {
     if epoch.is_null() {
         return None;
     }

@@ -44,7 +44,7 @@ impl SubstrateHeader {
 
 impl Header {
     /// Whether the id of the block is the hash of [`Header::to_substrate`].
-    pub fn has_substrate_hash(&self) -> bool {
+    pub(crate) fn has_substrate_hash(&self) -> bool {
         self.evidence_root.0.starts_with(&MARK)
     }
 

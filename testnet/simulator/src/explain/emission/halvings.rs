@@ -44,7 +44,7 @@ fn threshold(number: u32) -> u64 {
 }
 
 /// The alpha that a subnet emits in the next block, if it emits at all.
-pub fn alpha_per_block(state: &dyn StateRead, netuid: u16) -> u64 {
+pub(crate) fn alpha_per_block(state: &dyn StateRead, netuid: u16) -> u64 {
     alpha_emission(alpha_issuance(state, netuid)).units()
 }
 

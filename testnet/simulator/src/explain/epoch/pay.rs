@@ -136,7 +136,7 @@ impl<'s> Pay<'s> {
     }
 
     /// The shortfalls of the neurons and of the owner. With a role, those of all who have this role.
-    pub fn shortfalls(&self, role: Option<Role>) -> Vec<Shortfall> {
+    pub(crate) fn shortfalls(&self, role: Option<Role>) -> Vec<Shortfall> {
         self.last.iter().flat_map(|last| last.shortfalls(role, &|who| self.shortfall(who))).collect()
     }
 

@@ -80,7 +80,7 @@ pub struct Shortfall {
 
 impl Shortfall {
     /// The shortfall in sentences. `name` stands for the hotkey.
-    pub fn told_of(&self, name: &str) -> String {
+    pub(crate) fn told_of(&self, name: &str) -> String {
         let netuid = self.netuid;
         let how = self.how_much();
         let what = match (self.role, self.is_unpaid) {

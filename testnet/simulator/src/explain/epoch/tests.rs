@@ -311,7 +311,7 @@ fn check_changes(earlier: &Ran, later: &Ran, names: &Names) -> Vec<Kind> {
                 later.facts.block
             );
         }
-        assert!(screen::change(&found).lines().all(|line| line.chars().count() <= screen::WIDTH));
+        assert!(screen::change(&found).lines().all(|line| line.chars().count() <= crate::layout::WIDTH));
         kinds.extend(found.causes.iter().map(|cause| cause.kind));
     }
     kinds

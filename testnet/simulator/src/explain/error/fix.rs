@@ -6,7 +6,9 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// A call that has failed, and how it was made.
 #[derive(Clone, Debug)]
 pub struct Attempt {
+    /// The account that made the call.
     pub origin: AccountId,
+    /// What it asked for.
     pub call: Call,
     /// `None` if the call has not run, because `origin` could not pay the fee.
     pub error: Option<CallError>,
@@ -16,10 +18,12 @@ pub struct Attempt {
     pub omitted_hotkey: Option<&'static str>,
     /// Whether the user can mine blocks, provided that the network allows it.
     pub can_mine: bool,
+    /// What it offered on top of the fee.
     pub tip: Tao,
 }
 
 impl Attempt {
+    /// An attempt without a tip, by a user who has named every key and cannot mine.
     pub fn new(origin: AccountId, call: Call, error: Option<CallError>) -> Attempt {
         let tip = Tao::ZERO;
         Attempt { origin, call, error, tip, has_default_key: false, omitted_hotkey: None, can_mine: false }
@@ -29,21 +33,39 @@ impl Attempt {
 /// Something to do before the call is made again.
 #[derive(Clone, Debug)]
 pub enum Step {
-    Send { signer: AccountId, call: Box<Call> },
-    Mine { blocks: u64 },
-    RunEpoch { netuid: u16 },
+    /// Make another call first.
+    Send {
+        /// The account that must sign it.
+        signer: AccountId,
+        /// The call.
+        call: Box<Call>,
+    },
+    /// Let blocks pass.
+    Mine {
+        /// How many.
+        blocks: u64,
+    },
+    /// Let an epoch run.
+    RunEpoch {
+        /// Its subnet.
+        netuid: u16,
+    },
 }
 
 /// Something to do differently when the call is made again.
 #[derive(Clone, Debug)]
 pub enum Change {
+    /// Sign with this account.
     Key(AccountId),
+    /// Name this hotkey.
     Hotkey(AccountId),
     /// In base units.
     Amount(u64),
     /// In RAO.
     LimitPrice(u64),
+    /// In 65,535ths.
     Take(u16),
+    /// Send the weights with this version.
     VersionKey(u64),
     /// Another call takes its place.
     Call(Box<Call>),

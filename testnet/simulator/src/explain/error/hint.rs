@@ -31,7 +31,9 @@ const MAX_FIXES: usize = 5;
 pub struct Hint {
     /// What is in the way. It is empty if nothing is known beyond the error itself.
     pub text: String,
+    /// What to do first, in this order.
     pub steps: Vec<Step>,
+    /// What to change in the call.
     pub changes: Vec<Change>,
 }
 

@@ -2,7 +2,7 @@
 //! that produce it.
 //!
 //! Rules:
-//! 1. No line is wider than [`WIDTH`] columns. Long lists continue on the next line, and very long lists are truncated.
+//! 1. No line is wider than [`layout::WIDTH`] columns. Long lists continue on the next line, and very long lists are truncated.
 //! 2. These functions only format. The other modules of `explain` compute the numbers.
 
 use super::{
@@ -44,8 +44,6 @@ pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{alpha_halvings, halving, removal, stake};
 
-/// The maximum width of a line, in columns.
-pub const WIDTH: usize = layout::WIDTH;
 /// The column in which the text of a step begins.
 const INDENT: usize = 14;
 /// The maximum number of entries that a list shows.
