@@ -448,6 +448,6 @@ mod tests {
         };
         assert_eq!([1, 2, 5].map(|period| sealed(40, period)), [Some(40), Some(60), Some(120)]);
         assert_eq!(sealed(u64::MAX, 3), Some(u64::MAX), "the subnet has no epochs");
-        assert_eq!(Subnet::default().sealed_to(&Rules::default()), None);
+        assert_eq!(Subnet::default().reveal_round(&Rules::default(), RevealTiming::BeforeEpoch), None);
     }
 }

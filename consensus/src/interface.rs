@@ -59,13 +59,10 @@ pub enum Incoming {
     /// A developer changed the mode of block production. Ignored outside development networks.
     Produce(Production),
     /// The nodes at the configured addresses have changed ([`crate::Surroundings::peers`]).
-    #[doc(hidden)]
     Configured(Vec<Option<NodeId>>),
     /// A peer sent its status on another branch.
-    #[doc(hidden)]
     OtherBranch { peer: NodeId, branch: u32 },
     /// Like [`Incoming::Submitted`], but the signature is not checked again.
-    #[doc(hidden)]
     Verified(VerifiedTransaction),
 }
 

@@ -63,19 +63,16 @@ mod verified;
 
 pub use double_sign_guard::DoubleSignGuard;
 pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
-#[doc(hidden)]
 pub use link::NodeFaults;
 pub use link::{Link, LinkStatus};
 pub use mempool::Mempool;
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
-#[doc(hidden)]
 pub use replica::{LogPosition, Rejoining, Surroundings};
 pub use replica::{Replica, control};
 pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{MemoryStore, Store, WalEntry};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};
-#[doc(hidden)]
 pub use verified::VerifiedTransaction;
 
 use taonet_chain::{Code, Hash, InvalidTransaction};

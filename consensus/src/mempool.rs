@@ -49,7 +49,6 @@
 mod dropped;
 mod queue;
 
-#[doc(hidden)]
 pub use dropped::{Cause, MAX_DROPPED};
 
 use crate::Error;
@@ -79,7 +78,6 @@ pub const MAX_TRANSACTIONS: usize = 20_000;
 pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// The maximum number of waiting transactions of one account: enough for several calls on every subnet.
-#[doc(hidden)]
 pub const MAX_QUEUE_LENGTH: usize = 1_024;
 
 /// The number of transactions that one account can send in a single request. More can wait in the mempool.

@@ -72,7 +72,6 @@ pub struct Status {
 
 /// A node's answer to [`Message::Recall`]: what it knows about its height in progress. A peer that has lost its log
 /// uses these answers to find out where it can safely vote ([`crate::double_sign_guard`]).
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Recollection {
     /// The `asked` of the question, so that the asker can ignore answers from before its restart.
@@ -90,7 +89,6 @@ pub struct Recollection {
 }
 
 /// The mode and the clock of a node of a development network.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Settings {
     pub(crate) control: Control,
@@ -132,19 +130,14 @@ pub enum Message {
     /// `unfinished` is set, the response holds a piece of a single chunk, and more pieces follow.
     Chunks { height: u64, from: Position, chunks: Vec<Chunk>, unfinished: bool },
     /// Asks what the receiver knows about its height in progress. `asked` is when the sender started.
-    #[doc(hidden)]
     Recall { asked: Time },
     /// The response to `Recall`.
-    #[doc(hidden)]
     Recollection(Recollection),
     /// The sender signs nothing at `height` in the rounds before `below`.
-    #[doc(hidden)]
     Abstain { height: u64, below: u32 },
     /// The sender's mode and clock.
-    #[doc(hidden)]
     Settings(Settings),
     /// Transactions that wait in the sender's mempool.
-    #[doc(hidden)]
     Waiting(Vec<Transaction>),
 }
 
@@ -206,7 +199,6 @@ impl Message {
     }
 
     /// Whether this is one of the messages that help a node that was away.
-    #[doc(hidden)]
     pub fn is_for_healing(&self) -> bool {
         matches!(
             self,

@@ -31,7 +31,6 @@ mod surroundings;
 mod sync;
 mod wal;
 
-#[doc(hidden)]
 pub use {rejoin::Rejoining, signing::LogPosition, surroundings::Surroundings};
 
 use crate::{
@@ -352,7 +351,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// Takes the transactions that have left the mempool without entering a block.
-    #[doc(hidden)]
     pub fn take_dropped(&mut self) -> Vec<(taonet_chain::Transaction, crate::mempool::Cause)> {
         self.mempool.take_dropped()
     }

@@ -54,10 +54,8 @@ pub enum WalEntry {
     /// The timeout of a step expired.
     Timeout { round: u32, step: Step },
     /// An authority signs nothing in the rounds before `below`. It may be this node.
-    #[doc(hidden)]
     Abstained { authority: AuthorityId, below: u32 },
     /// Like `Joined`, but the node skips to `round`, and has a lock of the round `locked`.
-    #[doc(hidden)]
     Rejoined { round: u32, locked: Option<u32> },
 }
 
@@ -102,13 +100,11 @@ pub trait Store: StateRead {
     fn keep_control(&mut self, control: &Control);
 
     /// The system time of the last command that set the mode of block production; 0 if none was stored.
-    #[doc(hidden)]
     fn production_changed(&self) -> Time {
         0
     }
 
     /// Stores that time.
-    #[doc(hidden)]
     fn keep_production_changed(&mut self, _at: Time) {}
 
     /// Makes the log and all other earlier writes durable.
@@ -246,7 +242,6 @@ impl MemoryStore {
     }
 
     /// Empties the log, as the beginning of a new branch does.
-    #[doc(hidden)]
     pub fn clear_wal(&mut self) {
         self.log.clear();
         self.unsynced.clear();

@@ -74,10 +74,8 @@ pub enum Input {
     /// A valid certificate of this round, for a block that the node has.
     Certified { round: u32, value: BlockId },
     /// An authority signs nothing in the rounds before `below`.
-    #[doc(hidden)]
     Abstain { authority: AuthorityId, below: u32 },
     /// An observer votes from now on. It skips to `round`, and is locked on an unknown block in the round `locked`.
-    #[doc(hidden)]
     Join { me: AuthorityId, round: u32, locked: Option<u32> },
 }
 

@@ -116,7 +116,6 @@ impl NodeCommand {
     }
 
     /// The node's directory.
-    #[doc(hidden)]
     pub fn dir(&self) -> &std::path::Path {
         &self.dir
     }

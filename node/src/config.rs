@@ -60,7 +60,6 @@ pub const FILE_NAME: &str = "node.toml";
 /// The name of the database in a node's directory.
 pub const DATABASE_NAME: &str = "db";
 /// The name of a marker file in a node's directory. It says that the node has had blocks.
-#[doc(hidden)]
 pub const HAS_BLOCKS: &str = "has-blocks";
 /// The name of the file that says how far a node's database had come when the node last signed.
 pub(crate) const LAST_SIGNED: &str = "last-signed";
@@ -105,7 +104,6 @@ impl NodeConfig {
 const MAX_GENESIS_BYTES: u64 = 512 << 20;
 
 /// The text of a genesis or a fork.
-#[doc(hidden)]
 pub fn read_genesis(file: &Path) -> Result<String, Error> {
     // A pipe or a device gets the smaller limit.
     let limit = if file.is_file() { MAX_GENESIS_BYTES } else { crate::system::files::MAX_DATA_BYTES };

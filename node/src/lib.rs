@@ -35,14 +35,11 @@ mod rpc;
 pub mod store;
 mod system;
 
-#[doc(hidden)]
 pub use driver::last_signed::last_signed_in;
 pub use endpoints::{page, substrate};
-#[doc(hidden)]
 pub use operations::{calls::inner::find_call, directory, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
-#[doc(hidden)]
 pub use system::{log_marks, network_id::NetworkId, pid_note, ports, streams};
 
 /// The errors of the API.
@@ -71,12 +68,10 @@ pub mod roles {
 }
 
 pub use api_error::ApiError;
-#[doc(hidden)]
 pub use api_error::ErrorName;
 pub use client::{Client, Signer};
 pub use config::{NodeConfig, Settings};
 pub use error::Error;
 pub use node::{Handle, spawn};
-#[doc(hidden)]
 pub use operations::permissions::Permission;
 pub use operations::telemetry::Progress;

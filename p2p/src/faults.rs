@@ -95,7 +95,6 @@ const MILLION: u64 = 1_000_000;
 /// 2. Each packet is delayed by the latency, plus or minus a random amount of at most the jitter. A lost packet is sent
 ///    again after `RETRANSMISSION`. This time doubles with each further loss, up to `RETRIES` losses.
 /// 3. A write is never sent before an earlier write of the same connection.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Delays {
     /// The state of SplitMix64.

@@ -68,28 +68,22 @@ use either as _;
 
 pub use address::Address;
 pub use config::Limits;
-#[doc(hidden)]
 pub use discovery::Discovery;
-#[doc(hidden)]
 pub use failures::DialFailure;
 pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
 pub use network::{Config, Extras, Network, spawn, spawn_with};
 pub use queue::{Event, Events, GossipId};
-#[doc(hidden)]
 pub use reports::{NoAnswer, Reports};
 pub use swarm_loop::Command;
-#[doc(hidden)]
 pub use version::Version;
 
 // A node shapes the connections of neurons in the same way.
-#[doc(hidden)]
 pub use {
     faults::Delays,
     shaped_stream::{PIECE_BYTES, PIPE_BYTES},
 };
 
 // A host that is not yet a node reaches its peers in the same way.
-#[doc(hidden)]
 pub use {
     dial_error::Cause,
     resolver::{LOOKUP_TIME, Resolver},

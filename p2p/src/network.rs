@@ -81,19 +81,14 @@ pub struct Network {
     /// The link faults, which can be changed at any time.
     pub links: FaultControl,
     /// Asks peers for reports on their health, and answers their requests.
-    #[doc(hidden)]
     pub reports: Reports,
     /// The nodes at the addresses of [`Config::peers`]; `None` for one that has no id and has not been reached.
-    #[doc(hidden)]
     pub configured: watch::Receiver<Vec<Option<NodeId>>>,
     /// The learned addresses that have worked, for [`Discovery::remembered`] of the next run.
-    #[doc(hidden)]
     pub learned: watch::Receiver<Vec<Address>>,
     /// The addresses to which this node cannot connect.
-    #[doc(hidden)]
     pub failures: watch::Receiver<Vec<DialFailure>>,
     /// The versions of the connected peers, and of the authorities when they were last connected.
-    #[doc(hidden)]
     pub versions: watch::Receiver<BTreeMap<NodeId, Version>>,
     /// The sender is dropped when the network has stopped and its ports are free.
     pub(crate) ended: oneshot::Receiver<()>,

@@ -47,7 +47,6 @@ pub enum Event {
     /// messages need no verdict.
     Branch,
     /// A peer's status was dropped, because the peer is on this branch and the node is not.
-    #[doc(hidden)]
     OtherBranch { node: NodeId, branch: u32 },
 }
 

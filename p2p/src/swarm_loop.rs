@@ -96,7 +96,6 @@ pub enum Command {
     /// Exchange messages only with the nodes on this branch from now on. [`Event::Branch`] confirms it.
     Branch(u32),
     /// Treat this address, which names its node, as a learned one: it is given up if it stops working.
-    #[doc(hidden)]
     Learn(Address),
 }
 

@@ -65,7 +65,6 @@ pub enum Violation {
     /// events, and `command` repeats the storm.
     Storm { seed: u64, nodes: u16, failure: Box<Violation>, trace: Vec<String>, command: String },
     /// A node believes that another one runs with its key, although none does.
-    #[doc(hidden)]
     FalseAlarm { node: usize, height: u64 },
 }
 

@@ -24,11 +24,9 @@
 
 pub mod byzantine;
 pub mod checks;
-#[doc(hidden)]
 pub mod collusion;
 pub mod node;
 pub mod random;
-#[doc(hidden)]
 pub mod scripted;
 pub mod storm;
 pub mod trace;

@@ -95,7 +95,6 @@ impl World {
     }
 
     /// Like [`World::new`], for a shared network in which some nodes are guests: they do not belong to its owner.
-    #[doc(hidden)]
     pub fn shared(options: Options, seed: u64, guests: &[usize]) -> Result<World, Violation> {
         let store = empty_store(&options);
         let count = options.nodes();

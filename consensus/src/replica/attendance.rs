@@ -44,7 +44,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// The authorities whose votes should have reached this node lately, and have not.
-    #[doc(hidden)]
     pub fn unheard_authorities(&self) -> BTreeSet<NodeId> {
         let limit = MAX_MISSED_TURNS * self.chain.head.authorities.len();
 

@@ -58,19 +58,16 @@ pub(super) struct OwnVotes {
 
 impl<S: Store> Replica<S> {
     /// The height at which another running node has voted with this node's key, if one has.
-    #[doc(hidden)]
     pub fn duplicate_key(&self) -> Option<u64> {
         self.key_watch.duplicate_at
     }
 
     /// Whether another node seems to vote with this node's key, although there is no proof.
-    #[doc(hidden)]
     pub fn suspects_duplicate_key(&self) -> bool {
         self.key_watch.is_suspected && self.is_watching_key() && self.duplicate_key().is_none()
     }
 
     /// Whether this node has stopped voting by rule 1.
-    #[doc(hidden)]
     pub fn is_outdated(&self) -> bool {
         self.signing == SigningState::Outdated
     }

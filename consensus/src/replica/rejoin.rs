@@ -30,7 +30,6 @@ use crate::{
 };
 
 /// Why an authority does not vote yet.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rejoining {
     /// These authorities have not answered.
@@ -45,7 +44,6 @@ pub enum Rejoining {
 
 impl<S: Store> Replica<S> {
     /// Why this node has not recovered from the loss of its log; `None` if it has, or is no authority.
-    #[doc(hidden)]
     pub fn rejoining(&self) -> Option<Rejoining> {
         if self.power_of(&self.me) == 0 {
             return None;
@@ -167,7 +165,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// Whether this node may sign mined blocks in the name of the development authorities.
-    #[doc(hidden)]
     pub fn may_sign_mined_blocks(&self) -> bool {
         if self.signing_key().is_some() {
             return true;
@@ -199,7 +196,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// Whether authorities with a quorum are known to be without their logs. This node may be one of them.
-    #[doc(hidden)]
     pub fn has_lost_quorum(&self) -> bool {
         self.is_quorum(self.authorities().filter(|id| self.is_recovering(id)))
     }
@@ -216,7 +212,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// Whether this node hears a quorum of authorities that vote. If so, the chain needs no help from an operator.
-    #[doc(hidden)]
     pub fn hears_voting_quorum(&self) -> bool {
         let present = self.peers_on(self.config.network.branch).chain([&self.me]);
 
@@ -225,7 +220,6 @@ impl<S: Store> Replica<S> {
 
     /// Whether a lost log justifies resuming the chain on `branch`. A peer that has resumed already has a log again, so
     /// its presence on that branch counts too.
-    #[doc(hidden)]
     pub fn has_reason_to_resume(&self, branch: u32) -> bool {
         self.is_blank()
             || self.authorities().any(|id| self.is_recovering(id))

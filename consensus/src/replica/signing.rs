@@ -73,7 +73,6 @@ impl SigningState {
 }
 
 /// How far a store has been written.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogPosition {
     /// The branch of the chain.
@@ -154,7 +153,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// The furthest position at which this node may have signed something. The store was durable up to there.
-    #[doc(hidden)]
     pub fn last_signed(&self) -> Option<LogPosition> {
         self.surroundings.last_signed
     }
@@ -165,7 +163,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// The log with which this node begins at block 0 of another branch.
-    #[doc(hidden)]
     pub fn log_for_branch(&self, branch: u32) -> Vec<WalEntry> {
         let knows_its_past = matches!(self.signing, SigningState::Voting | SigningState::NewToBranch);
         let is_new_by_log = knows_its_past && branch > self.config.network.branch;

@@ -31,7 +31,6 @@ use std::collections::BTreeMap;
 pub(super) const SETTLING_MS: Time = 10_000;
 
 /// What a node knows from outside its store.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Surroundings {
     /// The peers that the operator has configured. `None` stands for an address whose node is not known yet.
@@ -68,7 +67,6 @@ impl PeerBranches {
 
 impl<S: Store> Replica<S> {
     /// Whether a peer is an authority, or was configured by the operator.
-    #[doc(hidden)]
     pub fn trusts(&self, peer: &NodeId) -> bool {
         self.power_of(peer) > 0 || self.configured_peers().any(|configured| configured == *peer)
     }
@@ -96,7 +94,6 @@ impl<S: Store> Replica<S> {
     }
 
     /// Whether the node has no blocks and may not sign. It then has nothing to lose, and nothing to offer.
-    #[doc(hidden)]
     pub fn is_blank(&self) -> bool {
         self.chain.is_new() && !self.signing.may_sign()
     }
@@ -176,7 +173,6 @@ impl<S: Store> Replica<S> {
 
     /// The branch to which a step has decided to move. The caller opens a new replica there, on a store at block 0 with
     /// [`Replica::log_for_branch`].
-    #[doc(hidden)]
     pub fn take_branch_to_follow(&mut self) -> Option<u32> {
         self.peer_branches.to_follow.take()
     }

@@ -10,7 +10,6 @@
 
 mod name;
 
-#[doc(hidden)]
 pub use name::ErrorName;
 
 use crate::proto;
@@ -65,19 +64,16 @@ impl ApiError {
     }
 
     /// Like [`ApiError::new`], with a name that the compiler checks. taonet's own code uses this one.
-    #[doc(hidden)]
     pub fn named(code: Kind, name: ErrorName, sentence: impl fmt::Display, remedy: &str) -> ApiError {
         ApiError::new(code, name.as_str(), sentence, remedy)
     }
 
     /// Whether the error has this name.
-    #[doc(hidden)]
     pub fn is(&self, name: ErrorName) -> bool {
         self.name == name.as_str()
     }
 
     /// The name of the error, if this release knows it.
-    #[doc(hidden)]
     pub fn known_name(&self) -> Option<ErrorName> {
         ErrorName::parse(&self.name)
     }
@@ -118,7 +114,6 @@ impl ApiError {
     }
 
     /// The network was reverted to a checkpoint while a transaction was pending.
-    #[doc(hidden)]
     pub fn reverted() -> ApiError {
         let sentence = "the network was reverted to a checkpoint while the transaction was pending";
         let remedy = "Check the current state, and send the transaction again if it is still needed.";
@@ -264,7 +259,6 @@ pub fn quoted(text: &str) -> String {
 
 /// The first `length` characters of an untrusted text. Control characters are escaped, so that they cannot affect a
 /// terminal or a log.
-#[doc(hidden)]
 pub fn escaped(text: &str, length: usize) -> String {
     let start: String = text.chars().take(length).flat_map(char::escape_debug).collect();
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
@@ -272,7 +266,6 @@ pub fn escaped(text: &str, length: usize) -> String {
 
 /// Explains why the node at `address` cannot be reached. There are three possible causes: the certificate is not
 /// trusted, the server does not use TLS, or no server answers.
-#[doc(hidden)]
 pub fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
     // Walk down the chain of causes until a TLS error or the root cause is found.
     let mut cause = error;

@@ -15,7 +15,6 @@
 //! code without an async runtime, and `light` verifies answers.
 
 mod blocking;
-#[doc(hidden)]
 pub mod history;
 mod light;
 mod pages;
@@ -60,12 +59,10 @@ use tonic::{
     transport::{self, Certificate, ClientTlsConfig, Endpoint, Uri},
 };
 
-#[doc(hidden)]
 /// The size limit for an answer. It is enough for a full block with its events as JSON.
 pub const MAX_ANSWER_BYTES: usize = 16 << 20;
 
 /// The gRPC metadata key with the height at which a request reads the state.
-#[doc(hidden)]
 pub const HEIGHT_HEADER: &str = "taonet-height";
 
 /// A connection to a node. Clones share the connection.
@@ -104,14 +101,12 @@ macro_rules! requests {
 // `Client::at`; the handwritten methods further down ignore that height.
 requests! {
     /// The calls of an account, and what became of them.
-    #[doc(hidden)]
     calls(request: proto::ListCallsRequest) -> proto::AccountCalls = call_service.list_calls(request);
     /// The node, its network, and its last block.
     status() -> proto::Status = chain.get_status(proto::GetStatusRequest {});
     /// The genesis.
     genesis() -> proto::Genesis = chain.get_genesis(proto::GetGenesisRequest {});
     /// Where the nodes of a shared network listen.
-    #[doc(hidden)]
     team(request: proto::GetTeamRequest) -> proto::Team = chain.get_team(request);
     /// The last block.
     last_block() -> proto::Block = chain.get_block(GetBlockRequest { block: None });
@@ -227,10 +222,8 @@ requests! {
         = development.make_checkpoint(proto::MakeCheckpointRequest { name: name.to_owned(), replace });
 
     /// The neurons that have ports of their own, with their faults and counts.
-    #[doc(hidden)]
     neuron_links() -> proto::NeuronLinkList = neuron_service.get_neuron_links(proto::GetNeuronLinksRequest {});
     /// Replaces those ports and faults.
-    #[doc(hidden)]
     set_neuron_links(list: proto::NeuronLinkList) -> proto::NeuronLinkList = neuron_service.set_neuron_links(list);
 }
 
@@ -247,7 +240,6 @@ impl Client {
     }
 
     /// A client that only a node of this network answers.
-    #[doc(hidden)]
     pub fn only_for(mut self, network: Option<NetworkId>) -> Client {
         self.headers.network = network;
         self
@@ -342,7 +334,6 @@ impl Client {
     }
 
     /// The raw entries with these keys, after a block. An empty end stands for the end of the state.
-    #[doc(hidden)]
     pub async fn entries(
         &self,
         height: u64,
@@ -408,7 +399,6 @@ fn decoded<T: borsh::BorshDeserialize>(bytes: &[u8]) -> Result<T, ApiError> {
         .map_err(|error| other_version(&format!("failed to decode the node's response: {error}")))
 }
 
-#[doc(hidden)]
 pub fn other_version(sentence: &str) -> ApiError {
     ApiError::named(
         Code::Unknown,
@@ -504,7 +494,6 @@ impl Access {
     }
 
     /// Like [`Access::connect`], for an address whose host name has already been resolved to `socket`.
-    #[doc(hidden)]
     pub async fn connect_at(&self, address: &str, socket: SocketAddr) -> Result<Client, ApiError> {
         self.open(address, Some(socket)).await
     }

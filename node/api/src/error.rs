@@ -33,16 +33,13 @@ pub fn report(what: &str, remedy: &str) -> String {
 }
 
 /// What to try if the disk is full.
-#[doc(hidden)]
 pub const FREE_THE_DISK: &str =
     "The disk is full: free some space first. `taonet up -d --name NAME` restarts nodes that exited.";
 
 /// The words by which [`Error::NoSpace`] is found in a log.
-#[doc(hidden)]
 pub const NO_SPACE: &str = "MiB are free on the disk";
 
 /// What to try if this message is about a full disk. RocksDB's errors and those in a log are known only as text.
-#[doc(hidden)]
 pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
     // The quota message lacks its first letter, so that it matches in upper and lower case.
     let signs = ["No space left on device", "uota exceeded", NO_SPACE];
@@ -50,7 +47,6 @@ pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
 }
 
 /// What to try if this message says that a process has too many open files.
-#[doc(hidden)]
 pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
     message.contains("Too many open files").then_some(
         "The open file limit was reached: use fewer clients or processes, or raise the hard limit (`ulimit -Hn`) and \

@@ -6,7 +6,6 @@
 //!    the file gets too long, the child process moves the contents to `<file>.old`, replacing any earlier file of that
 //!    name.
 
-#[doc(hidden)]
 pub mod log_file;
 
 use crate::system::streams;
@@ -74,7 +73,6 @@ impl FormatTime for LogFormat {
 static WRAP: OnceLock<fn(&str) -> String> = OnceLock::new();
 
 /// Sets the function that fits each log line to the terminal. Only the first call in a process has an effect.
-#[doc(hidden)]
 pub fn wrap_lines_with(wrap: fn(&str) -> String) {
     WRAP.get_or_init(|| wrap);
 }

@@ -82,7 +82,6 @@ impl LastSigned {
 }
 
 /// How far the node in `dir` had come when it last signed, whatever has happened to its database since.
-#[doc(hidden)]
 pub fn last_signed_in(dir: &Path) -> Option<LogPosition> {
     LastSigned::load(dir, Syncs::Off).ok()?.position()
 }

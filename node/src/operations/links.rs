@@ -38,7 +38,6 @@ struct LinksFile {
 }
 
 /// Whether `new` differs from `present` only in that faults have ended.
-#[doc(hidden)]
 pub fn only_heals(new: &NodeFaults, present: &NodeFaults) -> bool {
     new.links.iter().all(|(peer, link)| {
         let before = present.link(peer);

@@ -9,16 +9,12 @@
 //! | a network that other computers may join | [`team`], [`directory`], [`follower`] |
 
 pub(crate) mod calls;
-#[doc(hidden)]
 pub mod directory;
 pub(crate) mod follower;
-#[doc(hidden)]
 pub mod health;
 pub mod links;
-#[doc(hidden)]
 pub mod neuron_links;
 pub(crate) mod permissions;
 pub mod refusals;
-#[doc(hidden)]
 pub mod team;
 pub mod telemetry;

@@ -27,7 +27,6 @@ use taonet_consensus::{
 pub const MARK: &str = "refused transaction of ";
 
 /// The words between the name of a call and its netuid.
-#[doc(hidden)]
 pub const ON_SUBNET: &str = " on subnet ";
 
 /// What stands for the signer of a transaction that cannot be decoded.
@@ -50,7 +49,6 @@ type Namer = Box<dyn Fn(&AccountId) -> Option<String> + Send + Sync>;
 static NAMER: OnceLock<Namer> = OnceLock::new();
 
 /// Gives the signers in this process's log their names. Only the first call has an effect.
-#[doc(hidden)]
 pub fn name_signers(namer: impl Fn(&AccountId) -> Option<String> + Send + Sync + 'static) {
     NAMER.get_or_init(|| Box::new(namer));
 }

@@ -25,7 +25,6 @@ use taonet_p2p::Address;
 pub const TEAM_FILE: &str = "team.toml";
 
 /// The file in a node's directory with the addresses of the joined nodes that have last connected, one on each line.
-#[doc(hidden)]
 pub const GUESTS_FILE: &str = "guests";
 
 /// The number of disconnected guests that are remembered in [`GUESTS_FILE`].

@@ -18,7 +18,6 @@ impl View<'_> {
 }
 
 /// The bounds of the database in `dir`; `None` if it cannot be read, or if its format has no record of them.
-#[doc(hidden)]
 pub fn bounds_of(dir: &Path) -> Option<Bounds> {
     let database = open_to_read(dir, iter::once(Column::Meta), Lock::for_reader(dir).ok()?).ok()?;
     let head = database.get::<Head>(Column::Meta, meta::HEAD).ok()??;

@@ -192,7 +192,6 @@ pub(super) fn within(prefix: &[u8]) -> ReadOptions {
 }
 
 /// Whether a node waits until its writes have reached the disk. Either way, it loses nothing if the process is killed.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Syncs {
     /// Blocks and votes also survive a power failure.

@@ -61,21 +61,17 @@ mod versions;
 #[cfg(test)]
 pub(crate) mod tests;
 
-#[doc(hidden)]
 pub use bounds::bounds_of;
 pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_valid_name};
-#[doc(hidden)]
 pub use columns::Syncs;
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
 pub(crate) use migration::Migration;
-#[doc(hidden)]
 pub use old_blocks::ROUTINE_EVENTS;
 pub(crate) use old_blocks::number_of;
 pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
 pub(crate) use past::{PastCache, StateAt};
-#[doc(hidden)]
 pub use progress::ProgressNote;
 pub use reader::{Entry, Reader, View};
 pub(crate) use revert::{Difference, Revert};

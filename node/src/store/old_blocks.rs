@@ -12,7 +12,6 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_chain::{Event, event::EventKind};
 
 /// The events with which the chain settles root dividends by itself. Nearly every block may have one.
-#[doc(hidden)]
 pub const ROUTINE_EVENTS: [u8; 2] = [EventKind::RootClaimed.number(), EventKind::BasketDeposited.number()];
 
 /// The number of an event's kind, which is the first byte of its encoding.

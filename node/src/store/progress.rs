@@ -17,7 +17,6 @@ use std::{
 const INTERVAL: Duration = Duration::from_secs(2);
 
 /// What a node has last reported about its database.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProgressNote {
     /// The node's process.

@@ -89,13 +89,11 @@ impl Saved {
     }
 
     /// Like [`Saved::height_of`], with the number of the branch.
-    #[doc(hidden)]
     pub fn branch_and_height_of(dir: &Path) -> Option<(u32, u64)> {
         Saved::branch_and_head_of(dir).map(|(branch, head)| (branch, head.height))
     }
 
     /// Like [`Saved::branch_and_height_of`], with the last block.
-    #[doc(hidden)]
     pub fn branch_and_head_of(dir: &Path) -> Option<(u32, Head)> {
         let database = open_to_read(dir, iter::once(Column::Meta), Lock::for_reader(dir).ok()?).ok()?;
         let head = database.get::<Head>(Column::Meta, meta::HEAD).ok()??;
@@ -123,7 +121,6 @@ impl Saved {
 
     /// Like [`Saved::of_database`] followed by [`Saved::restore`], for a chain of any size. Returns its height.
     /// If the new node's key `may_have_signed` at the next height, the node rejoins as if it had lost its log.
-    #[doc(hidden)]
     pub fn copy_database(from: &Path, to: &Path, may_have_signed: bool) -> Result<u64, Error> {
         let head = head_of(&open_source(from)?)?;
         verify_checksums(from)?;

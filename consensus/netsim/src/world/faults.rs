@@ -61,7 +61,6 @@ impl World {
     }
 
     /// Copies a node's disk.
-    #[doc(hidden)]
     pub fn back_up(&mut self, node: usize) {
         let branch = self.nodes[node].branch;
         let copy = self.nodes[node].disk().cloned().map(|mut store| {
@@ -74,7 +73,6 @@ impl World {
 
     /// Puts the last copy back on a node that is down. A log that was cut short looks the same. Returns `false` if
     /// there is no copy.
-    #[doc(hidden)]
     pub fn restore_backup(&mut self, node: usize) -> bool {
         let Some(backup) = self.nodes[node].backup.clone() else { return false };
 
@@ -86,7 +84,6 @@ impl World {
 
     /// Puts the last copy of a node's whole folder back, so that nothing tells the node how old its disk is. It may
     /// then sign twice, so it counts as faulty. Returns `false` if there is no copy.
-    #[doc(hidden)]
     pub fn restore_folder(&mut self, node: usize) -> bool {
         self.checks.accountability.faulty.insert(self.nodes[node].id);
         self.nodes[node].last_signed = None;
@@ -120,7 +117,6 @@ impl World {
     }
 
     /// From its next start on, each honest node watches for another one with its key. None may ever find one.
-    #[doc(hidden)]
     pub fn treat_keys_as_secret(&mut self) {
         for node in &mut self.nodes {
             node.has_secret_key = !self.checks.accountability.faulty.contains(&node.id);

@@ -25,7 +25,6 @@ use taonet_consensus::{Incoming, MemoryStore, Message, Store, WalEntry};
 
 impl World {
     /// Goes back by at most `blocks` blocks. Does nothing if the owner has no running node that can go back.
-    #[doc(hidden)]
     pub fn revert(&mut self, blocks: u64) -> Result<(), Violation> {
         let nodes = self.running_nodes_of_owner();
         let Some(source) = self.furthest(&nodes) else { return Ok(()) };
@@ -37,7 +36,6 @@ impl World {
 
     /// The operator's step after a lost quorum: the owner's running nodes that have the most of the chain go on from
     /// there.
-    #[doc(hidden)]
     pub fn resume(&mut self) -> Result<(), Violation> {
         let mut nodes = self.running_nodes_of_owner();
         let Some(source) = self.furthest(&nodes) else { return Ok(()) };
@@ -93,7 +91,6 @@ impl World {
     }
 
     /// Whether a node is on the latest branch.
-    #[doc(hidden)]
     pub fn is_on_branch(&self, node: usize) -> bool {
         self.nodes[node].branch == self.network.branch
     }

@@ -46,7 +46,6 @@ impl BlockingClient {
     }
 
     /// A client that only a node of this network answers.
-    #[doc(hidden)]
     pub fn only_for(self, network: Option<NetworkId>) -> BlockingClient {
         BlockingClient { client: self.client.only_for(network), ..self }
     }

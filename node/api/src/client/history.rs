@@ -36,14 +36,12 @@ impl Client {
         HistoryClient::new(self.connection()).max_decoding_message_size(MAX_ANSWER_BYTES)
     }
 
-    #[doc(hidden)]
     pub async fn history_bounds(&self) -> Result<Option<Bounds>, ApiError> {
         if_served(self.history_service().get_bounds(self.request(GetBoundsRequest {})).await)
     }
 
     /// The blocks of up to `limit` epochs before the one in the block `before`, newest first. Each is found in the
     /// state before the next epoch, so the list is empty if the node lacks the state before `before`.
-    #[doc(hidden)]
     pub async fn list_epochs(
         &self,
         netuid: u16,
@@ -58,7 +56,6 @@ impl Client {
 
     /// The epochs in the first of `blocks`, which should ascend. The node decides how many it reads. An epoch that it
     /// no longer has is `None`.
-    #[doc(hidden)]
     pub async fn read_epochs(
         &self,
         netuid: u16,

@@ -10,14 +10,12 @@ use tonic::{body::Body as RequestBody, codegen::Service};
 
 impl Client {
     /// Sends a plain HTTP `GET` over the gRPC connection. Returns `None` after any failure.
-    #[doc(hidden)]
     pub async fn get(&self, path: &str) -> Option<Bytes> {
         let response = self.response(path).await?;
         response.status().is_success().then(|| response.into_body())
     }
 
     /// Like [`Client::get`], but returns the response whatever its status is.
-    #[doc(hidden)]
     pub async fn response(&self, path: &str) -> Option<Response<Bytes>> {
         let mut connection = self.connection();
         let request = Request::get(path).body(RequestBody::empty()).ok()?;

@@ -14,7 +14,6 @@ use taonet_chain::{
 const HINT: &str = "Check that the node has the same version as this program.";
 
 /// A type as which a parameter can be read.
-#[doc(hidden)]
 pub trait ParamValue: Sized {
     /// Converts the chain's integer. `None` if this type is wrong for the unit, or cannot hold the value.
     fn from_raw(unit: Unit, raw: i128) -> Option<Self>;
@@ -56,7 +55,6 @@ impl Parameters {
     ///
     /// # Errors
     /// The node has not sent the parameter, or its value is not a `T`.
-    #[doc(hidden)]
     pub fn value<T: ParamValue>(&self, id: ParamId) -> Result<T, ApiError> {
         self.optional(id)?.ok_or_else(|| {
             ApiError::not_found(format!("the node does not support parameter `{}`", id.name()), HINT)
@@ -67,7 +65,6 @@ impl Parameters {
     ///
     /// # Errors
     /// The value is not a `T`.
-    #[doc(hidden)]
     pub fn optional<T: ParamValue>(&self, id: ParamId) -> Result<Option<T>, ApiError> {
         let Some(sent) = self.parameters.iter().find(|sent| sent.number == u32::from(id.0)) else {
             return Ok(None);
@@ -83,7 +80,6 @@ impl Parameters {
     ///
     /// # Errors
     /// The value is not a number.
-    #[doc(hidden)]
     pub fn runtime(&self) -> Result<&'static Runtime, ApiError> {
         let number = self.optional::<u16>(ParamId::runtime)?;
         Ok(number.map_or(Runtime::FIRST, |number| Runtime::up_to(number.into())))
@@ -95,7 +91,6 @@ impl Client {
     ///
     /// # Errors
     /// A request fails.
-    #[doc(hidden)]
     pub async fn network_kind(&self) -> Result<NetworkKind, ApiError> {
         let (status, parameters) = tokio::try_join!(self.status(), self.parameters(None))?;
         let restrict_dev = parameters.optional::<bool>(ParamId::restrict_dev)?;
@@ -107,7 +102,6 @@ impl Client {
     ///
     /// # Errors
     /// The request fails, or [`Parameters::value`] does.
-    #[doc(hidden)]
     pub async fn parameter<T: ParamValue>(&self, netuid: Option<u16>, id: ParamId) -> Result<T, ApiError> {
         self.parameters(netuid).await?.value(id)
     }

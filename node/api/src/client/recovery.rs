@@ -9,13 +9,11 @@ use taonet_chain::Hash;
 
 impl Client {
     /// Checks that the node could resume after this block. Returns the latest branch that the node knows.
-    #[doc(hidden)]
     pub async fn check_resume(&self, height: u64, hash: Hash) -> Result<u32, ApiError> {
         self.send_resume(height, hash, None).await
     }
 
     /// Lets the node resume after this block, on a branch on which nobody has signed.
-    #[doc(hidden)]
     pub async fn resume(&self, height: u64, hash: Hash, branch: u32) -> Result<(), ApiError> {
         self.send_resume(height, hash, Some(branch)).await.map(drop)
     }

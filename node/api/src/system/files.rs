@@ -14,7 +14,6 @@ mod write;
 
 pub use text::{MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
 pub use write::{create, write};
-#[doc(hidden)]
 pub use write::{remove_abandoned, sync_name};
 
 use rustix::{fs::OFlags, process::geteuid};
@@ -29,7 +28,6 @@ use std::{
 ///
 /// # Errors
 /// `InvalidFilename` if the path is not UTF-8.
-#[doc(hidden)]
 pub fn utf8_path(path: &Path) -> io::Result<&str> {
     path.to_str().ok_or_else(|| {
         // The debug form shows which bytes are invalid.

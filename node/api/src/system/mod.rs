@@ -7,5 +7,4 @@ pub mod network_id;
 pub mod pid_note;
 pub mod ports;
 pub mod signals;
-#[doc(hidden)]
 pub mod streams;

@@ -21,16 +21,13 @@
 
 mod activity;
 mod axons;
-#[doc(hidden)]
 pub mod chain;
 mod customer;
 mod gateway;
-#[doc(hidden)]
 pub mod hosted;
 mod json_text;
 mod miner;
 pub(crate) mod own;
-#[doc(hidden)]
 pub mod protocol;
 mod query;
 pub mod questions;
@@ -41,13 +38,11 @@ mod work;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use activity::Activity;
 pub use chain::{RoleArgs, use_names};
 pub use customer::{BuyerArgs, Market, Purchase};
 pub use gateway::Gateway;
 pub use miner::MinerArgs;
-#[doc(hidden)]
 pub use validator::scores::{Sample, SampleAnswer, Scores};
 pub use validator::{
     ValidatorArgs,

@@ -125,7 +125,6 @@ pub trait Runtime: Sync {
     fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>>;
 
     /// The metadata of the network that has this state.
-    #[doc(hidden)]
     fn metadata_at(&self, at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> {
         self.metadata(version, at.slot_ms)
     }
@@ -137,13 +136,11 @@ pub trait Runtime: Sync {
     fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>>;
 
     /// The block after which to read a key, if its value is one of an earlier state.
-    #[doc(hidden)]
     fn earlier_block(&self, _at: &BlockState<'_>, _key: &[u8]) -> Option<u64> {
         None
     }
 
     /// Refuses a storage key, or the start of one, whose value the network does not know.
-    #[doc(hidden)]
     fn check_key(&self, _at: &BlockState<'_>, _key: &[u8]) -> Result<(), ApiError> {
         Ok(())
     }

@@ -37,7 +37,6 @@ pub struct Progress {
     /// How long the reader now waits after a failure, and the reason.
     pub waiting: Option<(Duration, String)>,
     /// About how long it takes to read the rest of the wanted values.
-    #[doc(hidden)]
     pub left: Duration,
 }
 
@@ -74,14 +73,12 @@ impl<'a> Reader<'a> {
     }
 
     /// The hash of the block.
-    #[doc(hidden)]
     pub fn block(&self) -> &str {
         self.block.as_str().unwrap_or_default()
     }
 
     /// Switches to an earlier block, if the node still has its state and `key` has `value` there. Returns whether it
     /// switched.
-    #[doc(hidden)]
     pub async fn return_to(&mut self, block: &str, key: &[u8], value: &[u8]) -> Result<bool, ApiError> {
         let block = json!(block);
         let keys = [key.to_vec()];
@@ -102,7 +99,6 @@ impl<'a> Reader<'a> {
     }
 
     /// Changes to the block with this number. Returns whether the node has such a block.
-    #[doc(hidden)]
     pub async fn go_to(&mut self, height: u64) -> Result<bool, ApiError> {
         let block = self.call("chain_getBlockHash", json!([height])).await?;
         if block.is_null() {

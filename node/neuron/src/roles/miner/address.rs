@@ -21,7 +21,6 @@ const NODE_HOSTS: &str = "TAONET_NODE_HOSTS";
 impl MinerArgs {
     /// Replaces the default of `--listen`, which is a loopback address, if a node runs on another computer. `matches`
     /// are the parsed arguments of this miner.
-    #[doc(hidden)]
     pub fn listen_where_reachable(&mut self, matches: &ArgMatches) {
         let is_default = matches.value_source("listen") == Some(ValueSource::DefaultValue);
         if is_default

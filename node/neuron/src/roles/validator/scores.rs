@@ -21,14 +21,12 @@ use taonet_subnets::neurons::{
 const SAMPLED_MINERS: usize = 8;
 
 /// The first question of a round, with the answers of the first few miners.
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Sample {
     pub question: Question,
     pub answers: Vec<SampleAnswer>,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SampleAnswer {
     pub hotkey: AccountId,
@@ -128,7 +126,6 @@ pub async fn read_scores(url: &str) -> Result<Vec<MinerScore>, String> {
 }
 
 /// What readers take from the page. It is empty until the first round.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Scores {

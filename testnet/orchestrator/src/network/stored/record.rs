@@ -46,7 +46,6 @@ use taonet_simulator::explain::roles::NeuronRole;
 pub const SCHEMA: u32 = 1;
 
 /// The earlier name of [`NetworkRecord`].
-#[doc(hidden)]
 pub use NetworkRecord as Record;
 
 /// The description of a network on this computer: its nodes and neurons, with their addresses and processes.
