@@ -72,10 +72,10 @@ use taonet_chain::{
 };
 
 /// The maximum number of waiting transactions: enough to fill blocks for a few seconds.
-pub const MAX_TRANSACTIONS: usize = 20_000;
+pub(crate) const MAX_TRANSACTIONS: usize = 20_000;
 
 /// The maximum number of bytes of waiting transactions: sixteen full blocks.
-pub const MAX_BYTES: usize = 16 * 1024 * 1024;
+pub(crate) const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// The maximum number of waiting transactions of one account: enough for several calls on every subnet.
 pub const MAX_QUEUE_LENGTH: usize = 1_024;
@@ -184,7 +184,7 @@ impl Mempool {
     }
 
     /// Whether the block at `height` could include any of the transactions.
-    pub fn has_ready(&self, state: &dyn StateRead, height: u64) -> bool {
+    pub(crate) fn has_ready(&self, state: &dyn StateRead, height: u64) -> bool {
         let is_valid = |entry: &Entry| admit_verified(state, height, &entry.transaction).is_ok();
         self.accounts
             .iter()
@@ -396,7 +396,7 @@ impl Mempool {
     /// Invalid transactions are removed. The removal leaves a nonce gap, which gives the account the lowest rank.
     /// Returns the valid transactions, so that the replica can broadcast them again. Any other pool rechecks only
     /// overdue free calls, and returns nothing.
-    pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
+    pub(crate) fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
         // "Nearly full" means seven eighths of either limit.
         let is_nearly_full = self.len() >= self.max_count - self.max_count / 8

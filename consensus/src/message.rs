@@ -38,7 +38,7 @@ pub const MAX_BLOCKS_PER_RESPONSE: usize = 512;
 
 /// The maximum number of votes in a response: the prevotes and precommits of two rounds, from the largest possible
 /// authority set.
-pub const MAX_VOTES_PER_RESPONSE: usize = 4 * MAX_AUTHORITIES;
+pub(crate) const MAX_VOTES_PER_RESPONSE: usize = 4 * MAX_AUTHORITIES;
 
 /// The maximum number of waiting transactions that are sent again in one message. Checking them takes about 15 ms.
 pub(crate) const MAX_RESENT: usize = 256;

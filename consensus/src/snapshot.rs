@@ -34,18 +34,18 @@ use taonet_chain::{
 };
 
 /// Snapshots are taken at heights that are multiples of this number, so that different nodes offer the same snapshot.
-pub const INTERVAL: u64 = 100;
+pub(crate) const INTERVAL: u64 = 100;
 
 /// The number of blocks for which a snapshot is served before a new one is taken. This is far longer than a download
 /// takes.
 pub const LIFE: u64 = 500;
 
 /// The maximum payload of a response, chosen so that the response fits into a message.
-pub const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
+pub(crate) const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
 
 /// The maximum number of changes of authorities in a response. With the largest authority sets, that many changes fill
 /// half a message.
-pub const MAX_SET_CHANGES: usize = 32;
+pub(crate) const MAX_SET_CHANGES: usize = 32;
 
 /// The initial limit for the length of a chunk. A malicious peer can make a node keep this much in memory before the
 /// chunk turns out to be wrong. The limit is enough for a state of 50 GB whose keys are spread evenly over the chunks.
@@ -53,7 +53,7 @@ pub const MAX_CHUNK_BYTES: usize = 128 * 1024 * 1024;
 
 /// The maximum length of the key in a request for chunks. The limit is needed because the response echoes this key.
 /// Real state keys are much shorter.
-pub const MAX_KEY_BYTES: usize = 1_024;
+pub(crate) const MAX_KEY_BYTES: usize = 1_024;
 
 /// The encoding overhead of an entry: the two length prefixes.
 const ENTRY_BYTES: usize = 8;
@@ -98,7 +98,7 @@ impl SnapshotManifest {
     }
 
     /// Whether the chunk hashes lead to the state root of the header. The header itself is not verified.
-    pub fn has_valid_hashes(&self) -> bool {
+    pub(crate) fn has_valid_hashes(&self) -> bool {
         root_of(&self.chunks) == Some(self.change.certified.header.state_root)
     }
 

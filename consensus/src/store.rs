@@ -61,7 +61,7 @@ pub enum WalEntry {
 
 impl WalEntry {
     /// Whether this entry refers to `height` and has valid signatures for `network`. If not, the log is damaged.
-    pub fn belongs_to(&self, height: u64, network: &Network) -> bool {
+    pub(crate) fn belongs_to(&self, height: u64, network: &Network) -> bool {
         match self {
             WalEntry::Observing | WalEntry::Joined | WalEntry::Start | WalEntry::Timeout { .. } => true,
             WalEntry::Abstained { .. } | WalEntry::Rejoined { .. } => true,

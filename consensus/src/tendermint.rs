@@ -15,8 +15,8 @@
 //!    The paper assumes that all correct processes see the same messages, which does not hold here if an authority
 //!    votes twice. A node could then lock on a value because of prevotes that the other nodes did not count. Without
 //!    the attached polka, that node and the others would reject each other's proposals forever.
-//! 2. *Memory is bounded.* The node keeps the messages of the current round, the previous [`ROUNDS_BEHIND`] rounds and
-//!    the next [`ROUNDS_AHEAD`] rounds, with at most two proposals per round. For rounds further ahead, only the latest
+//! 2. *Memory is bounded.* The node keeps the messages of the current round, the previous `ROUNDS_BEHIND` rounds and
+//!    the next `ROUNDS_AHEAD` rounds, with at most two proposals per round. For rounds further ahead, only the latest
 //!    vote of each authority is kept (for L55). If a node turns out to need a dropped message, it recovers through
 //!    synchronization with its peers.
 //! 3. *A timestamp in the future does not make a block invalid.* The node does not prevote for such a block (L22). It
@@ -42,7 +42,9 @@ use taonet_chain::{
 };
 use votes::Window;
 
-pub use votes::{ROUNDS_AHEAD, ROUNDS_BEHIND, Validity};
+pub use votes::Validity;
+#[cfg(test)]
+pub(crate) use votes::{ROUNDS_AHEAD, ROUNDS_BEHIND};
 
 /// The step of a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -156,7 +158,7 @@ impl Agreement {
     }
 
     /// From now on `me` votes, if it is an authority. Votes that were skipped while observing are not sent later.
-    pub fn join(&mut self, me: AuthorityId) {
+    pub(crate) fn join(&mut self, me: AuthorityId) {
         self.me = Some(me).filter(|me| self.authorities.power(me) > 0);
     }
 
@@ -278,7 +280,7 @@ impl Agreement {
 
     /// Whether all messages of `round` are kept. For rounds too far ahead, only the latest vote of each authority is
     /// kept.
-    pub fn is_near(&self, round: u32) -> bool {
+    pub(crate) fn is_near(&self, round: u32) -> bool {
         Window::covers(self.round, round)
     }
 
@@ -342,7 +344,7 @@ impl Agreement {
     }
 
     /// The certificate of the decision.
-    pub fn certificate(&self) -> Option<Certificate> {
+    pub(crate) fn certificate(&self) -> Option<Certificate> {
         let (round, value) = self.decided?;
         let tally = self.window.get(round)?.tally(VoteKind::Precommit);
         let precommit = |id: &AuthorityId| tally.vote_of(id).filter(|vote| vote.value == Some(value));

@@ -40,14 +40,14 @@ pub fn start(timing: &Timing, parent: Time, decided: Time) -> Time {
 }
 
 /// The timestamp of a block that is built now.
-pub fn stamp(timing: &Timing, parent: Time, now: Time) -> Time {
+pub(crate) fn stamp(timing: &Timing, parent: Time, now: Time) -> Time {
     let slot = slot_after(timing, parent);
     let punctual = now <= slot.saturating_add(timing.slot_ms / PUNCTUAL_PART);
     if punctual { slot } else { now }
 }
 
 /// Whether a block stamped `timestamp` may be prevoted now.
-pub fn is_timely(timing: &Timing, timestamp: Time, now: Time) -> bool {
+pub(crate) fn is_timely(timing: &Timing, timestamp: Time, now: Time) -> bool {
     timestamp <= now.saturating_add(timing.max_drift_ms)
 }
 
@@ -107,7 +107,7 @@ impl Backoff {
 
 /// The time between two status messages. It is twice the vote timeout, so a vote that has not arrived within this time
 /// can be considered lost.
-pub fn heartbeat(timing: &Timing) -> Time {
+pub(crate) fn heartbeat(timing: &Timing) -> Time {
     timing.vote_ms.saturating_mul(2).max(MIN_HEARTBEAT_MS)
 }
 
@@ -148,7 +148,7 @@ impl Control {
     }
 
     /// The system time at which the node's clock shows `clock`.
-    pub fn wall(&self, clock: Time) -> Time {
+    pub(crate) fn wall(&self, clock: Time) -> Time {
         clock.saturating_add_signed(self.offset_ms.saturating_neg())
     }
 

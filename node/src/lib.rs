@@ -74,4 +74,3 @@ pub use config::{NodeConfig, Settings};
 pub use error::Error;
 pub use node::{Handle, spawn};
 pub use operations::permissions::Permission;
-pub use operations::telemetry::Progress;

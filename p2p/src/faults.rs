@@ -22,7 +22,7 @@ use tokio::{sync::watch, time::Instant};
 pub use taonet_consensus::NodeFaults;
 
 /// The maximum of latency plus jitter. A handshake crosses the link three times, and must finish within five seconds.
-pub const MAX_DELAY: Duration = Duration::from_secs(1);
+pub(crate) const MAX_DELAY: Duration = Duration::from_secs(1);
 
 /// The highest packet loss, in millionths. A real TCP connection would break if it lost more than half of its packets.
 pub const MAX_LOSS_PPM: u32 = 500_000;
@@ -103,6 +103,7 @@ pub struct Delays {
 }
 
 impl Delays {
+    /// The same seed gives the same jitter and losses.
     pub fn new(seed: u64) -> Delays {
         Delays { random: seed, last: None }
     }

@@ -70,10 +70,13 @@ pub use address::Address;
 pub use config::Limits;
 pub use discovery::Discovery;
 pub use failures::DialFailure;
-pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
+pub use faults::{FaultControl, MAX_LOSS_PPM, NodeFaults, check_link};
+
 pub use network::{Config, Extras, Network, spawn, spawn_with};
-pub use queue::{Event, Events, GossipId};
-pub use reports::{NoAnswer, Reports};
+pub(crate) use queue::Events;
+pub use queue::{Event, GossipId};
+pub use reports::Reports;
+
 pub use swarm_loop::Command;
 pub use version::Version;
 

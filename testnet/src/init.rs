@@ -72,17 +72,17 @@ const RESERVED: &str = "abstract alloc as async await become box break const con
 
 /// A name that is valid for a folder and a subnet, and in Rust for a crate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Name(String);
+pub(crate) struct Name(String);
 
 impl Name {
     /// The maximum length, which is the chain's limit for the name of a subnet.
-    pub const MAX: usize = 64;
+    pub(crate) const MAX: usize = 64;
 
     /// Checks a name.
     ///
     /// # Errors
     /// Fails if the name is invalid or reserved.
-    pub fn new(text: &str) -> Result<Name, ApiError> {
+    pub(crate) fn new(text: &str) -> Result<Name, ApiError> {
         let name = Name::without_crate(text)?;
         if RESERVED.split_whitespace().any(|word| word == text) || text.starts_with("taonet-") {
             let sentence = format!(
@@ -117,7 +117,7 @@ impl fmt::Display for Name {
 
 /// Where the new crate finds taonet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Dependency {
+pub(crate) enum Dependency {
     /// A checkout on this computer.
     Checkout(PathBuf),
     /// A git repository.
@@ -134,7 +134,7 @@ impl Dependency {
     ///
     /// # Errors
     /// Fails if no checkout is found.
-    pub fn checkout(folder: &Path) -> Result<Dependency, ApiError> {
+    pub(crate) fn checkout(folder: &Path) -> Result<Dependency, ApiError> {
         let found = folder.canonicalize().ok().filter(|folder| is_checkout(folder));
         found.map(Dependency::Checkout).ok_or_else(|| {
             let remedy =
@@ -147,7 +147,7 @@ impl Dependency {
     ///
     /// # Errors
     /// Fails if no checkout is found.
-    pub fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Dependency, ApiError> {
+    pub(crate) fn around<'p>(paths: impl IntoIterator<Item = &'p Path>) -> Result<Dependency, ApiError> {
         let built_from = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(""));
         let around = paths.into_iter().flat_map(Path::ancestors).find(|folder| is_checkout(folder));
         Dependency::checkout(around.unwrap_or(built_from))
@@ -186,10 +186,10 @@ fn is_checkout(folder: &Path) -> bool {
 }
 
 /// The path of a file in the new folder, and its contents.
-pub type File = (&'static str, String);
+pub(crate) type File = (&'static str, String);
 
 /// Returns all files of a new Rust subnet called `name`.
-pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
+pub(crate) fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
     let fill = |text: &str| {
         text.replace("{{neuron}}", &origin.dependency("node/neuron"))
             .replace("{{testkit}}", &origin.dependency("testnet/testkit"))
@@ -201,7 +201,7 @@ pub fn skeleton(name: &Name, origin: &Dependency) -> Vec<File> {
 }
 
 /// Returns all files of a new Python subnet called `name`.
-pub fn python_skeleton(name: &Name) -> Vec<File> {
+pub(crate) fn python_skeleton(name: &Name) -> Vec<File> {
     PYTHON_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
 }
 
@@ -212,7 +212,7 @@ pub(crate) fn sdk_skeleton(name: &Name) -> Vec<File> {
 
 /// Runs Cargo to remove unused packages from the copied lock file, so that `--locked` works. Returns `false` if Cargo
 /// is missing or would have to download something.
-pub fn prune_locks(folder: &Path) -> bool {
+pub(crate) fn prune_locks(folder: &Path) -> bool {
     let done =
         Command::new("cargo").args(["update", "--workspace", "--offline"]).current_dir(folder).output();
     done.is_ok_and(|done| done.status.success())
@@ -222,7 +222,7 @@ pub fn prune_locks(folder: &Path) -> bool {
 ///
 /// # Errors
 /// Fails if the folder is not empty or cannot be written.
-pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
+pub(crate) fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();
         let remedy = "specify a writable folder on a disk with free space";

@@ -97,7 +97,7 @@ impl MessageFilter for Equivocator {
 /// Withholds messages. Votes go only to peers with an even index, and each proposal goes to a single peer. Status
 /// messages and requests are always sent. Any other message is dropped with a probability of 50%.
 #[derive(Debug)]
-pub struct Withholder;
+pub(crate) struct Withholder;
 
 impl MessageFilter for Withholder {
     fn filter(&mut self, message: &Message, to: usize, context: &mut Context<'_>) -> Vec<Message> {

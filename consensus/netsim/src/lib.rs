@@ -4,12 +4,12 @@
 //! messages and execute blocks.
 //!
 //! Rules:
-//! 1. Each node is a [`taonet_consensus::Replica`] with an in-memory [`Disk`]. The actions of all nodes become events
+//! 1. Each node is a [`taonet_consensus::Replica`] with an in-memory `Disk`. The actions of all nodes become events
 //!    in one queue.
 //! 2. Events with the same time happen in the order in which they were added, and every random choice comes from the
 //!    seed. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every build.
 //! 3. The [`checks`] run after every step of a node. A run ends at the first [`Violation`].
-//! 4. Links can be slow, lossy or cut ([`Link`]). Disks can fail at any write ([`Disk`]). Authorities can be Byzantine
+//! 4. Links can be slow, lossy or cut ([`Link`]). Disks can fail at any write (`Disk`). Authorities can be Byzantine
 //!    ([`byzantine`]), or run a second node with the same key ([`Options::twin`]).
 //!
 //! ```
@@ -33,7 +33,8 @@ pub mod trace;
 pub mod world;
 
 pub use checks::Violation;
-pub use node::{Disk, Options};
+pub use node::Options;
+
 pub use random::Random;
 pub use taonet_consensus::Link;
 pub use world::World;

@@ -341,7 +341,7 @@ impl World {
     }
 
     /// Whether messages from `from` reach `to`: the nodes have different keys, and the direction is not cut.
-    pub fn hears(&self, from: usize, to: usize) -> bool {
+    pub(crate) fn hears(&self, from: usize, to: usize) -> bool {
         self.nodes[from].id != self.nodes[to].id && !self.links.cut.contains(&(from, to))
     }
 
@@ -436,12 +436,12 @@ impl World {
     }
 
     /// The last events, oldest first.
-    pub fn trace(&self) -> impl Iterator<Item = &Line> {
+    pub(crate) fn trace(&self) -> impl Iterator<Item = &Line> {
         self.trace.iter()
     }
 
     /// A hash of all events of the run.
-    pub fn digest(&self) -> u64 {
+    pub(crate) fn digest(&self) -> u64 {
         self.digest
     }
 }

@@ -67,7 +67,7 @@ impl PeerBranches {
 
 impl<S: Store> Replica<S> {
     /// Whether a peer is an authority, or was configured by the operator.
-    pub fn trusts(&self, peer: &NodeId) -> bool {
+    pub(crate) fn trusts(&self, peer: &NodeId) -> bool {
         self.power_of(peer) > 0 || self.configured_peers().any(|configured| configured == *peer)
     }
 

@@ -20,10 +20,10 @@ use taonet_chain::{AuthorityId, AuthoritySet, BlockId, Evidence, Proposal, Vote,
 /// How many past rounds are kept. The precommits of a past round can still decide a block (L49, that is, line 49 of the
 /// algorithm in the Tendermint paper). These precommits are needed only until some node decides. Timeouts grow with
 /// each round, so the kept rounds cover several minutes.
-pub const ROUNDS_BEHIND: u32 = 16;
+pub(crate) const ROUNDS_BEHIND: u32 = 16;
 
 /// How many future rounds are kept. Connected nodes are at most a few rounds apart.
-pub const ROUNDS_AHEAD: u32 = 8;
+pub(crate) const ROUNDS_AHEAD: u32 = 8;
 
 /// Two proposals are kept per round. Either proposal may be decided, and the two together prove that the proposer
 /// signed twice. A third proposal would add nothing.

@@ -266,7 +266,7 @@ pub fn escaped(text: &str, length: usize) -> String {
 
 /// Explains why the node at `address` cannot be reached. There are three possible causes: the certificate is not
 /// trusted, the server does not use TLS, or no server answers.
-pub fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
+pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
     // Walk down the chain of causes until a TLS error or the root cause is found.
     let mut cause = error;
     loop {

@@ -146,7 +146,7 @@ impl Error {
     }
 
     /// What to try.
-    pub fn remedy(&self) -> &str {
+    pub(crate) fn remedy(&self) -> &str {
         remedy_for_open_files(&self.to_string()).unwrap_or(match self {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::Listen { .. } => FREE_THE_PORT,

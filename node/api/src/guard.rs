@@ -41,7 +41,7 @@ use taonet_chain::{Code, Domain, Hash};
 use tonic::Status;
 
 /// What precedes the token in the header.
-pub const SCHEME: &str = "Bearer ";
+pub(crate) const SCHEME: &str = "Bearer ";
 
 /// The minimum time between two log lines about refused sites.
 const LOG_PAUSE: Duration = Duration::from_secs(60);

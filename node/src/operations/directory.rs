@@ -39,7 +39,9 @@ const LOOKUP_TIME: Duration = Duration::from_secs(5);
 /// The contents of [`DIRECTORY_FILE`].
 #[derive(Serialize, Deserialize)]
 pub struct Publication {
+    /// What every client may read.
     pub directory: Directory,
+    /// Where the node finds the scores of validators.
     pub scorers: Vec<Scorer>,
 }
 
@@ -47,46 +49,64 @@ pub struct Publication {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Directory {
+    /// The network's id.
     pub id: String,
     /// An account is shown under its first name.
     pub accounts: Vec<ListedAccount>,
+    /// Its nodes and neurons.
     pub members: Members,
 }
 
 /// The processes of a network.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Members {
+    /// Its nodes.
     pub nodes: Vec<ListedNode>,
+    /// Its miners and validators.
     pub neurons: Vec<ListedNeuron>,
 }
 
+/// An account with a name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListedAccount {
+    /// What users type and see.
     pub name: String,
+    /// The account that the name stands for.
     pub account: AccountId,
     /// Only a development key has one.
     pub uri: Option<String>,
 }
 
+/// A node with a name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListedNode {
+    /// Such as `n0`.
     pub name: String,
+    /// The address of its key.
     pub authority: String,
 }
 
+/// A miner or a validator with a name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListedNeuron {
+    /// What users type and see.
     pub name: String,
+    /// Its subnet.
     pub netuid: u16,
+    /// The address of its hotkey.
     pub hotkey: String,
+    /// The subcommand that runs it, such as `miner`.
     pub role: String,
+    /// How a built-in miner answers.
     pub method: Option<String>,
 }
 
 /// A neuron that may show its scores.
 #[derive(Serialize, Deserialize)]
 pub struct Scorer {
+    /// The neuron's name.
     pub name: String,
+    /// Its subnet.
     pub netuid: u16,
     /// Where a built-in validator serves them.
     pub url: Option<String>,
@@ -97,7 +117,9 @@ pub struct Scorer {
 /// A validator's scores, or why they cannot be read.
 #[derive(Serialize, Deserialize)]
 pub struct ScoreReport {
+    /// The validator's name.
     pub validator: String,
+    /// An error is a sentence for the user.
     pub scores: Result<Scores, String>,
 }
 
@@ -135,7 +157,7 @@ impl ScoreReport {
 
 impl Scorer {
     /// Whether this neuron shows scores for the subnet.
-    pub fn shows(&self, netuid: u16) -> bool {
+    pub(crate) fn shows(&self, netuid: u16) -> bool {
         self.netuid == netuid && (self.url.is_some() || self.file.exists())
     }
 

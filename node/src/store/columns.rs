@@ -175,7 +175,7 @@ impl Results {
 
 /// The location of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Location {
+pub(crate) struct Location {
     /// The height of its block.
     pub height: u64,
     /// Its position in the block, from 0.

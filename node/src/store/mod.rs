@@ -7,7 +7,7 @@
 //! 2. Data survives a process crash as soon as it is written. It survives a power failure only after the next
 //!    `sync_wal`. The replica (the consensus state machine) calls `sync_wal` after each block that it decides. While
 //!    catching up, it makes one call for many blocks. With `--no-sync`, the call does not wait for the disk.
-//! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
+//! 3. The disk must have free space when a node starts and before each commit. If space is
 //!    short, the store fails before it writes. So the WAL stays intact, and the node can continue later.
 //! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, `fatal` unwinds that
 //!    thread, and the node stops. Other threads read through a [`Reader`], which returns errors instead and never stops
@@ -63,8 +63,9 @@ pub(crate) mod tests;
 
 pub use bounds::bounds_of;
 pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_valid_name};
+pub(crate) use columns::Location;
+pub use columns::Results;
 pub use columns::Syncs;
-pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
 pub(crate) use migration::Migration;
 pub use old_blocks::ROUTINE_EVENTS;
@@ -73,7 +74,8 @@ pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
 pub(crate) use past::{PastCache, StateAt};
 pub use progress::ProgressNote;
-pub use reader::{Entry, Reader, View};
+pub(crate) use reader::Reader;
+pub(crate) use reader::View;
 pub(crate) use revert::{Difference, Revert};
 pub use saved::Saved;
 
@@ -107,7 +109,7 @@ pub const DEFAULT_HISTORY: u64 = 1_000;
 pub const BLOCKS_PER_UNDO: u64 = 12;
 /// The free disk space that a node requires by default, in MiB. This is many times the space needed to write the
 /// largest batch, including RocksDB's own log and a compaction.
-pub const DEFAULT_FREE_MIB: u64 = 64;
+pub(crate) const DEFAULT_FREE_MIB: u64 = 64;
 /// The maximum number of blocks in one batch. A development node at full speed produces this many blocks in about a
 /// tenth of a second.
 const MAX_GROUP_BLOCKS: u64 = 512;
@@ -221,7 +223,7 @@ impl RocksStore {
     }
 
     /// Lets consecutive blocks or WAL records share a batch from now on.
-    pub fn group_commits(&mut self) {
+    pub(crate) fn group_commits(&mut self) {
         self.group_size = MAX_GROUP_BLOCKS;
     }
 
@@ -241,12 +243,6 @@ impl RocksStore {
     fn flushed(&self) -> &Database {
         self.flush();
         &self.database
-    }
-
-    /// Sets the required free disk space, in MiB. Fails if less space is free now.
-    pub fn keep_free(&mut self, mib: u64) -> Result<(), Error> {
-        self.free_mib = mib;
-        self.require_space()
     }
 
     /// The number of the chain's current branch. It is 0 at first, and grows with each revert to a checkpoint.

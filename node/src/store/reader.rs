@@ -25,7 +25,7 @@ use taonet_chain::{
 };
 
 /// A key and its value from the state, or a read error.
-pub type Entry = Result<(Vec<u8>, Vec<u8>), Error>;
+pub(crate) type Entry = Result<(Vec<u8>, Vec<u8>), Error>;
 
 /// Opens snapshots of a database that a [`RocksStore`](super::RocksStore) writes.
 #[derive(Clone)]
@@ -114,7 +114,7 @@ impl View<'_> {
     }
 
     /// Looks up the height of a block by its id.
-    pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, Error> {
+    pub(crate) fn height_of(&self, id: &Hash) -> Result<Option<u64>, Error> {
         let kept = self.kept()?;
         match self.value(Column::Heights, &id.0)? {
             Some(height) if !kept.pruned.contains(height) => Ok(Some(height)),
@@ -123,14 +123,14 @@ impl View<'_> {
     }
 
     /// The location of a transaction.
-    pub fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, Error> {
+    pub(crate) fn location_of(&self, transaction: &Hash) -> Result<Option<Location>, Error> {
         let kept = self.kept()?;
         Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !kept.has_lost(at.height)))
     }
 
     /// The last block that was made before the database was migrated from an earlier format, if it was. The blocks up
     /// to this one can be read, but not executed again or proven.
-    pub fn migrated_at(&self) -> Result<Option<u64>, Error> {
+    pub(crate) fn migrated_at(&self) -> Result<Option<u64>, Error> {
         self.value(Column::Meta, meta::MIGRATED)
     }
 
@@ -148,7 +148,7 @@ impl View<'_> {
     }
 
     /// The changes that undo the block at a height; `None` if they are no longer kept.
-    pub fn undo(&self, height: u64) -> Result<Option<Changes>, Error> {
+    pub(crate) fn undo(&self, height: u64) -> Result<Option<Changes>, Error> {
         if height < self.kept()?.undo_from {
             return Ok(None);
         }
@@ -157,7 +157,11 @@ impl View<'_> {
 
     /// Returns up to `limit` changes of the authority set, starting at the height `from`. Block 1 always counts as a
     /// change.
-    pub fn authority_set_changes(&self, from: u64, limit: usize) -> Result<Vec<AuthoritySetChange>, Error> {
+    pub(crate) fn authority_set_changes(
+        &self,
+        from: u64,
+        limit: usize,
+    ) -> Result<Vec<AuthoritySetChange>, Error> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&from.to_be_bytes(), Direction::Forward);
         let entries = self.snapshot.iterator_cf(set_changes, mode).take(limit);
@@ -170,7 +174,7 @@ impl View<'_> {
     }
 
     /// The last change of the authority set at or before `height`.
-    pub fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, Error> {
+    pub(crate) fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, Error> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&height.to_be_bytes(), Direction::Reverse);
         let Some(entry) = self.snapshot.iterator_cf(set_changes, mode).next() else { return Ok(None) };
@@ -179,7 +183,11 @@ impl View<'_> {
     }
 
     /// Iterates over the state entries whose keys begin with `prefix`, in ascending order, starting at `key`.
-    pub fn entries_from(&self, prefix: &[u8], key: &[u8]) -> Result<impl Iterator<Item = Entry> + '_, Error> {
+    pub(crate) fn entries_from(
+        &self,
+        prefix: &[u8],
+        key: &[u8],
+    ) -> Result<impl Iterator<Item = Entry> + '_, Error> {
         let state = self.database.column(Column::State)?;
         let entries =
             self.snapshot.iterator_cf_opt(state, within(prefix), IteratorMode::From(key, Direction::Forward));

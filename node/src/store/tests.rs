@@ -685,7 +685,8 @@ fn a_full_disk_is_noticed_before_anything_is_committed() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
     fixture.commit(&mut store, &[WalEntry::Start]);
-    let error = store.keep_free(u64::MAX).expect_err("no disk is that large");
+    store.free_mib = u64::MAX;
+    let error = store.require_space().expect_err("no disk is that large");
     assert!(matches!(error, Error::NoSpace { needed_mib: u64::MAX, .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
     assert!(error.remedy().contains("free some disk space"), "{}", error.remedy());

@@ -37,9 +37,8 @@ const MAX_ANSWER_BYTES: usize = 32 << 20;
 /// An error quotes at most this many characters of a server's message.
 const MAX_QUOTED: usize = 200;
 
-/// A connection to the Substrate endpoint of a node. Every failure is the error `Unreachable`, with its reason.
-pub struct Client {
-    url: String,
+/// A connection to the Substrate endpoint of a node.
+pub(super) struct Client {
     socket: WebSocketStream<Box<dyn Stream>>,
     /// The number of the last request.
     last_request_id: u64,
@@ -84,30 +83,10 @@ pub(super) fn unreachable(url: &str, reason: impl Display) -> ApiError {
 
 impl Client {
     /// Connects to a URL that begins with `ws://` or `wss://`.
-    pub async fn connect(url: &str) -> Result<Client, ApiError> {
-        Client::open(url).await.map_err(|(_, reason)| unreachable(url, reason))
-    }
-
-    /// The hash of the last finalized block, in the form that [`Client::values`] takes.
-    pub async fn finalized_head(&mut self) -> Result<Value, ApiError> {
-        let answer = self.call("chain_getFinalizedHead", json!([])).await;
-        answer.map_err(|(_, reason)| unreachable(&self.url, reason))
-    }
-
-    /// The values of raw keys after a block; `None` where there is none.
-    pub async fn values(
-        &mut self,
-        keys: &[Vec<u8>],
-        block: &Value,
-    ) -> Result<BTreeMap<Vec<u8>, Option<Vec<u8>>>, ApiError> {
-        let answer = self.call(QUERY, query(keys, block)).await;
-        values(&self.url, keys, &answer.map_err(|(_, reason)| unreachable(&self.url, reason))?)
-    }
-
     pub(super) async fn open(url: &str) -> Result<Client, Failure> {
         let timed_out = |_| (Cause::Lost, format!("no connection within {CONNECT_TIME:?}"));
         let socket = timeout(CONNECT_TIME, open(url)).await.map_err(timed_out)??;
-        Ok(Client { url: url.to_owned(), socket, last_request_id: 0, is_closed: false })
+        Ok(Client { socket, last_request_id: 0, is_closed: false })
     }
 
     /// Calls a method and returns its result.

@@ -54,7 +54,7 @@ use taonet_chain::{
 use taonet_p2p::Address;
 
 pub use crate::rpc::arguments;
-pub use client::Client;
+
 pub use reader::{Progress, Reader};
 pub(crate) use server::serve;
 pub use shield::public_key;

@@ -39,7 +39,7 @@ impl Problem {
     }
 
     /// A problem that may be over in a moment.
-    pub fn passing(name: ErrorName, sentence: String, remedy: String) -> Problem {
+    pub(crate) fn passing(name: ErrorName, sentence: String, remedy: String) -> Problem {
         Problem { name, sentence, remedy, kind: Kind::Passing, needs_restart: false }
     }
 
@@ -90,7 +90,7 @@ impl Verdict {
     }
 
     /// Whether a problem may go away by itself, so that a later check has another result.
-    pub fn may_pass(&self) -> bool {
+    pub(crate) fn may_pass(&self) -> bool {
         self.problems.iter().any(|problem| problem.kind == Kind::Passing)
     }
 

@@ -27,7 +27,7 @@ pub(super) fn sign(key: &Keypair, genesis: Hash, nonce: u64, call: Call) -> Tran
 /// A kind of transaction.
 #[allow(missing_docs)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     Transfer,
     Stake,
     Weights,
@@ -49,7 +49,7 @@ impl Default for Mix {
 
 impl Mix {
     /// The kind of transaction that the account at `index` sends. `accounts` is the total number of accounts.
-    pub fn kind(&self, index: usize, accounts: usize) -> Kind {
+    pub(crate) fn kind(&self, index: usize, accounts: usize) -> Kind {
         let weights = self.share(self.weights, accounts).min(MAX_NEURONS);
         let stake = self.share(self.stake, accounts);
 

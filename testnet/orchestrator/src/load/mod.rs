@@ -25,8 +25,9 @@ mod mix;
 mod requests;
 mod round;
 
-pub use mix::{Kind, Mix};
-pub use round::{Arrival, Length, Outcome, Plan, Round, Spread, cores, load};
+pub(crate) use mix::Kind;
+pub use mix::Mix;
+pub use round::{Arrival, Length, Outcome, Plan, Round, Spread, cores};
 
 use crate::network::record::{NetworkRecord, NodeRecord};
 use mix::sign;
@@ -73,7 +74,7 @@ pub fn check_count(count: usize) -> Result<(), taonet_node::ApiError> {
 }
 
 /// A callback that gets each new block and the number of transactions in flight.
-pub type Watch<'w> = &'w mut dyn FnMut(&Arrival, usize);
+pub(crate) type Watch<'w> = &'w mut dyn FnMut(&Arrival, usize);
 
 /// Funded accounts, and the nodes that they use.
 pub struct Load {
@@ -114,16 +115,11 @@ impl From<&NetworkRecord> for Target {
 impl Load {
     /// Connects to all nodes and funds new accounts. Registers the accounts that will set weights. `accounts` is the
     /// number of new accounts. `payers` lists the secret URIs of the keys that provide the funds. The payers also send
-    /// transactions during the load.
+    /// transactions during the load, which goes to the subnet `netuid`.
     ///
     /// # Errors
     /// Fails if a node does not answer, or a payer has no money.
-    pub async fn prepare(target: Target, payers: &[String], accounts: usize, mix: &Mix) -> Outcome<Load> {
-        Load::prepare_on(taonet_chain::genesis::DEV_NETUID, target, payers, accounts, mix).await
-    }
-
-    /// Like [`Load::prepare`], for the subnet `netuid` instead of subnet 1.
-    pub async fn prepare_on(
+    pub async fn prepare(
         netuid: u16,
         target: Target,
         payers: &[String],

@@ -354,14 +354,6 @@ pub fn cores() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// The load average of the last minute.
-pub fn load() -> f64 {
-    let text = fs::read_to_string("/proc/loadavg");
-    // macOS prints `{ 1.52 1.61 1.70 }`.
-    let text = text.unwrap_or_else(|_| ps::output_of("sysctl", &["-n", "vm.loadavg"]));
-    text.split_whitespace().find_map(|word| word.parse().ok()).unwrap_or(0.0)
-}
-
 /// Processor time of a process in seconds; 0 if it has ended.
 pub(super) fn seconds_of(pid: u32) -> f64 {
     if !cfg!(target_os = "linux") {

@@ -108,7 +108,7 @@ pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, Harne
 }
 
 /// A scenario backend whose nodes and neurons are real processes.
-pub struct ProcessBackend {
+pub(crate) struct ProcessBackend {
     chain: RemoteChain,
     network: Running,
     runtime: Runtime,
@@ -145,7 +145,7 @@ impl ProcessBackend {
     ///
     /// # Errors
     /// Fails if the scenario describes an invalid network, or a process fails.
-    pub fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, HarnessError> {
+    pub(crate) fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, HarnessError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(HarnessError::backend)?;
         let setup = sdk::declared(scenario.setup(), folder);
         let chain = RemoteChain::new(setup.clone())?;

@@ -165,7 +165,7 @@ impl NetworkRecord {
     /// # Errors
     /// Fails before anything changes if a name is unknown, or no node or too few authorities would remain. Fails before
     /// anything is deleted if an authority cannot leave its seat.
-    pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
+    pub(crate) async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
         self.remove_with(names, &drop).await
     }
 
@@ -231,26 +231,6 @@ impl Running {
         let added = self.record.add_node(name).await?;
         self.nodes.push(node::connect(&added).await?);
         if as_authority { self.record.set_authority(&added.name, true, &drop).await } else { Ok(()) }
-    }
-
-    /// Removes nodes or neurons.
-    ///
-    /// # Errors
-    /// As [`NetworkRecord::remove`].
-    pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        let removed = self.record.remove(names).await;
-
-        // Drop the connections to removed nodes, even if the removal has failed halfway.
-        let remaining = &self.record.nodes;
-        self.nodes.retain_mut(|node| {
-            let Some(record) = remaining.iter().find(|record| record.name == node.record.name) else {
-                return false;
-            };
-            node.record = record.clone();
-            true
-        });
-
-        removed
     }
 }
 

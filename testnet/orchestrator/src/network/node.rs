@@ -45,7 +45,7 @@ use taonet_node::{
 use tokio::time::{Instant, sleep, timeout};
 
 /// A new network counts as up at this height. With slots of more than a second, one block less is enough.
-pub const HEIGHT: u64 = 2;
+pub(crate) const HEIGHT: u64 = 2;
 
 /// How long a node may take to pass one check. Even a busy computer needs far less.
 pub const TIMEOUT: Duration = Duration::from_secs(60);

@@ -53,7 +53,7 @@ use taonet_node::{
 pub(super) const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
 
 /// How long a process may take to stop; a node needs well under a second.
-pub const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The longest pause between two checks of a stopping process.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -110,17 +110,17 @@ impl Process {
     }
 
     /// Whether the process is paused (SIGSTOP).
-    pub fn is_paused(&self) -> bool {
+    pub(crate) fn is_paused(&self) -> bool {
         stat(self.pid).is_some_and(|stat| stat.started == self.started && stat.state == 'T')
     }
 
     /// The exit code, if the process has exited and is a child of the current process.
-    pub fn exit_code(&self) -> Option<i32> {
+    pub(crate) fn exit_code(&self) -> Option<i32> {
         self.ending()?.exit_status()
     }
 
     /// The signal that has ended the process, if the process is a child of the current process.
-    pub fn signal_that_ended(&self) -> Option<i32> {
+    pub(crate) fn signal_that_ended(&self) -> Option<i32> {
         self.ending()?.terminating_signal()
     }
 
@@ -184,7 +184,7 @@ impl Process {
 }
 
 /// The name of a signal, such as `SIGKILL`, or `signal 31` for one that seldom ends a process.
-pub fn signal_name(number: i32) -> String {
+pub(crate) fn signal_name(number: i32) -> String {
     let names = [
         (Signal::ABORT, "SIGABRT"),
         (Signal::BUS, "SIGBUS"),
@@ -202,7 +202,7 @@ pub fn signal_name(number: i32) -> String {
 
 /// A file lock that the supervisor holds. The kernel releases the lock when the supervisor ends for any reason.
 #[derive(Debug)]
-pub struct OwnerLock {
+pub(crate) struct OwnerLock {
     _locked: File,
 }
 
@@ -211,7 +211,7 @@ impl OwnerLock {
     ///
     /// # Errors
     /// Fails if the file cannot be created or locked.
-    pub fn take(dir: &Path) -> io::Result<OwnerLock> {
+    pub(crate) fn take(dir: &Path) -> io::Result<OwnerLock> {
         // Other users must not be able to open the file. Otherwise they could take the lock when the supervisor ends,
         // and the processes would keep running.
         let file = File::options().write(true).create_new(true).mode(0o600).open(OwnerLock::file(dir))?;
@@ -229,7 +229,7 @@ impl OwnerLock {
     }
 
     /// The path of the lock of the network in `dir`.
-    pub fn file(dir: &Path) -> PathBuf {
+    pub(crate) fn file(dir: &Path) -> PathBuf {
         NetworkDir::at(dir).supervisor_lock()
     }
 }

@@ -78,7 +78,7 @@ impl ProcessManager<'_> {
 
 impl NetworkRecord {
     /// Finds the processes that write to the network's files.
-    pub fn find_processes(&mut self, writers: &Writers) {
+    pub(crate) fn find_processes(&mut self, writers: &Writers) {
         ProcessManager::of(self).find_among(writers);
     }
 

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! This file is only the command line of `taonet_orchestrator::load`, whose `Load` is called `Engine` here.
-//! `Engine::prepare_on` funds the sending accounts, and `Engine::run` sends transactions as a `Plan` says, reports each
+//! `Engine::prepare` funds the sending accounts, and `Engine::run` sends transactions as a `Plan` says, reports each
 //! new block as an `Arrival`, and returns the measurement as a `Round`.
 
 use crate::cli::{
@@ -127,7 +127,7 @@ impl Load {
 
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };
         let nodes = target.nodes.len();
-        let engine = Engine::prepare_on(netuid, target, &payers, self.accounts.into(), &self.mix).await?;
+        let engine = Engine::prepare(netuid, target, &payers, self.accounts.into(), &self.mix).await?;
         let accounts = engine.accounts();
         screen.done("accounts", format!("{accounts} funded, on {nodes} nodes; {}", self.mix));
         let count = engine.neurons();

@@ -220,7 +220,11 @@ impl TimeControl {
 
     /// Sets the production mode of all connected nodes. In manual mode, the nodes keep making blocks up to the height
     /// `horizon`.
-    pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
+    pub(crate) async fn produce(
+        &self,
+        production: Production,
+        horizon: u64,
+    ) -> Result<Vec<Control>, ApiError> {
         self.ask_all(|node| async move { node.client.produce(production, horizon).await }).await
     }
 
@@ -279,7 +283,7 @@ impl TimeControl {
     }
 
     /// The production mode that all nodes share. Fails if their modes differ.
-    pub async fn production(&self) -> Result<Production, ApiError> {
+    pub(crate) async fn production(&self) -> Result<Production, ApiError> {
         let mut all = self.controls().await?;
         // A revert leaves a node in manual mode, so the nodes that have missed it have the network's mode.
         let oldest = all.iter().map(|(_, control)| control.branch).min();

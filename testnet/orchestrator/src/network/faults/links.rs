@@ -49,7 +49,7 @@ pub struct Change {
 
 impl Faults {
     /// Creates settings in which every link has the faults in `change`. `nodes` is the number of nodes.
-    pub fn uniform(seed: u64, nodes: usize, change: &Change) -> Faults {
+    pub(crate) fn uniform(seed: u64, nodes: usize, change: &Change) -> Faults {
         let mut faults = Faults { seed, ..Faults::default() };
         faults.change_all(nodes, change);
         faults

@@ -15,7 +15,8 @@
 pub mod ports;
 mod traffic;
 
-pub use traffic::{Traffic, requests, traffic};
+pub(crate) use traffic::requests;
+pub use traffic::{Traffic, traffic};
 
 use super::links::Change;
 use crate::network::{

@@ -18,10 +18,7 @@
 
 pub use crate::network::{
     programs::crashes::{ended, has_ended, none_ended, until_one_ends},
-    waits::{
-        on_chain::open_axon,
-        readiness::{serving, serving_again},
-    },
+    waits::{on_chain::open_axon, readiness::serving_again},
 };
 
 use crate::{

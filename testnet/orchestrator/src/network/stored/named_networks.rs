@@ -1,6 +1,6 @@
 //! Networks with names, and resuming a network that was kept.
 //!
-//! Read `Running::resume_showing` first. With the network's lock (its *turn*), it updates the programs and ports
+//! Read `Running::resume` first. With the network's lock (its *turn*), it updates the programs and ports
 //! (`prepare`), takes charge of a stopped network (`own`), and starts the nodes. It then releases the lock, and starts
 //! the neurons. `state.rs` uses the last three steps too. `neurons::is_trusted` is false for a custom program whose
 //! folder was copied, and `Ports::reserve` keeps a port if it is still free.
@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     network::{
-        NewNetwork, Options, Running,
+        Options, Running,
         blocks::{block_hold::Held, time::TimeControl},
         faults::{links::Faults, lost_database::has_lost_quorum, neuron_links, recovery::resume_if_safe},
         health::Health,
@@ -187,28 +187,12 @@ impl NetworkRecord {
 }
 
 impl Running {
-    /// Like [`Running::start`], but the network has this name, and is kept when it stops.
-    ///
-    /// # Errors
-    /// Also fails if the name is invalid or taken.
-    pub async fn start_named(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
-        let new = NewNetwork { name: Some(Named { name, origin: "{}" }), ..NewNetwork::new(home, options) };
-        let network = Running::start_showing(new, &mut Screen::new(true), |_| {}).await?;
-        network.record.folder().kept().set().map_err(unwritable).map(|()| network)
-    }
-
     /// Starts a kept network again. Of the options, only the programs apply (`setup`, `folder`, `programs`), with
     /// `detached` and `binary`. If the network was running already, it outlives the returned value.
     ///
     /// # Errors
-    /// Fails if there is no such network, or a node or neuron does not start.
-    pub async fn resume(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
-        let none = || ApiError::not_found(format!("no network `{name}`"), "`taonet ls` lists the networks.");
-        let record = home.named(name)?.ok_or_else(none)?;
-        Running::resume_showing(record, options, None, Syncs::On, &mut Screen::new(true)).await
-    }
-
-    pub async fn resume_showing(
+    /// Fails if a node or neuron does not start.
+    pub async fn resume(
         mut record: NetworkRecord,
         options: &Options,
         sdk_port: Option<u16>,

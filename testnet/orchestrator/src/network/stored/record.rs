@@ -45,9 +45,6 @@ use taonet_simulator::explain::roles::NeuronRole;
 /// The version of the file format.
 pub const SCHEMA: u32 = 1;
 
-/// The earlier name of [`NetworkRecord`].
-pub use NetworkRecord as Record;
-
 /// The description of a network on this computer: its nodes and neurons, with their addresses and processes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NetworkRecord {
@@ -218,7 +215,7 @@ impl NeuronRecord {
     }
 
     /// The file in which a custom validator reports its scores.
-    pub fn scores_file(&self) -> PathBuf {
+    pub(crate) fn scores_file(&self) -> PathBuf {
         self.folder().scores()
     }
 
@@ -321,7 +318,7 @@ impl NetworkRecord {
         )
     }
 
-    /// The names of the network's [members](Record::members).
+    /// The names of the network's [members](NetworkRecord::members).
     pub fn member_names(&self) -> impl Iterator<Item = &str> {
         self.members().map(|(name, ..)| name)
     }
@@ -385,7 +382,7 @@ impl NetworkRecord {
     ///
     /// # Errors
     /// Fails if the file cannot be written.
-    pub fn write(&self) -> io::Result<()> {
+    pub(crate) fn write(&self) -> io::Result<()> {
         files::replace(&self.folder().record(), &serde_json::to_vec_pretty(self)?)?;
         self.publish_names()
     }
@@ -440,7 +437,7 @@ impl Home {
     ///
     /// # Errors
     /// Returns `AlreadyExists` if there is a network with this id. Also fails if the folder cannot be created.
-    pub fn create(&self, id: &str) -> io::Result<PathBuf> {
+    pub(crate) fn create(&self, id: &str) -> io::Result<PathBuf> {
         fs::create_dir_all(&self.0)?;
         let dir = self.0.canonicalize()?.join(id);
         DirBuilder::new().mode(0o700).create(&dir)?;

@@ -393,12 +393,6 @@ impl Running {
     ///
     /// # Errors
     /// Fails if the file is invalid, the programs do not fit it, or a node or neuron does not start.
-    pub async fn start_from(home: &Home, file: &Path, options: &Options) -> Result<Running, ApiError> {
-        let file = StateFile::read(file)?;
-        Running::restore(home, file, None, options, Syncs::On, Opening::default(), &mut Screen::new(true))
-            .await
-    }
-
     pub async fn restore(
         home: &Home,
         mut file: StateFile,

@@ -25,13 +25,10 @@ const SHOWN_MINERS: usize = 3;
 /// offline. A custom miner works once a transaction of its hotkey has succeeded; if it has finished, one of its coldkey
 /// counts too. A custom validator works once it has set or committed weights, or if the chain forbids that.
 ///
+/// Releases the validators of each subnet when its miners work.
+///
 /// # Errors
 /// Fails if a neuron has ended without working, or does not start working in time.
-pub async fn serving(node: &Node, record: &NetworkRecord) -> Result<(), ApiError> {
-    start(node, record, Vec::new()).await.map_err(|failure| failure.error)
-}
-
-/// Like [`serving`]. Releases the validators of each subnet when its miners work.
 pub(crate) async fn start(
     node: &Node,
     record: &NetworkRecord,

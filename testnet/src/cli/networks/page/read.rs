@@ -43,7 +43,7 @@ use taonet_node::{
     health::{Problem, Verdict},
     proto,
 };
-use taonet_orchestrator::network::{record::Record, time::mode_name};
+use taonet_orchestrator::network::{record::NetworkRecord, time::mode_name};
 use taonet_simulator::{
     HarnessError,
     explain::{self, epoch::epoch, whole},
@@ -76,7 +76,7 @@ pub(super) struct Live {
 
 /// Where a network runs.
 enum Place {
-    Local(Box<Mutex<Record>>),
+    Local(Box<Mutex<NetworkRecord>>),
     Remote,
 }
 
@@ -221,7 +221,7 @@ impl Live {
             });
         }
 
-        let record = Record { binary: binary.clone(), ..lookup::find(global.network.as_deref())? };
+        let record = NetworkRecord { binary: binary.clone(), ..lookup::find(global.network.as_deref())? };
         Ok(Live {
             global: Global { network: Some(record.id.clone()), ..Global::default() },
             binary,
@@ -233,7 +233,7 @@ impl Live {
     }
 
     /// The record of a local network, updated with any processes that were restarted.
-    pub(super) fn record(&self) -> Option<Record> {
+    pub(super) fn record(&self) -> Option<NetworkRecord> {
         let Place::Local(record) = &self.place else { return None };
         let mut record = record.lock().unwrap_or_else(PoisonError::into_inner);
         record.find_members();

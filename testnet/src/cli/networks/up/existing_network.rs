@@ -337,7 +337,7 @@ impl Up {
 
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
         let before = record.clone();
-        let resumed = Running::resume_showing(record, &options, sdk_port, self.syncs(), screen).await;
+        let resumed = Running::resume(record, &options, sdk_port, self.syncs(), screen).await;
         // A start that fails may still have stored the file's commands.
         if applies_file && (resumed.is_ok() || has_new_commands(&before)) {
             self.remember_setup(&before)?;

@@ -8,7 +8,7 @@ use serde_json::json;
 use std::{io::Write, process::ExitCode};
 use taonet_node::streams;
 use taonet_orchestrator::{
-    network::{epochs::Report, record::Record},
+    network::{epochs::Report, record::NetworkRecord},
     screen::{program, wrapping::print_even_if_quiet},
 };
 use taonet_simulator::explain::Names;
@@ -18,7 +18,7 @@ use tokio::task::spawn_blocking;
 const MAX_REASONS: usize = 8;
 
 /// Prints the report and its problems. Returns the exit code, which is 1 if there are problems.
-pub(super) async fn print(report: &Report, record: &Record, output: Output) -> ExitCode {
+pub(super) async fn print(report: &Report, record: &NetworkRecord, output: Output) -> ExitCode {
     let mut reasons = Vec::new();
     if !report.problems.is_empty() {
         let record = record.clone();
@@ -50,7 +50,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
 }
 
 /// What `taonet explain neuron` says first about the miners that earned nothing in the last epoch up to `height`.
-fn why_unpaid(record: &Record, height: u64) -> Result<Vec<String>, CliError> {
+fn why_unpaid(record: &NetworkRecord, height: u64) -> Result<Vec<String>, CliError> {
     let client = record.nodes[0].endpoint().connect_blocking()?;
 
     let mut names = Names::default();

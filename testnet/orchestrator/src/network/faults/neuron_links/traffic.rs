@@ -122,7 +122,7 @@ pub struct Traffic {
 }
 
 /// How many requests the nodes have counted at a neuron's ports.
-pub async fn requests(record: &NetworkRecord, neuron: &NeuronRecord) -> u64 {
+pub(crate) async fn requests(record: &NetworkRecord, neuron: &NeuronRecord) -> u64 {
     Reports::ask(record).await.of(neuron).map_or(0, |counts| counts.requests)
 }
 

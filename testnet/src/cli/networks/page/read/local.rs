@@ -7,7 +7,7 @@ use taonet_consensus::LinkStatus;
 use taonet_node::{ApiError, ErrorName, client::BlockingClient, health::Verdict, proto};
 use taonet_orchestrator::network::{
     health::Health,
-    record::{NodeRecord, Record},
+    record::{NetworkRecord, NodeRecord},
 };
 use taonet_p2p::NodeFaults;
 
@@ -18,7 +18,7 @@ struct NodeAnswers {
 }
 
 /// Fills in the parts of `network` that are not on the chain, and connects to the node with the highest block.
-pub(super) fn read_nodes(record: &Record, network: &mut Network) -> Result<BlockingClient, ApiError> {
+pub(super) fn read_nodes(record: &NetworkRecord, network: &mut Network) -> Result<BlockingClient, ApiError> {
     network.id.clone_from(&record.id);
     network.slot_ms = record.slot_ms;
     network.trader = record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default();
@@ -42,7 +42,7 @@ pub(super) fn read_nodes(record: &Record, network: &mut Network) -> Result<Block
 }
 
 /// Connects to the node with the highest block and the longest history.
-pub(super) fn client(record: &Record) -> Result<BlockingClient, ApiError> {
+pub(super) fn client(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
     let chosen = block_on(async {
         let statuses = record.ask_all(|client| async move { client.status().await }).await;
         let node = highest(record, statuses.into_iter().map(|status| Some(status.ok()?.height)))?;
@@ -59,7 +59,7 @@ struct Survey {
     answers: Vec<Option<NodeAnswers>>,
 }
 
-async fn survey(record: &Record) -> Survey {
+async fn survey(record: &NetworkRecord) -> Survey {
     let links = record.ask_all(|client| async move { client.links().await });
     let (mut health, links) = tokio::join!(Health::of(record), links);
     let verdict = health.judge().await;
@@ -75,7 +75,10 @@ async fn survey(record: &Record) -> Survey {
 }
 
 /// The node with the highest block. `heights` has an entry for each node.
-fn highest(record: &Record, heights: impl Iterator<Item = Option<u64>>) -> Result<&NodeRecord, ApiError> {
+fn highest(
+    record: &NetworkRecord,
+    heights: impl Iterator<Item = Option<u64>>,
+) -> Result<&NodeRecord, ApiError> {
     let best =
         heights.zip(&record.nodes).filter(|(height, _)| height.is_some()).max_by_key(|(height, _)| *height);
     let remedy = "Start them with `taonet net restart all`.";
