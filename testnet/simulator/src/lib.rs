@@ -21,8 +21,7 @@ pub mod harness;
 pub mod lab;
 #[doc(hidden)]
 pub mod layout;
-#[doc(hidden)]
-pub mod old_names;
+mod old_files;
 pub mod scenario;
 
 /// A network of many replicas in one process. Time is virtual, and a seed determines the faults. Begin with

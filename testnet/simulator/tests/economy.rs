@@ -366,7 +366,8 @@ fn model_of(spec: &NetworkSpec, issuance: f64) -> Network {
 
     let mut subnets = Vec::new();
     for subnet in &spec.subnets {
-        let pool = Pool { tao: whole(subnet.tao.units()), alpha: whole(subnet.alpha.units()) };
+        let (tao, alpha) = subnet.reserves();
+        let pool = Pool { tao: whole(tao.units()), alpha: whole(alpha.units()) };
         let stakes = subnet.validators.iter().map(|validator| whole(validator.stake.units()));
         let weights = Array2::zeros((subnet.validators.len(), subnet.miners.len()));
         subnets.push(Subnet::new(pool, Neurons::new(stakes.collect(), root_stake.clone(), weights)));

@@ -65,7 +65,7 @@ use taonet_simulator::{
         NetworkSpec,
         keys::{self, KeyName},
     },
-    scenario::read_setup,
+    scenario::Document,
 };
 use taonet_subnets::values;
 use toml::Table;
@@ -176,7 +176,7 @@ impl Pipe {
         match (request, &mut self.sim) {
             (Request::Read { file }, _) => read(&file),
             (Request::Write { description }, _) => {
-                check_description(&description).map(|(text, _)| encode(text))
+                check_description(&description).map(|(document, _)| encode(document.text()))
             }
             (Request::Unit { name }, _) => {
                 let param = Param::by_name(params::names::own(&name)).ok_or_else(|| {
@@ -217,9 +217,9 @@ impl Pipe {
                 Ok(encode(()))
             }
             (Request::Simulate { description }, sim) => {
-                let (text, setup) = check_description(&description)?;
-                spellings::remark_on_file("the description", &text, false);
-                spellings::remark_on_unused("the description", &text);
+                let (document, setup) = check_description(&description)?;
+                spellings::remark_on_document("the description", &document);
+                spellings::remark_on_unused("the description", &document);
                 Ok(encode(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons()))
             }
             (Request::Send { words }, _) => self.send(&words),
@@ -311,11 +311,13 @@ fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
 /// Answers [`Request::Read`].
 fn read(file: &Path) -> Answer {
     let source = Source::read(file).map_err(|error| error.error)?;
-    let invalid = |error| ApiError::invalid(format!("{}: {error}", source.name), "");
-    let mut description: Table = source.text.parse().map_err(invalid)?;
+    if let Some(error) = source.document.syntax_error() {
+        return Err(ApiError::invalid(format!("{}: {error}", source.name), ""));
+    }
 
-    // The key `schema` marks a scenario, of which only the network is wanted.
-    if description.contains_key("schema") {
+    // Of a scenario, only the network is wanted.
+    let mut description = source.document.values().clone();
+    if source.document.is_scenario() {
         description.retain(|key, _| NETWORK_KEYS.contains(&key));
     }
     Ok(encode(json!({ "description": description, "folder": source.folder.to_string_lossy() })))
@@ -323,17 +325,18 @@ fn read(file: &Path) -> Answer {
 
 /// Turns a description into the text of a network file, and parses it. The user has never seen that text, so an error
 /// quotes the line instead of giving its number.
-fn check_description(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
-    let text = questions::included("the description", &description.to_string(), Path::new("."));
-    let text = text.map_err(|error| error.error)?;
+fn check_description(description: &Table) -> Result<(Document, NetworkSpec), ApiError> {
+    let document = Document::new(&description.to_string());
+    let document =
+        questions::included("the description", document, Path::new(".")).map_err(|error| error.error)?;
 
-    let setup = read_setup(&text).map_err(|error| {
+    let setup = document.setup().map_err(|error| {
         let (line, _, sentence) = error.in_file();
-        let line = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+        let line = document.text().lines().nth(line.saturating_sub(1)).unwrap_or_default();
         let remedy = "Use the same field names as in a network file.";
         ApiError::invalid(format!("invalid description at `{line}`: {sentence}"), remedy)
     })?;
-    Ok((text, setup))
+    Ok((document, setup))
 }
 
 /// Converts an error of the simulator. An error of the chain keeps the name that it has on a node.

@@ -88,11 +88,11 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
         check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
     })?;
     check_backend(checked)?;
-    scenario::read::lints::check_folders(&checked.text)?;
+    scenario::read::lints::check_folders(&checked.file)?;
 
     let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
     options.check_processes().map_err(HarnessError::backend)?;
-    options.check_count(&checked.text).map_err(HarnessError::backend)
+    options.check_count().map_err(HarnessError::backend)
 }
 
 /// Starts a scenario's network on the scenario's chosen backend. Custom programs start in `folder`.

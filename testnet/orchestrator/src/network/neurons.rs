@@ -132,7 +132,7 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
             let method = Some(method);
             let program = miner.command.clone();
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, NeuronRole::Miner)?;
-            let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), subnet.waits_for(&miner.name));
+            let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), miner.is_awaited());
             all.push(NeuronRecord { method, policy, program, sdk, ..plain });
         }
     }

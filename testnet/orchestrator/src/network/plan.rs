@@ -5,8 +5,8 @@
 //!
 //! `Running::plan` calls `make`, which lists the neurons (`Options::neurons`), builds the genesis (`genesis`), and
 //! writes the folder (`make_with`). The neurons come first, because the genesis registers their keys. A fork takes
-//! precedence over a description (`setup`), and that over the preset. `Options::of` leaves `preset` at `Dev`, so a test
-//! for `Preset::Dev` also holds for a description; `has_dev_genesis` tells them apart.
+//! precedence over a description (`setup`), and that over the preset. `Options::of` leaves `preset` at `Dev`, so
+//! `is_development` also holds for a description; `has_dev_genesis` tells them apart.
 //!
 //! `remote/hosts.rs` calls `genesis` too, and finds a stored chain by the hash of the result. So a change to what
 //! `genesis` returns for a network file makes such a network start a new chain.
@@ -17,6 +17,7 @@ pub(super) mod nodes;
 mod variant;
 
 pub use fork::Fork;
+pub use taonet_simulator::harness::Preset;
 pub use variant::{DEMO, SDK, Variant};
 
 use super::{
@@ -53,33 +54,11 @@ use taonet_node::{
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::{
-    NetworkSpec, Preset as FilePreset,
+    NetworkSpec,
     keys::{self, KeyName},
     spec::SDK_TEMPO,
 };
 use taonet_subnets::amount::Tao;
-
-/// The defaults of a new network.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Preset {
-    /// A block every 250 ms and active subnets; weights and parameters can be set at any time
-    Dev,
-    /// The ports, accounts, chain id and parameters of the subtensor-localnet image; two nodes, no neurons
-    Localnet,
-    /// Blocks every 12 s and mainnet's defaults; no subnet yet
-    Mainnet,
-}
-
-impl Preset {
-    /// The name of the preset.
-    pub fn name(self) -> &'static str {
-        match self {
-            Preset::Dev => "dev",
-            Preset::Localnet => "localnet",
-            Preset::Mainnet => "mainnet",
-        }
-    }
-}
 
 /// The value of `NetworkRecord::preset` for a fork.
 pub(super) const FORK: &str = "fork";
@@ -170,7 +149,7 @@ impl Options {
 
     /// Whether the network starts from the preset `localnet`, directly or through a network file.
     pub fn is_localnet(&self) -> bool {
-        let of_file = |setup: &NetworkSpec| setup.network.preset == FilePreset::Localnet;
+        let of_file = |setup: &NetworkSpec| setup.network.preset == Preset::Localnet;
         self.setup.as_ref().map_or(self.preset == Preset::Localnet, of_file)
     }
 
@@ -195,7 +174,7 @@ impl Options {
 
         let mut not_awaited = BTreeSet::new();
         for (netuid, subnet) in subnets.take(if is_fork { 1 } else { usize::MAX }) {
-            for miner in subnet.miners.iter().filter(|miner| !subnet.waits_for(&miner.name)) {
+            for miner in subnet.miners.iter().filter(|miner| !miner.is_awaited()) {
                 not_awaited.insert((netuid_key(netuid), keys::uri(&miner.name, KeyName::Hot)));
             }
         }
@@ -205,7 +184,7 @@ impl Options {
 
     /// Whether the genesis comes from the development preset, rather than from a fork or a description.
     fn has_dev_genesis(&self) -> bool {
-        self.preset == Preset::Dev && self.fork.is_none() && self.setup.is_none()
+        self.preset.is_development() && self.fork.is_none() && self.setup.is_none()
     }
 
     /// The names of the subnets in the description or in the development preset, in their order.
@@ -227,7 +206,7 @@ impl Options {
             _ if self.bare => Vec::new(),
             (Some(fork), _) => fork.neurons(&self.programs, self.setup.as_ref())?,
             (_, Some(setup)) => neurons::of_setup(setup, self.held)?,
-            _ if self.preset == Preset::Dev => neurons::neurons(&self.subnets)?,
+            _ if self.preset.is_development() => neurons::neurons(&self.subnets)?,
             _ => Vec::new(),
         };
 
@@ -454,7 +433,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     let consensus = options.consensus;
     let preset = options.preset;
 
-    if preset != Preset::Dev && consensus == ConsensusMode::Stake {
+    if !preset.is_development() && consensus == ConsensusMode::Stake {
         let name = preset.name();
         let sentence =
             format!("the {name} preset has no root stake to elect authorities; use --consensus authority");
@@ -505,7 +484,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
 
     // Fund the SDK's sr25519 development accounts, and swap in the keys of the programs that use the SDK. This
     // copies balances, so the accounts must have been funded above.
-    if preset == Preset::Dev {
+    if preset.is_development() {
         sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }
 

@@ -122,13 +122,9 @@ impl Variant {
     /// Returns a copy of the scenario with this variant's runtime and settings.
     pub(super) fn of_scenario(&self, checked: &Checked) -> Result<Checked, HarnessError> {
         let mut changed = checked.clone();
+        changed.scenario.set_setup(checked.scenario.setup().with_runtime(self.runtime));
         let network = &mut changed.scenario.network.params;
         let subnets = &mut changed.scenario.subnets;
-        let all = subnets
-            .iter_mut()
-            .map(|subnet| &mut subnet.params)
-            .chain([&mut changed.scenario.network.new_subnet]);
-        self.runtime.replace_in(network, all);
 
         self.check()?;
         for setting in &self.settings {

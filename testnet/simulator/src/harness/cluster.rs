@@ -4,10 +4,10 @@
 //! Rules:
 //! 1. Every node is a replica with its own mempool and store ([`crate::sim`]), and the nodes run the consensus
 //!    protocol. Nodes are called `n0`, `n1` and so on. The authorities get the lowest numbers, followed by the
-//!    observers (nodes that do not vote) and the duplicate-key nodes, each of which has the key of an authority.
+//!    observers (nodes that do not vote).
 //! 2. Each participant (a validator, miner or trader) uses one node. The participant sees the blocks of that node and
-//!    submits its transactions there. Participants are assigned to the authorities round-robin, unless
-//!    [`ClusterBuilder::node_of`] assigns a node. While its node is down, a participant does nothing.
+//!    submits its transactions there. Participants are assigned to the authorities round-robin. While its node is
+//!    down, a participant does nothing.
 //! 3. A cluster makes the same blocks and state roots as a [`Sim`](super::Sim) with the same description and seed. This
 //!    holds as long as there are no faults and link delays are shorter than a slot (the block time).
 //! 4. A cluster has no checkpoints. To return to an earlier point, build the cluster again and run it up to that point.
@@ -446,7 +446,7 @@ impl Builder {
     /// Switches to a builder that makes a cluster from this description. The cluster has a node for each authority.
     pub fn cluster(self) -> ClusterBuilder {
         let options = Options::calm(1).link(or_calm(self.setup.network.link));
-        ClusterBuilder { network: self, options, node_of: BTreeMap::new() }
+        ClusterBuilder { network: self, options }
     }
 }
 
@@ -456,7 +456,6 @@ pub struct ClusterBuilder {
     network: Builder,
     /// The nodes and links. The genesis in these options is replaced by the genesis of `network`.
     options: Options,
-    node_of: BTreeMap<String, String>,
 }
 
 impl ClusterBuilder {
@@ -472,25 +471,6 @@ impl ClusterBuilder {
         self
     }
 
-    /// Lets nodes forward messages. Otherwise each node gets a message only from its author.
-    pub fn gossip(mut self) -> ClusterBuilder {
-        self.options.gossip = true;
-        self
-    }
-
-    /// Adds a second honest node with the key of an authority, so that this key can sign conflicting votes. Such
-    /// duplicate-key nodes are numbered after the observers.
-    pub fn twin_of(mut self, authority: usize) -> ClusterBuilder {
-        self.options.twins.push(authority);
-        self
-    }
-
-    /// Sets the node that a neuron or a trading account uses.
-    pub fn node_of(mut self, who: &str, node: &str) -> ClusterBuilder {
-        self.node_of.insert(who.to_owned(), node.to_owned());
-        self
-    }
-
     /// Builds the cluster at block 0, with all nodes up and connected.
     ///
     /// # Errors
@@ -501,19 +481,8 @@ impl ClusterBuilder {
         let options = self.options.genesis(directory.genesis.clone());
         let world = World::new(options, directory.setup.seed)?;
 
-        let actors = directory.setup.actors();
-        if let Some(name) = self.node_of.keys().find(|name| !actors.iter().any(|(_, other)| other == name)) {
-            let known = actors.iter().map(|(_, name)| *name);
-            return Err(HarnessError::unknown(name, "the neurons and traders", known));
-        }
-
-        // Assign each participant to the node that was chosen for it, or else to the authorities in turn.
-        let mut node_of = BTreeMap::new();
-        for (index, (actor, name)) in actors.into_iter().enumerate() {
-            let next = index % usize::from(directory.setup.network.authorities);
-            let chosen = self.node_of.get(name).map(|node| node_index(node, world.len()));
-            node_of.insert(actor, chosen.unwrap_or(Ok(next))?);
-        }
+        let authorities = (0..usize::from(directory.setup.network.authorities)).cycle();
+        let node_of = directory.setup.actors().into_iter().map(|(actor, _)| actor).zip(authorities).collect();
 
         let participants = Participants::new(&directory, &tasks)?;
         let seen = vec![0; world.len()];

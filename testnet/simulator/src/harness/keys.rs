@@ -120,12 +120,7 @@ pub(super) fn param_text(name: &str, value: impl fmt::Display) -> ParamText {
 
     // A whole float keeps its point only where that matters, because a flag or a netuid would refuse it.
     let is_scaled = param.read("1.0").is_ok_and(|raw| raw != 1);
-
-    // A float such as 32767.0 is neither a share nor a percentage, so it can only be the chain's raw value.
-    let is_in_range = param.read(&with_point.0).is_ok_and(|raw| param.allows(raw));
-    let is_raw = !is_in_range && plain.0.parse::<i128>().is_ok_and(|number| number > 100);
-
-    if is_scaled && !is_raw { with_point } else { plain }
+    if is_scaled { with_point } else { plain }
 }
 
 /// The call that sets a parameter of a subnet, or of the network.

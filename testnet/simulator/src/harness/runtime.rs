@@ -1,17 +1,28 @@
 //! The runtime and the revision of a network under test. A description keeps them among the parameters of the network.
 
-use super::{Builder, NetworkSpec, Preset};
+use super::{Builder, NetworkSettings, NetworkSpec, Preset};
 use std::fmt;
 use taonet_chain::{
     Genesis,
-    genesis::{ParamText, extras::REVISION, runtime::KEY},
+    genesis::{ParamText, ParamTexts, extras::REVISION, runtime::KEY},
     params::{revisions::Revision, runtimes::Runtime},
 };
+
+impl NetworkSettings {
+    /// The parameters that the genesis gets: `params`, with the preset's runtime unless they name another.
+    pub fn chain_params(&self) -> ParamTexts {
+        let mut params = self.params.clone();
+        if let Some(runtime) = self.preset.runtime() {
+            params.entry(KEY.to_owned()).or_insert_with(|| runtime.number.into());
+        }
+        params
+    }
+}
 
 impl NetworkSpec {
     /// The runtime whose rules the network follows.
     pub fn runtime(&self) -> &'static Runtime {
-        Runtime::of_params(&self.network.params)
+        Runtime::of_params(&self.network.chain_params())
     }
 
     /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
@@ -19,6 +30,11 @@ impl NetworkSpec {
     pub fn with_runtime(mut self, runtime: &Runtime) -> NetworkSpec {
         let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
         runtime.replace_in(&mut self.network.params, subnets.chain([&mut self.network.new_subnet]));
+
+        // `replace_in` leaves the first runtime unnamed, and the preset's would then apply.
+        if self.network.preset.runtime().is_some() {
+            self.network.params.insert(KEY.to_owned(), runtime.number.into());
+        }
         self
     }
 
@@ -73,7 +89,7 @@ mod tests {
     use super::*;
     use crate::{
         harness::{Sim, SubnetSpec},
-        scenario::read::{network_tables, read, read_setup, with_network},
+        scenario::{Document, read_setup},
     };
     use taonet_chain::ledger::{added_params, params};
 
@@ -81,6 +97,13 @@ mod tests {
 
     fn genesis(text: &str) -> Genesis {
         read_setup(text).expect(text).genesis().expect(text)
+    }
+
+    /// The network of a scenario that names this file under `setup`.
+    fn through_scenario(file: &str) -> NetworkSpec {
+        let scenario = Document::new("schema = 1\nname = 'a'\nsetup = 'file'\ntime.until.blocks = 1\n");
+        let tables = Document::new(file).network_tables().expect(file);
+        scenario.with_network(tables).and_then(|whole| whole.setup()).expect(file)
     }
 
     #[test]
@@ -102,7 +125,7 @@ mod tests {
         for table in ["", "[network]\n", "[network.params]\n"] {
             let text = format!("{table}revision = 1\n");
             assert!(!REVISION.is_in(&genesis(&text).params));
-            assert_eq!(genesis(&network_tables(&text).expect("a network file")), genesis(&text));
+            assert_eq!(through_scenario(&text).genesis(), Ok(genesis(&text)));
         }
     }
 
@@ -136,11 +159,14 @@ mod tests {
 
     #[test]
     fn a_scenario_takes_the_runtime_of_its_network_file() {
-        let scenario = "schema = 1\nname = \"a\"\nsetup = \"file\"\n[time]\nuntil = { blocks = 1 }\n";
-        let tables = network_tables(&format!("runtime = 495\n{SUBNET}")).expect("a network file");
-        let checked =
-            read(&with_network(scenario, &tables).expect("no tables of its own")).expect("a scenario");
-        assert_eq!(checked.scenario.setup().runtime().number, 495);
+        assert_eq!(through_scenario(&format!("runtime = 495\n{SUBNET}")).runtime().number, 495);
+    }
+
+    #[test]
+    fn another_runtime_replaces_that_of_the_demo() {
+        let demo = read_setup("network.preset = 'demo'").expect("valid");
+        assert_eq!(demo.genesis(), Ok(genesis("runtime = 495")));
+        assert_eq!(demo.with_runtime(Runtime::FIRST).genesis(), Ok(genesis("runtime = 425")));
     }
 
     #[test]

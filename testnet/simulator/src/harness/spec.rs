@@ -15,23 +15,22 @@
 //! `by_uid`), `market` adds competing subnets, and `limits` checks sizes. A `Refusal` is an error together with the key
 //! of the file that caused it.
 //!
-//! A file is parsed into the types of `file` and `tables`. The structs here are their released views, and `entries`
-//! carries the settings that they have no field for. Transactions are signed for the hash of the genesis, so any change
-//! to the derived genesis also changes the blocks of existing descriptions.
+//! Each table of a network file is one struct here, and the book shows the doc comments of its fields. `forms` says how
+//! their values are written. Transactions are signed for the hash of the genesis, and a stored network is recognized by
+//! it, so the genesis of an existing description must not change.
 
 mod choices;
-pub(crate) mod entries;
-pub(crate) mod file;
+mod forms;
 pub(crate) mod limits;
 mod market;
 mod presets;
 mod refusal;
 mod roster;
-pub(crate) mod tables;
 
-pub(crate) use market::WrongKey;
-#[doc(hidden)]
-pub use presets::PresetName;
+pub(crate) use forms::as_text;
+pub use forms::{Count, is_like_path};
+pub use market::{MarketSpec, Share};
+pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
 pub(crate) use refusal::Refusal;
 pub(crate) use roster::Roster;
 
@@ -40,11 +39,12 @@ use super::{
     keys::{KeyName, cold, hot, key, param_text, uri},
 };
 use crate::sim::{Link, START_MS};
-use serde::Deserialize;
+use forms::{is_default, optional_text};
+use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    str::FromStr,
+    time::Duration,
 };
 use taonet_chain::{
     AccountId, ConsensusMode, DevOptions, Genesis, MainnetOptions, Timing,
@@ -61,49 +61,28 @@ use taonet_subnets::{
     neurons::{MinerPolicy, Policy, TraderPolicy, beliefs::subnets::BuiltIn, registry::AnyTask},
 };
 
-/// The parameters and the timing that a network starts from.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Preset {
-    /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
-    #[default]
-    Dev,
-    /// Mainnet's settings: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The
-    /// genesis still has the `dev` flag, so that miners may publish loopback addresses.
-    #[serde(alias = "realistic")]
-    Mainnet,
-    /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
-    /// [`SDK_TEMPO`]).
-    Sdk,
-    /// The accounts and parameters of [`Genesis::localnet`]. Its subnet 1 stays unless the description has subnets.
-    Localnet,
-}
-
-/// The block time of [`Preset::Sdk`], in milliseconds. Programs that use the official Bittensor SDK poll for a new
-/// block only every few seconds.
-pub const SDK_SLOT_MS: u64 = 1_000;
-
-/// The tempo of [`Preset::Sdk`]. Programs that use the official SDK set weights every hundred blocks.
-pub const SDK_TEMPO: u16 = 100;
-
-/// The description of a network under test. Its fields correspond to the top-level entries of a network file (TOML).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(try_from = "file::NetworkFile")]
+/// The description of a network under test: the top level of a network file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
 pub struct NetworkSpec {
     /// The seed of all random choices in a simulation, such as the validators' questions; by default 0.
     pub seed: u64,
+    /// Whether your programs get an empty home and a copy of their folder; by default `false`.
+    pub isolate: Option<bool>,
     /// The nodes, their links, and the parameters of the chain.
     pub network: NetworkSettings,
     /// Additional funded accounts. Neurons and the development accounts such as Alice are funded without being listed
     /// here.
+    #[serde(rename = "account")]
     pub accounts: Vec<AccountSpec>,
     /// The subnets. Unless they choose a netuid, the first has netuid 1, the next 2, and so on.
+    #[serde(rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
 }
 
 /// The table `[network]` of a network file or a scenario.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(from = "file::NetworkTable")]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
 pub struct NetworkSettings {
     /// The base set of parameters and block timing; by default `dev`.
     pub preset: Preset,
@@ -115,14 +94,19 @@ pub struct NetworkSettings {
     /// Parameters of the network, by name: `{ era_length = 40 }`.
     pub params: ParamTexts,
     /// Initial parameters for all subnets, by name.
+    #[serde(deserialize_with = "forms::params")]
     pub new_subnet: ParamTexts,
     /// The faults of every link between nodes: `latency_ms`, `jitter_ms` and `loss_percent`. Only a scenario or a
     /// simulated cluster can have them.
+    #[serde(serialize_with = "forms::write_link", skip_serializing_if = "is_default")]
     pub link: Link,
+    /// How authorities are chosen: `authority` (appointed by governance; the default) or `stake` (elected at the end of
+    /// every era). With `stake`, `n0` starts with 10,000 TAO on root, and each further node with 1,000 more.
+    pub consensus: Option<ConsensusMode>,
 }
 
 /// An account with money.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct AccountSpec {
     /// The account's name.
@@ -136,7 +120,7 @@ pub struct AccountSpec {
 }
 
 /// Trades of an account on a subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct TradeSpec {
     /// The name of the subnet.
@@ -149,83 +133,113 @@ pub struct TradeSpec {
 }
 
 /// A subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(try_from = "tables::SubnetTable")]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
 pub struct SubnetSpec {
-    /// The subnet's name. The names `text`, `hear`, `see`, `health` and `see-hear` select the built-in task of that
-    /// name. Any other name selects the task `tour`.
+    /// Its name. The names `text`, `hear`, `see`, `health` and `see-hear` also select that task for built-in neurons.
+    /// Any other name selects the task `tour`.
     pub name: String,
-    /// The questions that validators ask instead of the built-in test set. Each line is one question.
+    /// Its number, up to 4095; by default the lowest free one. Many programs have their subnet's number built in.
+    pub netuid: Option<u16>,
+    /// The test set of built-in validators: the path of a file of questions, relative to this file, or the questions
+    /// themselves. A single question that looks like a path must end with `\n`.
     pub questions: Option<String>,
-    /// The number of blocks between two epochs.
+    /// The number of blocks between two epochs; by default the preset's.
     pub tempo: Option<u16>,
-    /// The subnet's owner. If the owner is a neuron of the subnet, that neuron's hotkey is the subnet's owner hotkey.
+    /// The name of its owner, which may be one of its neurons; by default `owner`.
+    #[serde(default = "default_owner")]
     pub owner: String,
-    /// The TAO in the subnet's pool.
-    pub tao: Tao,
-    /// The alpha in the subnet's pool. The price is TAO divided by alpha.
-    pub alpha: Alpha,
-    /// The number of shares that a staker gets for each base unit of stake. A large number imitates pools whose shares
-    /// have been inflated by rounding.
+    /// The TAO in its pool; by default 5,000.
+    #[serde(default, with = "optional_text")]
+    pub tao: Option<Tao>,
+    /// The alpha in its pool; by default 4,000.
+    #[serde(default, with = "optional_text")]
+    pub alpha: Option<Alpha>,
+    /// `true` or a table places it among other subnets, so that it gets only a small share of the new TAO.
+    #[serde(default, deserialize_with = "market::read")]
+    pub market: Option<MarketSpec>,
+    /// The number of shares for each base unit of a validator's stake; by default 1. A higher value simulates share
+    /// inflation caused by rounding. The moving price and the price of a registration then start at their minimum.
     pub shares_per_unit: Option<u64>,
-    /// Whether trading and emission on the subnet start in block 1.
+    /// Whether it trades and emits from block 1; by default `true`.
+    #[serde(default = "default_started")]
     pub started: bool,
-    /// The subnet's parameters, by name.
+    /// Its parameters, by name: `{ kappa = 0.6 }`.
+    #[serde(default, deserialize_with = "forms::params")]
     pub params: ParamTexts,
-    /// How long validators wait for an answer, in milliseconds.
+    /// How long built-in validators wait for an answer, in milliseconds; by default 750.
+    #[serde(default = "default_timeout_ms", alias = "patience_ms")]
     pub timeout_ms: u64,
-    /// The subnet's validators. Unless they choose ([`SubnetSpec::uid`]), they get the lowest UIDs.
+    /// The longest that your Python programs may sleep, such as `"1s"`. Longer sleeps are shortened.
+    #[serde(default, deserialize_with = "forms::max_sleep", serialize_with = "forms::write_max_sleep")]
+    pub max_sleep: Option<Duration>,
+    /// Its validators.
+    #[serde(default, deserialize_with = "forms::validators")]
     pub validators: Vec<ValidatorSpec>,
-    /// The subnet's miners. Their UIDs follow the UIDs of the validators.
+    /// Its miners.
+    #[serde(default, deserialize_with = "forms::miners")]
     pub miners: Vec<MinerSpec>,
 }
 
-/// A validator.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+/// A validator. The empty command stands for `command = false`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct ValidatorSpec {
-    /// The validator's name.
+    /// Its name in all commands and screens.
     pub name: String,
-    /// The alpha that the validator's own coldkey has staked to its hotkey.
+    /// Makes up to 4096 such neurons, called `NAME-1`, `NAME-2`, …. Their UIDs count up from `uid`.
+    #[serde(default, skip_serializing)]
+    pub count: Count,
+    /// Its UID, below `max_allowed_uids`; by default the lowest free one, validators first. Neurons without stake or
+    /// program fill the gaps.
+    pub uid: Option<u16>,
+    /// The alpha that its coldkey has staked to it. This key is required.
     #[serde(with = "as_text")]
     pub stake: Alpha,
-    /// The TAO that the validator's own coldkey has staked to its hotkey on root.
+    /// The TAO that its coldkey has staked to it on root; by default 0.
     #[serde(default, with = "as_text")]
     pub root: Tao,
-    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name.
+    /// The name of its owner; by default it has a coldkey of its own.
     pub coldkey: Option<String>,
-    /// How the validator deviates from an honest validator.
-    #[serde(default, with = "as_text")]
+    /// How a built-in validator behaves, such as `late:1`; by default `honest`.
+    #[serde(default, with = "as_text", skip_serializing_if = "is_default")]
     pub policy: Policy<String>,
-    /// A shell command that replaces the built-in neuron. Only networks of processes can run it. With the empty
-    /// command, the neuron is registered and does nothing, in a simulation too.
+    /// A shell command that runs your own program in place of the built-in one. With `false`, the neuron is registered
+    /// and has a wallet, but nothing runs.
+    #[serde(default, deserialize_with = "forms::command")]
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK, which needs an sr25519 hotkey. By default, the
-    /// neuron gets one if its program opens the neuron's wallet.
+    /// Whether that program uses the official SDK, which needs sr25519 keys; by default this is detected.
     pub sdk: Option<bool>,
 }
 
 /// A miner.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct MinerSpec {
-    /// The miner's name.
+    /// As for a validator.
     pub name: String,
-    /// The alpha that the miner's own coldkey has staked to its hotkey.
+    /// As for a validator.
+    #[serde(default, skip_serializing)]
+    pub count: Count,
+    /// As for a validator.
+    pub uid: Option<u16>,
+    /// The alpha that its coldkey has staked to it; by default 0.
     #[serde(default, with = "as_text")]
     pub stake: Alpha,
-    /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. To create
-    /// sybils, give several miners the same coldkey.
+    /// As for a validator.
     pub coldkey: Option<String>,
-    /// The algorithm with which the miner answers (its *method*), and any deviations from the standard behavior.
-    #[serde(default, with = "as_text")]
+    /// The method of a built-in miner, and how it behaves: `sweep+slow:900`.
+    #[serde(default, with = "as_text", skip_serializing_if = "is_default")]
     pub policy: MinerPolicy,
-    /// The block after which the miner pays for its registration. By default the miner is registered in the genesis.
+    /// In a scenario, the block after which it registers; by default it is registered from the start.
     pub joins: Option<u64>,
-    /// A shell command that replaces the built-in neuron. See [`ValidatorSpec::command`].
+    /// As for a validator.
+    #[serde(default, deserialize_with = "forms::command")]
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK. See [`ValidatorSpec::sdk`].
+    /// As for a validator.
     pub sdk: Option<bool>,
+    /// Whether network startup waits for this miner's first transaction; by default `true`.
+    pub wait: Option<bool>,
 }
 
 impl Default for NetworkSettings {
@@ -237,6 +251,7 @@ impl Default for NetworkSettings {
             params: ParamTexts::new(),
             new_subnet: ParamTexts::new(),
             link: Link::default(),
+            consensus: None,
         }
     }
 }
@@ -245,6 +260,11 @@ impl NetworkSpec {
     /// The neurons of all subnets.
     pub(super) fn members(&self) -> impl Iterator<Item = Member<'_>> {
         self.subnets.iter().flat_map(SubnetSpec::members)
+    }
+
+    /// Whether programs get an empty home and a copy of their working folder.
+    pub fn is_isolated(&self) -> bool {
+        self.isolate.unwrap_or(false)
     }
 
     /// Whether any neuron is a custom program. Only a network of processes can run programs.
@@ -259,6 +279,11 @@ impl NetworkSpec {
 }
 
 impl AccountSpec {
+    /// An account with the default balance.
+    pub fn named(name: impl Into<String>) -> AccountSpec {
+        AccountSpec { name: name.into(), balance: default_balance(), trades: Vec::new() }
+    }
+
     /// An account with a balance in whole TAO.
     pub fn new(name: impl Into<String>, tao: u64) -> AccountSpec {
         AccountSpec { name: name.into(), balance: Tao::whole(tao), trades: Vec::new() }
@@ -277,6 +302,8 @@ pub(super) struct Member<'a> {
     pub(super) name: &'a str,
     pub(super) coldkey: Option<&'a str>,
     pub(super) stake: Alpha,
+    /// The UID that the neuron has chosen.
+    uid: Option<u16>,
     /// Whether the neuron registers after the genesis.
     pub(super) joins: bool,
     /// Whether the neuron runs a command of its own instead of the built-in program.
@@ -301,6 +328,7 @@ impl<'a> Member<'a> {
             name,
             coldkey,
             stake,
+            uid: None,
             joins: false,
             has_command: command.is_some() && !is_idle,
             is_idle,
@@ -319,18 +347,27 @@ impl SubnetSpec {
     pub fn named(name: impl Into<String>) -> SubnetSpec {
         SubnetSpec {
             name: name.into(),
+            netuid: None,
             questions: None,
             tempo: None,
-            owner: "owner".to_owned(),
-            tao: Tao::whole(5_000),
+            owner: default_owner(),
+            tao: None,
+            alpha: None,
+            market: None,
             shares_per_unit: None,
-            alpha: Alpha::whole(4_000),
-            started: true,
+            started: default_started(),
             params: ParamTexts::new(),
-            timeout_ms: 750,
+            timeout_ms: default_timeout_ms(),
+            max_sleep: None,
             validators: Vec::new(),
             miners: Vec::new(),
         }
+    }
+
+    /// Chooses the netuid, such as the one that the subnet has on mainnet.
+    pub fn netuid(mut self, netuid: u16) -> SubnetSpec {
+        self.netuid = Some(netuid);
+        self
     }
 
     /// Sets the number of blocks between two epochs.
@@ -341,9 +378,17 @@ impl SubnetSpec {
 
     /// Sets the pool's reserves of TAO and alpha, in whole tokens.
     pub fn pool(mut self, tao: u64, alpha: u64) -> SubnetSpec {
-        self.tao = Tao::whole(tao);
-        self.alpha = Alpha::whole(alpha);
+        self.tao = Some(Tao::whole(tao));
+        self.alpha = Some(Alpha::whole(alpha));
         self
+    }
+
+    /// The TAO and the alpha with which the pool starts.
+    pub fn reserves(&self) -> (Tao, Alpha) {
+        match &self.market {
+            Some(market) => market.reserves(self),
+            None => (self.tao.unwrap_or(Tao::whole(5_000)), self.alpha.unwrap_or(Alpha::whole(4_000))),
+        }
     }
 
     /// Sets a parameter.
@@ -378,7 +423,7 @@ impl SubnetSpec {
 
     /// The subnet's built-in task.
     pub(crate) fn task(&self) -> Result<AnyTask, HarnessError> {
-        if let Some(path) = self.questions.as_ref().filter(|questions| tables::is_like_path(questions)) {
+        if let Some(path) = self.questions.as_ref().filter(|questions| is_like_path(questions)) {
             let sentence = format!(
                 "`{path}` looks like a path; pass the file's contents instead. If it really is a question, \
                  end it with \\n"
@@ -407,6 +452,8 @@ impl ValidatorSpec {
     pub fn new(name: impl Into<String>, alpha: u64) -> ValidatorSpec {
         ValidatorSpec {
             name: name.into(),
+            count: Count::default(),
+            uid: None,
             stake: Alpha::whole(alpha),
             root: Tao::ZERO,
             coldkey: None,
@@ -417,16 +464,32 @@ impl ValidatorSpec {
     }
 
     fn member(&self) -> Member<'_> {
-        Member::new(&self.name, self.coldkey.as_deref(), self.stake, self.command.as_deref(), self.sdk)
+        let member =
+            Member::new(&self.name, self.coldkey.as_deref(), self.stake, self.command.as_deref(), self.sdk);
+        Member { uid: self.uid, ..member }
     }
 }
 
 impl MinerSpec {
     /// A miner that answers with the named method of its subnet's task.
     pub fn new(name: impl Into<String>, method: impl Into<String>) -> MinerSpec {
-        let stake = Alpha::ZERO;
-        let policy = MinerPolicy::by(method);
-        MinerSpec { name: name.into(), stake, coldkey: None, policy, joins: None, command: None, sdk: None }
+        MinerSpec {
+            name: name.into(),
+            count: Count::default(),
+            uid: None,
+            stake: Alpha::ZERO,
+            coldkey: None,
+            policy: MinerPolicy::by(method),
+            joins: None,
+            command: None,
+            sdk: None,
+            wait: None,
+        }
+    }
+
+    /// Whether a network of processes waits for the first transaction of this miner's program.
+    pub fn is_awaited(&self) -> bool {
+        self.wait.unwrap_or(true)
     }
 
     /// Sets the policy.
@@ -441,7 +504,7 @@ impl MinerSpec {
     fn member(&self) -> Member<'_> {
         let member =
             Member::new(&self.name, self.coldkey.as_deref(), self.stake, self.command.as_deref(), self.sdk);
-        Member { joins: self.joins.is_some(), ..member }
+        Member { uid: self.uid, joins: self.joins.is_some(), ..member }
     }
 }
 
@@ -469,7 +532,6 @@ impl NetworkSpec {
             return Err(HarnessError::Authorities(self.network.authorities).into());
         }
         self.check_limits()?;
-        self.check_entries()?;
 
         // Start from the preset, and apply the settings of the network.
         let mut genesis = self.preset();
@@ -491,6 +553,7 @@ impl NetworkSpec {
         }
         unique(self.subnets.iter().map(|subnet| subnet.name.as_str()))?;
         self.check_netuids()?;
+        self.subnets.iter().try_for_each(SubnetSpec::check_market)?;
         for (netuid, subnet) in self.numbered() {
             for validator in subnet.validators.iter().filter(|validator| !validator.root.is_zero()) {
                 let owner = validator.coldkey.as_ref().unwrap_or(&validator.name);
@@ -514,7 +577,7 @@ impl NetworkSpec {
 
     /// Applies `consensus`. Elected authorities get the same root stakes as in the development preset.
     fn add_election(&self, genesis: &mut Genesis) {
-        let consensus = self.network.added().consensus.unwrap_or_default();
+        let consensus = self.network.consensus.unwrap_or_default();
         if consensus == ConsensusMode::Authority {
             return;
         }
@@ -535,7 +598,7 @@ impl NetworkSpec {
             Genesis::dev(DevOptions { id, authorities: self.network.authorities, ..DevOptions::default() });
 
         match self.network.preset {
-            Preset::Dev => dev,
+            Preset::Demo | Preset::Dev => dev,
             Preset::Sdk => {
                 dev.timing.slot_ms = SDK_SLOT_MS;
                 dev.new_subnet.insert("tempo".to_owned(), SDK_TEMPO.into());
@@ -608,7 +671,7 @@ impl SubnetSpec {
     /// This subnet's part of the genesis.
     fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, Refusal> {
         unique(self.neurons())?;
-        let mut params = self.chain_params();
+        let mut params = self.params.clone();
         if let Some(tempo) = self.tempo {
             params.insert("tempo".to_owned(), tempo.into());
         }
@@ -637,13 +700,14 @@ impl SubnetSpec {
             shares_per_unit,
             ..Default::default()
         };
+        let (tao, alpha) = self.reserves();
         Ok(GenesisSubnet {
             netuid,
             name: self.name.clone(),
             owner: self.coldkey_of(&self.owner)?,
             owner_hotkey: hot(&self.owner)?,
-            tao: self.tao,
-            alpha: self.alpha,
+            tao,
+            alpha,
             started: self.started,
             params,
             neurons,
@@ -669,17 +733,14 @@ fn default_balance() -> Tao {
     Tao::whole(1_000)
 }
 
-/// Deserializes amounts and policies from their text form. An amount may also be written as a number.
-pub(crate) mod as_text {
-    use super::{FromStr, fmt};
-    use serde::{Deserialize, Deserializer, de};
-    use taonet_chain::genesis::ParamText;
+fn default_owner() -> String {
+    "owner".to_owned()
+}
 
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>, T>(from: D) -> Result<T, D::Error>
-    where
-        T: FromStr,
-        T::Err: fmt::Display,
-    {
-        ParamText::deserialize(from)?.0.parse().map_err(de::Error::custom)
-    }
+fn default_started() -> bool {
+    true
+}
+
+fn default_timeout_ms() -> u64 {
+    750
 }

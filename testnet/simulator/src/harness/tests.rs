@@ -469,19 +469,19 @@ fn a_minority_decides_nothing_and_catches_up() {
 
 #[test]
 fn participants_are_silent_while_their_node_is_down() {
-    let mut net = cluster(network().cluster().node_of("val-a", "n3"));
+    let mut net = cluster(network().cluster());
     net.run_blocks(12).expect("the cluster makes blocks");
     let updated = |net: &Cluster| {
-        let view = net.view("n0").expect("the node is up");
+        let view = net.view("n1").expect("the node is up");
         view.metagraph("tour").expect("the subnet")["val-a"].info.last_update
     };
     let before = updated(&net);
     assert!(before > 0);
-    net.crash("n3").expect("the node is up");
+    net.crash("n0").expect("the node is up");
     net.run_blocks(12).expect("three of four nodes keep making blocks");
     assert_eq!(updated(&net), before, "val-a sets no weights while its node is down");
-    assert!(net.send("n3", "val-a", Call::DisputeColdkeySwap).is_err());
-    net.restart("n3").expect("the node is down");
+    assert!(net.send("n0", "val-a", Call::DisputeColdkeySwap).is_err());
+    net.restart("n0").expect("the node is down");
     net.until(|net| updated(net) > before).expect("val-a sets weights again");
     let error = net.crash("n9").expect_err("no such node").to_string();
     assert!(error.starts_with("node `n9` is not part of this network"), "{error}");

@@ -30,17 +30,10 @@
 //! 5. A *network file* is a TOML file with only the keys that describe the network. With `setup = "FILE"`, a scenario
 //!    takes its network from such a file.
 
-use super::expr::Expr;
+use super::{document::Document, expr::Expr};
 use crate::{
     HarnessError,
-    harness::{
-        AccountSpec, NetworkSettings, NetworkSpec, SubnetSpec, as_text,
-        spec::{
-            WrongKey,
-            file::{NetworkFile, NetworkTable},
-            tables::SubnetTable,
-        },
-    },
+    harness::{AccountSpec, NetworkSettings, NetworkSpec, SubnetSpec, as_text},
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -60,88 +53,46 @@ pub const SCHEMA: u32 = 1;
 
 /// A scenario.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(try_from = "ScenarioFile")]
+#[serde(deny_unknown_fields)]
 pub struct Scenario {
     /// The version of the format: 1.
     pub schema: u32,
     /// The name of the scenario. The result files are named after the scenario.
     pub name: Spanned<String>,
     /// A short description.
+    #[serde(default)]
     pub about: String,
     /// The seed of all randomness.
+    #[serde(default)]
     pub seed: u64,
+    /// Whether programs get an empty home and a copy of their folder.
+    pub isolate: Option<bool>,
     /// The backend, unless the command line chooses another one. If a neuron is a custom program, the default is
     /// `processes`.
+    #[serde(default)]
     pub on: BackendKind,
     /// The nodes and their links.
+    #[serde(default)]
     pub network: NetworkSettings,
     /// The duration.
     pub time: Duration,
     /// Additional funded accounts. Neurons are funded automatically.
+    #[serde(default, rename = "account")]
     pub accounts: Vec<AccountSpec>,
     /// The subnets.
+    #[serde(default, rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
     /// The actions and their times.
+    #[serde(default, rename = "at")]
     pub actions: Vec<ScheduledAction>,
     /// The conditions that must hold.
+    #[serde(default, rename = "assert")]
     pub assertions: Vec<Assertion>,
     /// The contents of the report.
+    #[serde(default)]
     pub report: ReportSettings,
     /// An edit to this file. With that edit, the scenario must fail.
     pub fails_if: Option<Change>,
-}
-
-/// The top level of a scenario file. [`Scenario`] is its released view.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ScenarioFile {
-    schema: u32,
-    name: Spanned<String>,
-    #[serde(default)]
-    about: String,
-    #[serde(default)]
-    seed: u64,
-    isolate: Option<bool>,
-    pub(super) on: Option<BackendKind>,
-    #[serde(default)]
-    network: NetworkTable,
-    time: Duration,
-    #[serde(default)]
-    account: Vec<AccountSpec>,
-    #[serde(default)]
-    subnet: Vec<SubnetTable>,
-    #[serde(default)]
-    at: Vec<ScheduledAction>,
-    #[serde(default)]
-    assert: Vec<Assertion>,
-    #[serde(default)]
-    report: ReportSettings,
-    fails_if: Option<Change>,
-}
-
-impl TryFrom<ScenarioFile> for Scenario {
-    type Error = WrongKey;
-
-    fn try_from(file: ScenarioFile) -> Result<Scenario, WrongKey> {
-        let ScenarioFile { seed, isolate, network, account, subnet, .. } = file;
-        let setup = NetworkSpec::try_from(NetworkFile { seed, isolate, network, account, subnet })?;
-
-        Ok(Scenario {
-            schema: file.schema,
-            name: file.name,
-            about: file.about,
-            seed,
-            on: file.on.unwrap_or_default(),
-            network: setup.network,
-            time: file.time,
-            accounts: setup.accounts,
-            subnets: setup.subnets,
-            actions: file.at,
-            assertions: file.assert,
-            report: file.report,
-            fails_if: file.fails_if,
-        })
-    }
 }
 
 /// The backend of a scenario.
@@ -314,7 +265,23 @@ impl Scenario {
     pub fn setup(&self) -> NetworkSpec {
         let accounts = self.accounts.clone();
         let subnets = self.subnets.clone();
-        NetworkSpec { seed: self.seed, network: self.network.clone(), accounts, subnets }
+        NetworkSpec {
+            seed: self.seed,
+            isolate: self.isolate,
+            network: self.network.clone(),
+            accounts,
+            subnets,
+        }
+    }
+
+    /// Replaces the network under test.
+    pub fn set_setup(&mut self, setup: NetworkSpec) {
+        let NetworkSpec { seed, isolate, network, accounts, subnets } = setup;
+        self.seed = seed;
+        self.isolate = isolate;
+        self.network = network;
+        self.accounts = accounts;
+        self.subnets = subnets;
     }
 
     /// Whether the scenario needs links or several nodes.
@@ -421,8 +388,8 @@ pub struct Checked {
     pub scenario: Scenario,
     /// The scenario's assertions as expressions, in order.
     pub expressions: Vec<Expr>,
-    /// The scenario's text.
-    pub text: String,
+    /// The scenario's file.
+    pub file: Document,
 }
 
 impl HarnessError {

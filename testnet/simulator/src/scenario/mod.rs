@@ -1,10 +1,11 @@
 //! A scenario is a file that describes a network, events, and expected results.
 //!
-//! Reading order: [`file`](mod@file) defines the format, and [`mod@read`] reads and validates a file. [`expr`] and
-//! `facts` define the language of assertions. [`mod@run`] runs a scenario on a [`backend`]. [`record`] collects the
-//! numbers of a run, and [`report`] writes them as HTML, CSV and XML.
+//! Reading order: [`file`](mod@file) defines the format. A [`Document`] is a parsed file, which [`mod@read`] reads and
+//! validates. [`expr`] and `facts` define the language of assertions. [`mod@run`] runs a scenario on a [`backend`].
+//! [`record`] collects the numbers of a run, and [`report`] writes them as HTML, CSV and XML.
 
 pub mod backend;
+mod document;
 pub mod expr;
 mod facts;
 pub mod file;
@@ -15,6 +16,7 @@ pub mod run;
 mod runtime;
 
 pub use backend::{Backend, SimBackend};
+pub use document::{Document, NetworkTables};
 pub use facts::facts;
 pub use file::{BackendKind, Checked, Scenario};
 pub use read::{broken, read, read_setup};
@@ -24,11 +26,10 @@ pub use runtime::name_runtime;
 /// The names and files of the bundled scenarios, in reading order. Each scenario has a `fails_if` table, which
 /// describes an edit that must make the scenario fail. The tests run each scenario with and without that edit.
 pub fn library() -> impl Iterator<Item = &'static (&'static str, &'static str)> + Clone {
-    LIBRARY.iter().chain(LATER)
+    LIBRARY.iter()
 }
 
-/// The first scenarios of the [`library`]. Their number is part of a released type, so new ones go into `LATER`.
-pub const LIBRARY: [(&str, &str); 39] = [
+const LIBRARY: &[(&str, &str)] = &[
     ("first-epoch", include_str!("../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../scenarios/late-mover.toml")),
@@ -68,10 +69,6 @@ pub const LIBRARY: [(&str, &str); 39] = [
     ("proposal-flood", include_str!("../../scenarios/proposal-flood.toml")),
     ("harmful-payload", include_str!("../../scenarios/harmful-payload.toml")),
     ("second-call-fails", include_str!("../../scenarios/second-call-fails.toml")),
-];
-
-/// The other scenarios of the [`library`]. Add new ones here.
-const LATER: &[(&str, &str)] = &[
     ("emission-gate", include_str!("../../scenarios/emission-gate.toml")),
     ("owner-split", include_str!("../../scenarios/owner-split.toml")),
     ("basket-holds-alpha", include_str!("../../scenarios/basket-holds-alpha.toml")),

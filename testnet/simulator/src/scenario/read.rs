@@ -12,7 +12,7 @@
 //! | cluster | neurons that are programs |
 //! | processes | link settings that are out of range, more than 64 nodes |
 //!
-//! Start at `read_unchanged`. It parses the text with `syntax`, and then checks the runtime, the names, the network and
+//! Start at `read_unchanged`. It deserializes a file with `syntax`, and checks the runtime, the names, the network and
 //! the duration, in this order. The first error is the one reported. `check_backend` is a separate call, because the
 //! command line can still change the backend.
 //!
@@ -20,8 +20,7 @@
 //! use the keys of the file, not the names of the Rust fields. `located` in `places.rs` turns a path into a line and a
 //! column.
 //!
-//! A *dump* is a pasted list of a real subnet's hyperparameters, which need not be TOML. `dumps::as_toml` converts it.
-//! `renew` does that too, and also replaces old names of top-level keys without changing any line number.
+//! A *dump* is a pasted list of a real subnet's hyperparameters.
 
 pub mod lints;
 mod places;
@@ -29,36 +28,31 @@ mod syntax;
 #[doc(hidden)]
 pub mod unused;
 
-#[doc(hidden)]
-pub use lints as slips;
-
 use super::{
     backend::{CallBuilder, NO_NETWORK},
+    document::{Document, NetworkTables},
     expr::{self, Call, Expr, FUNCTIONS},
     facts::{Fact, Kind},
     file::{
-        Action, AlphaAction, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, ScenarioFile,
-        Until, When, known, known_in, nearest,
+        Action, AlphaAction, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, Until, When,
+        known, known_in, nearest,
     },
     runtime,
 };
 use crate::{
-    harness::{
-        HarnessError, NetworkSpec, SubnetSpec,
-        spec::{entries, file::NetworkFile},
-    },
-    old_names::renew,
+    harness::{HarnessError, NetworkSpec, SubnetSpec},
+    old_files,
     sim::Link,
 };
 use places::{At, Invalid, Valid, invalid, located};
-use syntax::{parse, parse_description};
+use syntax::{check_syntax, deserialize};
 use taonet_chain::{
     encoding::expect_serialized,
     genesis::{ParamText, ParamTexts, dumps, extras, history::unbounded, runtime::KEY},
     params::{Param, Scope, WhoMaySet, names, runtimes::Runtime},
 };
 use taonet_subnets::neurons::{MinerPolicy, WeightSource, registry::AnyTask};
-use toml::{Table, Value};
+use toml::Value;
 
 /// The maximum length of a run, in blocks. Mainnet makes this many blocks in a day.
 pub const MAX_BLOCKS: u64 = 7_200;
@@ -76,78 +70,126 @@ const OR_COMMAND: &str = "; use `command` to run a program of your own";
 const PLOTS: &str = "miners earnings weights alpha_price validators bonds payments subnets dividends validator_trust \
     incentive consensus emission_by_uid height lag";
 
-/// Moves the position of `error` to the `fails_if` entry in `text`. `fails_if` describes an edit to the scenario, and
+/// Moves the position of `error` to the `fails_if` entry in `file`. `fails_if` describes an edit to the scenario, and
 /// `error` was found in the edited copy. The author never sees that copy, so a position in it would not help.
-pub fn of_change(text: &str, error: &HarnessError) -> HarnessError {
+pub fn of_change(file: &Document, error: &HarnessError) -> HarnessError {
     let (_, _, sentence) = error.in_file();
     let sentence = format!("this change makes the scenario invalid: {sentence}");
-    HarnessError::at_value(text, "fails_if.to", sentence)
+    HarnessError::at_value(file.text(), "fails_if.to", sentence)
 }
 
-/// Reads a scenario.
+/// Reads a scenario from its text.
 ///
 /// # Errors
-/// The first error in the scenario or in its `fails_if` change (an edit that must make the scenario fail).
+/// Those of [`Document::scenario`].
 pub fn read(text: &str) -> Result<Checked, HarnessError> {
-    let checked = read_unchanged(&dumps::as_toml(text))?;
-    broken(&checked).transpose()?;
-    Ok(checked)
+    Document::new(text).scenario()
+}
+
+/// Reads the description of a network from the text of a network file or a scenario.
+///
+/// # Errors
+/// Those of [`Document::setup`].
+pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
+    Document::new(text).setup()
+}
+
+/// The tables that describe a network.
+const NETWORK_TABLES: [&str; 3] = ["network", "account", "subnet"];
+
+impl Document {
+    /// Reads a scenario.
+    ///
+    /// # Errors
+    /// The first error in the scenario or in its `fails_if` change (an edit that must make the scenario fail).
+    pub fn scenario(&self) -> Result<Checked, HarnessError> {
+        let checked = read_unchanged(self)?;
+        broken(&checked).transpose()?;
+        Ok(checked)
+    }
+
+    /// Reads the description of a network from a network file or a scenario. Also checks that the network can run as
+    /// real processes.
+    ///
+    /// # Errors
+    /// The first error in the file.
+    pub fn setup(&self) -> Result<NetworkSpec, HarnessError> {
+        let setup = read_network(self)?;
+        if setup.network.link != Link::default() {
+            let sentence = "only a scenario can configure links; on a running network, use `taonet net link`";
+            return Err(HarnessError::at_value(self.text(), "network.link", sentence));
+        }
+
+        located(self, check_methods(&setup, OR_COMMAND).and_then(|()| check_nodes(&setup, "")))?;
+        Ok(setup)
+    }
+
+    /// Checks a network file, and returns what a scenario takes from it.
+    ///
+    /// # Errors
+    /// The first error in the file.
+    pub fn network_tables(&self) -> Result<NetworkTables, HarnessError> {
+        let isolate = read_network(self)?.isolate;
+
+        let mut tables = self.values().clone();
+        runtime::move_to_network(&mut tables);
+        tables.retain(|key, value| {
+            NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty)
+        });
+        Ok(NetworkTables { tables, isolate })
+    }
+
+    /// This scenario, with the tables of the network file that it names under `setup`.
+    ///
+    /// # Errors
+    /// The scenario has network tables of its own.
+    pub fn with_network(&self, tables: NetworkTables) -> Result<Document, HarnessError> {
+        if let Some(key) = NETWORK_TABLES.into_iter().find(|key| self.values().contains_key(*key)) {
+            let sentence = format!("`setup` points to a network file; move `{key}` into that file");
+            return Err(HarnessError::at_value(self.text(), key, sentence));
+        }
+        Ok(self.joined(tables))
+    }
 }
 
 /// Reads and checks a scenario as it is written, without its `fails_if` change.
-fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
-    let file: ScenarioFile = parse_description(text)?;
-    let names_backend = file.on.is_some();
-    let mut scenario =
-        Scenario::try_from(file).map_err(|wrong| HarnessError::at_value(text, &wrong.key, wrong.sentence))?;
-
-    respell_methods(&mut scenario.subnets);
+fn read_unchanged(file: &Document) -> Result<Checked, HarnessError> {
+    let mut scenario: Scenario = deserialize(file)?;
+    let setup = completed(file, scenario.setup())?;
+    scenario.set_setup(setup.clone());
     for plot in &mut scenario.report.plots {
         plot.get_mut().make_ascii_lowercase();
     }
 
     // Only real processes can run custom programs, so that backend is their default.
-    if scenario.setup().has_programs() && !names_backend {
+    if setup.has_programs() && !file.values().contains_key("on") {
         scenario.on = BackendKind::Processes;
     }
 
-    let setup = scenario.setup();
-    runtime::check(text, &setup)?;
-    let expressions = located(text, check_names(text, &scenario, &setup))?;
-    located(text, check_network(&setup).and_then(|()| check_duration(&scenario, &setup)))?;
-    Ok(Checked { scenario, expressions, text: text.to_owned() })
+    let expressions = located(file, check_names(file, &scenario, &setup))?;
+    located(file, check_network(&setup).and_then(|()| check_duration(&scenario, &setup)))?;
+    Ok(Checked { scenario, expressions, file: file.clone() })
 }
 
-/// Reads the description of a network from a network file or a scenario file. Also checks that the network can run as
-/// real processes.
-///
-/// # Errors
-/// The first error in the file.
-pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
-    let text = &renew(text).0;
-    let setup = network_file(text)?;
-    if setup.network.link != Link::default() {
-        let sentence = "only a scenario can configure links; on a running network, use `taonet net link`";
-        return Err(HarnessError::at_value(text, "network.link", sentence));
+/// Reads and checks the network of a network file or a scenario.
+fn read_network(file: &Document) -> Result<NetworkSpec, HarnessError> {
+    check_syntax(file)?;
+    if file.is_scenario() {
+        return Ok(read_unchanged(file)?.scenario.setup());
     }
 
-    located(text, check_methods(&setup, OR_COMMAND).and_then(|()| check_nodes(&setup, "")))?;
+    let setup = completed(file, deserialize(file)?)?;
+    located(file, check_network(&setup))?;
     Ok(setup)
 }
 
-/// Reads the network from a network file, or from a scenario, which is recognized by its key `schema`.
-fn network_file(text: &str) -> Result<NetworkSpec, HarnessError> {
-    if parse::<Table>(text)?.contains_key("schema") {
-        return Ok(read_unchanged(text)?.scenario.setup());
-    }
-
-    let file: NetworkFile = parse_description(text)?;
-    let mut setup = NetworkSpec::try_from(file)
-        .map_err(|wrong| HarnessError::at_value(text, &wrong.key, wrong.sentence))?;
+/// Reads what serde cannot in a description, and checks its runtime.
+fn completed(file: &Document, mut setup: NetworkSpec) -> Result<NetworkSpec, HarnessError> {
+    old_files::move_settings(&mut setup)
+        .map_err(|(path, sentence)| HarnessError::at_value(file.text(), &path, sentence))?;
     respell_methods(&mut setup.subnets);
 
-    runtime::check(text, &setup)?;
-    located(text, check_network(&setup))?;
+    runtime::check(file, &setup)?;
     Ok(setup)
 }
 
@@ -167,58 +209,6 @@ fn respell_methods(subnets: &mut [SubnetSpec]) {
     }
 }
 
-/// The tables that describe a network.
-const NETWORK_TABLES: [&str; 3] = ["network", "account", "subnet"];
-
-/// The path of the network file that a scenario names under `setup`.
-pub fn named_setup(text: &str) -> Option<String> {
-    Some(parse::<Table>(text).ok()?.get("setup")?.as_str()?.to_owned())
-}
-
-/// The tables of a network file, as TOML that can be appended to a scenario.
-///
-/// # Errors
-/// The first error in the file.
-pub fn network_tables(text: &str) -> Result<String, HarnessError> {
-    let text = &renew(text).0;
-    let setup = network_file(text)?;
-    let mut tables: Table = parse(text)?;
-
-    // Appended text cannot have top-level keys, so those move into the tables.
-    runtime::move_to_network(&mut tables);
-    for (name, ParamText(value)) in setup.network.params {
-        if entries::key_of::<NetworkFile>(&name).is_some()
-            && let Some(params) =
-                subtable(&mut tables, "network").and_then(|network| subtable(network, "params"))
-        {
-            params.insert(name, value.into());
-        }
-    }
-
-    tables.retain(|key, value| NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty));
-    Ok(tables.to_string())
-}
-
-fn subtable<'t>(parent: &'t mut Table, name: &str) -> Option<&'t mut Table> {
-    parent.entry(name).or_insert_with(|| Table::new().into()).as_table_mut()
-}
-
-/// Comments out the `setup` key of a scenario, and appends the [tables](network_tables) of the network file. The
-/// scenario's lines keep their numbers.
-///
-/// # Errors
-/// If the scenario has network tables of its own.
-pub fn with_network(text: &str, tables: &str) -> Result<String, HarnessError> {
-    let own: Table = parse(text)?;
-    if let Some(key) = NETWORK_TABLES.into_iter().find(|key| own.contains_key(*key)) {
-        let sentence = format!("`setup` points to a network file; move `{key}` into that file");
-        return Err(HarnessError::at_value(text, key, sentence));
-    }
-
-    let (before, after) = text.split_at(taonet_chain::text::places::of(text, "setup").key);
-    Ok(format!("{before}# {after}\n{tables}"))
-}
-
 /// Applies the scenario's `fails_if` change, and returns the changed scenario, which must fail when it runs. Returns
 /// `None` if the scenario has no `fails_if`.
 ///
@@ -228,15 +218,15 @@ pub fn broken(checked: &Checked) -> Option<Result<Checked, HarnessError>> {
     let change = checked.scenario.fails_if.as_ref()?;
     let unknown_path = || {
         let sentence = format!("the path `{}` does not exist in this file", change.path);
-        HarnessError::at_value(&checked.text, "fails_if.path", sentence)
+        HarnessError::at_value(checked.file.text(), "fails_if.path", sentence)
     };
-    let read = |text: String| read_unchanged(&text).map_err(|error| of_change(&checked.text, &error));
-    Some(changed(&checked.text, change).ok_or_else(unknown_path).and_then(read))
+    let read = |file: Document| read_unchanged(&file).map_err(|error| of_change(&checked.file, &error));
+    Some(changed(&checked.file, change).ok_or_else(unknown_path).and_then(read))
 }
 
-/// The text of a scenario after a change; `None` if the path of the change does not exist.
-fn changed(text: &str, change: &Change) -> Option<String> {
-    let mut root: Value = toml::from_str(text).ok()?;
+/// A scenario after a change; `None` if the path of the change does not exist.
+fn changed(file: &Document, change: &Change) -> Option<Document> {
+    let mut root = Value::Table(file.values().clone());
 
     // Walk to the table or array that contains the value.
     let (parents, last) = change.path.rsplit_once('.').unwrap_or(("", &change.path));
@@ -270,11 +260,11 @@ fn changed(text: &str, change: &Change) -> Option<String> {
         _ => return None,
     }
 
-    Some(expect_serialized(toml::to_string(&root)))
+    Some(Document::parse(expect_serialized(toml::to_string(&root))))
 }
 
 /// Checks the names in a scenario, and parses its assertions.
-fn check_names(text: &str, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
+fn check_names(file: &Document, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
     if scenario.schema != SCHEMA {
         return invalid("schema", format!("this version of taonet only supports schema {SCHEMA}"));
     }
@@ -297,7 +287,7 @@ fn check_names(text: &str, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Ve
     let names = &calls.names;
     for (index, scheduled) in scenario.actions.iter().enumerate() {
         let found = names.check_action(&scheduled.action, &calls);
-        found.map_err(|error| places::of_action_error(text, index, names, error))?;
+        found.map_err(|error| places::of_action_error(file, index, names, error))?;
     }
 
     let expression = |(index, assertion): (usize, &Assertion)| {
@@ -369,7 +359,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         return invalid("network.slot_ms", format!("invalid slot time {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
 
-    let mut params = setup.network.chain_params();
+    let mut params = setup.network.params.clone();
     params.remove(KEY);
     // The genesis checks these settings, which are no parameters.
     extras::SUBSTRATE_HASHES.remove(&mut params);
@@ -378,7 +368,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
 
     for (index, subnet) in setup.subnets.iter().enumerate() {
-        let mut params = subnet.chain_params();
+        let mut params = subnet.params.clone();
         // A dump holds the values of another network, which may break today's limits.
         if dumps::is_dump(&params) {
             params.retain(|name, value| unbounded(name, &value.0).is_none());
@@ -421,6 +411,12 @@ fn check_param(
     let Some(param) = Param::by_name(own) else {
         if let Some(sentence) = dumps::refusal(name) {
             return Err(Invalid(value_at, sentence));
+        }
+
+        if name == "market" {
+            let sentence =
+                "`market` is not a parameter; set it next to the subnet's name, not in its `params`";
+            return Err(Invalid(value_at, sentence.to_owned()));
         }
 
         // Suggest a similar name. A subnet's parameters can also have the names that the SDK uses.
@@ -619,7 +615,7 @@ pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
     };
 
     let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
-    located(&checked.text, valid.and_then(|()| check_methods(&setup, hint)))
+    located(&checked.file, valid.and_then(|()| check_methods(&setup, hint)))
 }
 
 fn check_no_faults(scenario: &Scenario) -> Valid {
@@ -659,7 +655,7 @@ fn check_no_programs(setup: &NetworkSpec) -> Valid {
 /// # Errors
 /// The first link that `check` rejects, with its place in the file.
 pub fn check_links(checked: &Checked, check: fn(&Link) -> Result<(), String>) -> Result<(), HarnessError> {
-    let at = |path: &str, link| located(&checked.text, check(link).or_else(|error| invalid(path, error)));
+    let at = |path: &str, link| located(&checked.file, check(link).or_else(|error| invalid(path, error)));
     at("network.link", &checked.scenario.network.link)?;
 
     for (index, scheduled) in checked.scenario.actions.iter().enumerate() {

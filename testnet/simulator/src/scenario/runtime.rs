@@ -2,6 +2,7 @@
 //!
 //! Each belongs at the top of a file. It may also be under `[network]`, or among the network's parameters.
 
+use super::document::Document;
 use crate::harness::{HarnessError, NetworkSpec};
 use taonet_chain::{
     genesis::{dumps, extras::REVISION, runtime::KEY},
@@ -10,13 +11,14 @@ use taonet_chain::{
 };
 use toml::{Table, Value};
 
-/// Checks that the runtime and the revision of `setup` exist, and that the runtime has all parameters of `text`.
-pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError> {
+/// Checks that the runtime and the revision of `setup` exist, and that the runtime has all parameters of `file`.
+pub(super) fn check(file: &Document, setup: &NetworkSpec) -> Result<(), HarnessError> {
+    let text = file.text();
     if let Some(Err(sentence)) = setup.network.params.get(KEY).map(|name| Runtime::parse(&name.0)) {
-        return Err(at_key(text, KEY, sentence));
+        return Err(at_key(file, KEY, sentence));
     }
     if let Err(taonet_chain::Error::Genesis { sentence, remedy, .. }) = setup.revision() {
-        return Err(at_key(text, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
+        return Err(at_key(file, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
     }
 
     // Look for parameters that only a newer runtime has, in every table of parameters.
@@ -47,14 +49,14 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
 }
 
 /// An error at the value of a key, in whichever table the file has it.
-fn at_key(text: &str, key: &str, sentence: String) -> HarnessError {
-    let file: Table = text.parse().unwrap_or_default();
-    let table = match (file.get(key), file.get("network").and_then(|network| network.get(key))) {
+fn at_key(file: &Document, key: &str, sentence: String) -> HarnessError {
+    let values = file.values();
+    let table = match (values.get(key), values.get("network").and_then(|network| network.get(key))) {
         (Some(_), _) => "",
         (None, Some(_)) => "network.",
         (None, None) => "network.params.",
     };
-    HarnessError::at_value(text, &format!("{table}{key}"), sentence)
+    HarnessError::at_value(file.text(), &format!("{table}{key}"), sentence)
 }
 
 /// Moves the keys from the top of a file into `[network]`, so that they stay in force when the tables are copied.

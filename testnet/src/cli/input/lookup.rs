@@ -35,7 +35,7 @@ use taonet_orchestrator::{
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
-    scenario::read::{lints, named_setup, network_tables, read_setup, with_network},
+    scenario::{Document, read::lints},
 };
 
 /// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
@@ -222,12 +222,12 @@ pub(crate) fn record(global: &Global) -> Option<NetworkRecord> {
         .max_by_key(|record| (runs_there(record), record.is_running()))
 }
 
-/// The text of a scenario or of a network file. `name` is the file's path, or the name of a bundled scenario.
-#[derive(Debug)]
+/// A scenario or a network file. `name` is the file's path, or the name of a bundled scenario.
+#[derive(Clone, Debug)]
 pub(crate) struct Source {
     pub(crate) name: String,
-    /// If the scenario names a network file, the text includes the tables of that file.
-    pub(crate) text: String,
+    /// If the scenario names a network file, this includes the tables of that file.
+    pub(crate) document: Document,
     /// The folder of the file that describes the network.
     pub(crate) folder: PathBuf,
 }
@@ -235,13 +235,13 @@ pub(crate) struct Source {
 impl Source {
     pub(crate) fn invalid(&self, error: &HarnessError) -> CliError {
         // A syntax error says little about a file of another format.
-        let is_other_format = !self.name.ends_with(".toml") && self.text.parse::<toml::Table>().is_err();
+        let is_other_format = !self.name.ends_with(".toml") && self.document.syntax_error().is_some();
         let hint = if is_other_format { "Pass a TOML network file, or a TOML scenario." } else { "" };
         CliError::usage(format!("{}: {error}", self.name), hint)
     }
 
     pub(crate) fn new(name: &str, text: &str) -> Source {
-        Source { name: name.to_owned(), text: text.to_owned(), folder: ".".into() }
+        Source { name: name.to_owned(), document: Document::new(text), folder: ".".into() }
     }
 
     fn of_file(file: &Path) -> Result<Source, CliError> {
@@ -253,10 +253,10 @@ impl Source {
             return Ok(Source::new(&name, &text));
         }
 
-        // Replace the keys of earlier releases. The remarks and the caller then see only today's keys.
-        let (text, renamed) = taonet_simulator::old_names::renew(&text);
-        if !renamed.is_empty() {
-            let renamed = Vec::from_iter(renamed.iter().map(|(old, new)| format!("`{old}` is now `{new}`")));
+        let document = Document::new(&text);
+        if !document.renamed().is_empty() {
+            let renamed =
+                Vec::from_iter(document.renamed().iter().map(|(old, new)| format!("`{old}` is now `{new}`")));
             let note = format!("note: in {name}, {}", renamed.join(", "));
             taonet_orchestrator::screen::wrapping::print_stderr(&note);
         }
@@ -265,32 +265,32 @@ impl Source {
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
         let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
 
-        super::spellings::remark_on_file(&name, &text, false);
-        for slip in lints::remarks(&text) {
+        super::spellings::remark_on_document(&name, &document);
+        for slip in lints::remarks(&document) {
             remark(&format!("{name}: {slip}"));
         }
 
-        let text = questions::included(&name, &text, folder)?;
-        super::spellings::remark_on_unused(&name, &text);
-        Ok(Source { text, name, folder: folder.into() })
+        let document = questions::included(&name, document, folder)?;
+        super::spellings::remark_on_unused(&name, &document);
+        Ok(Source { document, name, folder: folder.into() })
     }
 
-    /// Reads a scenario or a network file. If a scenario names a network file, merges that file into its text.
+    /// Reads a scenario or a network file. If a scenario names a network file, merges that file into it.
     pub(crate) fn read(file: &Path) -> Result<Source, CliError> {
         let source = Source::of_file(file)?;
-        let Some(named) = named_setup(&source.text) else { return Ok(source) };
+        let Some(named) = source.document.named_setup() else { return Ok(source) };
 
         let network = Source::of_file(&source.folder.join(named))?;
-        let tables = network_tables(&network.text).map_err(|error| network.invalid(&error))?;
-        let text = with_network(&source.text, &tables).map_err(|error| source.invalid(&error))?;
-        Ok(Source { text, folder: network.folder, ..source })
+        let tables = network.document.network_tables().map_err(|error| network.invalid(&error))?;
+        let document = source.document.with_network(tables).map_err(|error| source.invalid(&error))?;
+        Ok(Source { document, folder: network.folder, ..source })
     }
 
-    /// Parses the network that the text describes, for a network of processes.
+    /// The network that the file describes, for a network of processes.
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
-        let setup = read_setup(&self.text).map_err(|error| self.invalid(&error))?;
-        lints::check_folders(&self.text).map_err(|clash| self.invalid(&clash))?;
-        for clash in lints::clashes(&self.text) {
+        let setup = self.document.setup().map_err(|error| self.invalid(&error))?;
+        lints::check_folders(&self.document).map_err(|clash| self.invalid(&clash))?;
+        for clash in lints::clashes(&self.document) {
             remark(&format!("{}: {clash}", self.name));
         }
         Ok(setup)
@@ -312,7 +312,7 @@ pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Opt
     let source = Source::read(file)?;
     let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
     let wrong = |what| CliError::usage(format!("{}: {what}", file.display()), "");
-    Ok((options.map_err(wrong)?, source.text))
+    Ok((options.map_err(wrong)?, source.document.text().to_owned()))
 }
 
 /// Reads the network file that `TAONET_SETUP` names. If the file cannot be read, only prints a warning, because

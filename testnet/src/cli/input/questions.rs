@@ -9,18 +9,18 @@ use crate::cli::output::{CliError, remark};
 use std::path::Path;
 use taonet_chain::text::{places::line_at, shortened};
 use taonet_node::{files, roles::questions::Questions};
-use taonet_simulator::scenario::read::lints::is_like_path;
+use taonet_simulator::{harness::spec::is_like_path, scenario::Document};
 use taonet_subnets::neurons::registry::AnyTask;
-use toml::Table;
 
-/// The text of the file `name`, with its questions in it. Paths are relative to `folder`.
-pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, CliError> {
+/// The file `name`, with its questions in it. Paths are relative to `folder`.
+pub(crate) fn included(name: &str, document: Document, folder: &Path) -> Result<Document, CliError> {
+    let text = document.text();
     if !text.contains("questions") {
-        return Ok(text.to_owned());
+        return Ok(document);
     }
 
     // Questions stand at `subnet.N.questions`, or at `fails_if.to` if the scenario's `fails_if` changes that key.
-    let file: Table = text.parse().unwrap_or_default();
+    let file = document.values();
     let changed = file.get("fails_if").and_then(|change| change.get("path")?.as_str());
     let subnet_of = |path: &str| {
         let path = if path == "fails_if.to" { changed? } else { path };
@@ -28,7 +28,7 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
         file.get("subnet")?.get(index)?.get("name")?.as_str()
     };
 
-    toml_strings::replace(text, |found: &Found<'_>| {
+    let included = toml_strings::replace(text, |found: &Found<'_>| -> Result<_, CliError> {
         let Some(subnet) = subnet_of(&found.path) else { return Ok(None) };
         let place = || format!("{name}: line {}", line_at(text, found.span.start));
         let questions = read(found.value, folder, subnet).map_err(|(sentence, remedy)| {
@@ -41,7 +41,8 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
 
         // The line end tells a single question from a path.
         Ok((questions.text != found.value).then(|| questions.text + "\n"))
-    })
+    })?;
+    Ok(Document::new(&included))
 }
 
 /// Reads the questions for a subnet from `value`, or from the file that it names. An error is a sentence and a hint.

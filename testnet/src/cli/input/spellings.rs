@@ -36,7 +36,7 @@ use taonet_chain::{
     params::{Param, Unit, names, unused},
 };
 use taonet_node::{ApiError, ErrorName};
-use taonet_simulator::scenario::read::unused::unused_parameters;
+use taonet_simulator::scenario::{Document, read::unused::unused_parameters};
 use taonet_subnets::{
     Error,
     amount::{Alpha, Tao},
@@ -241,15 +241,19 @@ pub(crate) fn remark_on_file(name: &str, text: &str, is_genesis: bool) {
     for remark in spellings::remarks(text, is_genesis) {
         output::remark(&format!("{name}, {remark}"));
     }
+}
 
-    if !is_genesis && text.contains("set-param") {
-        remark_on_actions(name, &text.parse::<toml::Table>().unwrap_or_default().into());
+/// Remarks on the values of a network file or a scenario, and on those of its actions.
+pub(crate) fn remark_on_document(name: &str, document: &Document) {
+    remark_on_file(name, document.text(), false);
+    for value in document.values().values() {
+        remark_on_actions(name, value);
     }
 }
 
 /// Remarks on the parameters of a network file or a scenario that have no effect. Its questions must be included.
-pub(crate) fn remark_on_unused(name: &str, text: &str) {
-    for note in unused_parameters(text) {
+pub(crate) fn remark_on_unused(name: &str, document: &Document) {
+    for note in unused_parameters(document) {
         output::remark(&format!("{name}: {note}"));
     }
 }

@@ -28,8 +28,7 @@ struct AppliedSetup {
 
 /// A hash of the file's values, including its questions. Comments and spacing do not count.
 fn fingerprint(source: &Source) -> String {
-    let values = source.text.parse::<toml::Table>().map(|table| table.to_string());
-    Hash::of_value(Domain::SEED, &values.ok()).to_string()
+    Hash::of_value(Domain::SEED, &source.document.canonical()).to_string()
 }
 
 fn absolute(path: &Path) -> io::Result<String> {

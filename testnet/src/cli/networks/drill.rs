@@ -73,10 +73,9 @@ fn timeout(text: &str) -> Result<Duration, String> {
 }
 
 /// Adapts a subnet of the network file for the drill.
-fn adapted(subnet: SubnetSpec) -> SubnetSpec {
+fn adapted(mut subnet: SubnetSpec) -> SubnetSpec {
     // Programs that sleep for minutes between rounds would make the drill take hours.
-    let limit = subnet.added().max_sleep.unwrap_or(MAX_SLEEP);
-    let mut subnet = subnet.max_sleep(limit);
+    subnet.max_sleep.get_or_insert(MAX_SLEEP);
 
     let parameter = ParamId::max_allowed_validators.name();
     if subnet.validators.is_empty() || subnet.params.keys().any(|name| names::own(name) == parameter) {

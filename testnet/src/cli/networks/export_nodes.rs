@@ -218,9 +218,7 @@ impl ExportNodes {
             0 => self.nodes.unwrap_or(network.authorities),
             count => u16::try_from(count).unwrap_or(u16::MAX),
         };
-        if let Some(mode) = self.consensus {
-            network.set_consensus(mode);
-        }
+        network.consensus = self.consensus.or(network.consensus);
         setup
     }
 

@@ -51,7 +51,10 @@ use taonet_orchestrator::{
     },
     screen::{Screen, program},
 };
-use taonet_simulator::harness::spec::{PresetName, SDK_SLOT_MS, SDK_TEMPO};
+use taonet_simulator::harness::{
+    Preset,
+    spec::{SDK_SLOT_MS, SDK_TEMPO},
+};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
 #[derive(Debug, Args)]
@@ -65,8 +68,8 @@ pub(crate) struct Up {
     #[arg(conflicts_with_all = ["preset", "runtime", "subnets", "nodes", "consensus", "fork", "until_epoch"])]
     state: Option<PathBuf>,
     /// The genesis to start from
-    #[arg(long, value_parser = preset::parser(), default_value = PresetName::Dev.name())]
-    preset: PresetName,
+    #[arg(long, value_parser = preset::parser(), default_value = Preset::Dev.name())]
+    preset: Preset,
     /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: set by --preset
     /// demo, the file or the fork, otherwise 425]
     #[arg(long, value_parser = Runtime::parse)]
@@ -145,7 +148,7 @@ pub(crate) struct Up {
     #[arg(skip)]
     typed: Vec<String>,
     #[arg(skip)]
-    source: Option<Source>,
+    source: Option<Box<Source>>,
     /// The network's folder, once it is known.
     #[arg(skip)]
     dir: OnceCell<PathBuf>,
@@ -415,7 +418,7 @@ impl Up {
             setup = setup.map(|setup| setup.with_runtime(runtime));
         }
 
-        let default = if self.preset == PresetName::Localnet { 2 } else { 4 };
+        let default = if self.preset == Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);
         let (slot_ms, tempo) = match self.blocks {
             Some(Pace::Every(slot_ms)) => (Some(slot_ms), None),
@@ -424,7 +427,7 @@ impl Up {
         };
 
         let mut options = plan::Options {
-            preset: self.base_preset(),
+            preset: self.preset,
             subnets: self.subnets(),
             nodes,
             setup,
@@ -445,8 +448,8 @@ impl Up {
         };
 
         options.check_processes().map_err(|what| wrong(what, ""))?;
-        if let Some(source) = source {
-            options.check_count(&source.text).map_err(|what| wrong(what, ""))?;
+        if source.is_some() {
+            options.check_count().map_err(|what| wrong(what, ""))?;
         }
 
         if self.run.is_empty() {
@@ -472,7 +475,7 @@ impl Up {
     fn syncs(&self) -> Syncs {
         // A network without a name that runs in the foreground is removed when it stops. A demo is left running
         // for hours, in which syncs would write gigabytes.
-        let is_temporary = self.name.is_none() && (!self.detach || self.preset == PresetName::Demo);
+        let is_temporary = self.name.is_none() && (!self.detach || self.preset == Preset::Demo);
         if self.no_sync || is_temporary { Syncs::Off } else { Syncs::On }
     }
 
@@ -489,7 +492,7 @@ impl Up {
         let tour_suffices = (self.bare || runs_on_tour)
             && matches!(self.variant(), plan::Variant::Plain | plan::Variant::Sdk);
 
-        if tour_suffices || self.fork.is_some() || self.base_preset() != plan::Preset::Dev {
+        if tour_suffices || self.fork.is_some() || !self.preset.is_development() {
             vec![TOUR.to_owned()]
         } else {
             ["text", "hear", "see"].map(str::to_owned).into()

@@ -20,7 +20,7 @@ use taonet_orchestrator::{network::backend, screen::Screen};
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html, outcome::Section},
-    scenario::{BackendKind, Checked, Report, file::Until, read::read},
+    scenario::{BackendKind, Checked, Report, file::Until},
 };
 
 /// A table on the screen has this many of the rows that rise most, and as many of those that fall most.
@@ -167,12 +167,12 @@ impl Compare {
             ));
         };
 
-        let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
+        let mut checked = source.document.scenario().map_err(|error| source.invalid(&error))?;
         let scenario = &mut checked.scenario;
         scenario.seed = self.seed.unwrap_or(scenario.seed);
         scenario.on = self.on.unwrap_or(scenario.on);
         scenario.time.until = self.epochs.map_or(scenario.time.until, Until::Epochs);
-        let variants = self.variants(Runtime::of_params(&scenario.network.params))?;
+        let variants = self.variants(scenario.setup().runtime())?;
 
         let start = |checked: &Checked| backend::start(checked, &source.folder);
         let compared = compare::scenario(&checked, &variants, &start, &mut progress(&variants, screen));

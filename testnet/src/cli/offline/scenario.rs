@@ -38,7 +38,7 @@ use taonet_orchestrator::{
 use taonet_simulator::{
     HarnessError, layout,
     scenario::{
-        BackendKind, Checked, Report, broken, bundled,
+        BackendKind, Checked, Document, Report, broken, bundled,
         file::nearest,
         library, name_runtime,
         read::{lints::clashes, of_change, read},
@@ -142,7 +142,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> CommandRe
 
     let mut errors = Vec::new();
     for source in &sources {
-        if let Err(error) = check_one(&source.text, on) {
+        if let Err(error) = check_one(&source.document, on) {
             errors.push((source.name.clone(), error.in_file()));
         }
     }
@@ -150,7 +150,7 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> CommandRe
     // Remarks are only worth printing for files without an error.
     for source in &sources {
         if errors.iter().all(|(file, _)| *file != source.name) {
-            for clash in clashes(&source.text) {
+            for clash in clashes(&source.document) {
                 remark(&format!("{}: {clash}", source.name));
             }
         }
@@ -182,7 +182,7 @@ fn commands_of(sources: &[Source]) -> BTreeSet<String> {
     let mut commands = BTreeSet::new();
 
     for source in sources {
-        let Ok(checked) = read(&source.text) else { continue };
+        let Ok(checked) = source.document.scenario() else { continue };
         let changed = broken(&checked).and_then(Result::ok);
 
         for version in [checked].into_iter().chain(changed) {
@@ -197,17 +197,17 @@ fn commands_of(sources: &[Source]) -> BTreeSet<String> {
 
 /// Checks that a scenario can run on its backend, both as it is written and with the change that its `fails_if` table
 /// describes.
-fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), HarnessError> {
+fn check_one(file: &Document, on: Option<BackendKind>) -> Result<(), HarnessError> {
     let check = |mut checked: Checked| {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
         backend::check(&checked)
     };
 
-    let checked = read(text)?;
+    let checked = file.scenario()?;
     let changed = broken(&checked);
     check(checked)?;
     match changed {
-        Some(changed) => check(changed?).map_err(|error| of_change(text, &error)),
+        Some(changed) => check(changed?).map_err(|error| of_change(file, &error)),
         None => Ok(()),
     }
 }
@@ -275,7 +275,7 @@ impl Run {
     fn jobs(&self) -> Result<Vec<Job>, CliError> {
         let mut jobs = Vec::new();
         for source in sources(&self.which)? {
-            let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
+            let mut checked = source.document.scenario().map_err(|error| source.invalid(&error))?;
 
             if self.broken {
                 let changed = broken(&checked).ok_or_else(|| {
@@ -290,8 +290,7 @@ impl Run {
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             if let Some(runtime) = self.runtime {
                 let setup = checked.scenario.setup().with_runtime(runtime);
-                checked.scenario.network = setup.network;
-                checked.scenario.subnets = setup.subnets;
+                checked.scenario.set_setup(setup);
             }
 
             jobs.push(Job { source, checked });
@@ -391,7 +390,7 @@ impl Run {
 
         // Write the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
         // `again.txt` also has `--broken`, and applies the change again.
-        write(&folder, "scenario.toml", &job.source.text)?;
+        write(&folder, "scenario.toml", job.source.document.text())?;
 
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
@@ -594,8 +593,8 @@ mod tests {
     #[test]
     fn a_scenario_that_cannot_run_is_rejected_before_it_does() {
         let crashes = VALID.to_owned() + "[[at]]\nblock = 1\ndo = { crash = \"n0\" }\n";
-        check_one(&crashes, Some(BackendKind::Cluster)).expect("a cluster has nodes");
-        let check_one = |text: &str| check_one(text, None);
+        check_one(&Document::new(&crashes), Some(BackendKind::Cluster)).expect("a cluster has nodes");
+        let check_one = |text: &str| check_one(&Document::new(text), None);
         check_one(&crashes).expect_err("the backend `sim` has no nodes");
         check_one(VALID).expect("the scenario is valid");
         let slow = VALID.replace("authorities = 1", "link = { latency_ms = 100000 }");
@@ -628,7 +627,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         fs::write(folder.path().join("mine.toml"), "text").expect("writing succeeds");
         let found = sources(&[folder.path().join("mine").display().to_string()]).expect("the file");
-        assert_eq!(found[0].text, "text");
+        assert_eq!(found[0].document.text(), "text");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use super::text;
 use taonet_simulator::{
     harness::NetworkSpec,
-    scenario::read::{network_tables, read, with_network},
+    scenario::{Document, read},
     sim::Random,
 };
 
@@ -99,15 +99,17 @@ fn the_list_has_every_key() {
 fn any_description_is_written_and_read_again() {
     for percent in 0..=100 {
         let file = random_file(percent);
-        // Neither writer passes the seed on: a scenario has its own, and real nodes need none.
+        // The seed is not passed on: a scenario has its own, and real nodes need none.
         let mut setup = NetworkSpec { seed: 0, ..described(&file) };
-        assert_eq!(setup.network.is_isolated(), file.contains("isolate"));
-        assert_eq!(setup.network.added().consensus.is_some(), file.contains("consensus"));
-        assert_eq!(setup.subnets[1].added().max_sleep.is_some(), file.contains("max_sleep"));
+        assert_eq!(setup.is_isolated(), file.contains("isolate"));
+        assert_eq!(setup.network.consensus.is_some(), file.contains("consensus"));
+        assert_eq!(setup.subnets[1].max_sleep.is_some(), file.contains("max_sleep"));
 
-        let tables = network_tables(&file).expect(&file);
-        let scenario = with_network("setup = 'file'\n", &tables).expect(&file);
-        assert_eq!(described(&scenario), setup, "{file}");
+        assert_eq!(described(&toml::to_string(&setup).expect(&file)), setup, "{file}");
+
+        let tables = Document::new(&file).network_tables().expect(&file);
+        let scenario = Document::new("setup = 'file'\n").with_network(tables).expect(&file);
+        assert_eq!(described(scenario.text()), setup, "{file}");
 
         // `taonet up` takes no links, trades or late registrations.
         setup.network.link = Default::default();

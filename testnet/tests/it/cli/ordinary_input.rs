@@ -83,7 +83,7 @@ fn choices_in_files_ignore_case() {
     let parsed = |text: &str| format!("{:?}", read(text).expect(text).scenario);
     assert_eq!(parsed(scenario), parsed(&scenario.to_lowercase()));
 
-    let mode = |text: &str| read_setup(text).expect(text).network.added().consensus;
+    let mode = |text: &str| read_setup(text).expect(text).network.consensus;
     assert_eq!(mode("network.params.consensus = 'Stake'"), mode("network.consensus = 'stake'"));
 }
 
@@ -104,15 +104,11 @@ fn a_parameter_without_effect_gets_the_same_note_in_a_file_and_in_a_command() {
         yuma_version = 2
         adjustment_interval = 50
         kappa = "60%"
-        "added.subnet.tempo" = 7
     "#;
     fs::write(&file, text).expect("written");
     let path = file.to_string_lossy();
     let of_file = said(&home.taonet(&["up", "-d", "--no-sync", "--blocks", "instant", "--setup", &path]));
-    assert!(
-        of_file.contains("`added.subnet.tempo` is not a parameter") && !of_file.contains("kappa"),
-        "{of_file}"
-    );
+    assert!(!of_file.contains("kappa"), "{of_file}");
 
     let liquid = "liquid_alpha_enabled = true has no effect unless yuma3_enabled = true";
     for (command, note) in [

@@ -1,6 +1,7 @@
 //! What users wrote for a release, or stored with it, still works.
 
 mod encodings;
+mod network_files;
 mod node_files;
 mod old_forms;
 mod settings;

@@ -89,19 +89,6 @@ fn a_localnet_funds_four() {
 }
 
 #[test]
-fn a_file_may_list_more_neurons_than_a_count_may_give() {
-    let home = Home::new();
-    let subnet = |netuid| {
-        let miners = String::from_iter((0..171).map(|at| format!("{{ name = 'm{netuid}-{at}' }},")));
-        format!("[[subnet]]\nname = 's{netuid}'\nminers = [{miners}]\n")
-    };
-    let (file, subnets) = (home.0.path().join("s.toml"), [1, 2, 3].map(subnet).concat());
-    fs::write(&file, format!("schema = 1\nname = 's'\ntime.until.blocks = 1\n{subnets}")).expect("a file");
-    let talk = talk_of(&home, &["scenario", "check", &file.to_string_lossy(), "--on", "processes"]);
-    assert!(talk.contains("note: 513 miners and validators"), "{talk}");
-}
-
-#[test]
 fn a_node_opens_a_genesis_of_more_than_32_mib() {
     let (home, genesis) = (Home::new(), Genesis::dev(DevOptions::default()));
     let file = home.0.path().join("genesis.toml");

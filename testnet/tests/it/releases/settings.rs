@@ -1,10 +1,10 @@
-//! No setting gets lost between a file and the released structs. `taonet-testkit` tests the writing of network files.
+//! No setting gets lost between a file and its struct. `taonet-testkit` tests the writing of network files.
 
 use crate::support::home::{Home, refused, run};
 use std::fs;
 use taonet_node::Settings;
 use taonet_simulator::{
-    harness::{NetworkSpec, spec::PresetName},
+    harness::{NetworkSpec, Preset},
     scenario::read_setup,
     sim::Random,
 };
@@ -85,24 +85,12 @@ fn any_settings_of_a_node_are_written_and_read_again() {
 #[test]
 fn serde_alone_reads_isolate() {
     let setup: NetworkSpec = toml::from_str("isolate = true").expect("a valid file");
-    assert!(setup.network.is_isolated());
-}
-
-#[test]
-fn the_entries_in_stored_files_keep_their_meaning() {
-    let stored = "[network.params]\n'programs.isolate' = true\nconsensus = 'stake'\n\
-                  [[subnet]]\nname = 's'\nparams.'programs.max_sleep' = '2000ms'";
-    let typed = "isolate = true\nnetwork.consensus = 'stake'\n[[subnet]]\nname = 's'\nmax_sleep = '2s'";
-    assert_eq!(read_setup(stored).expect("valid"), read_setup(typed).expect("valid"));
-
-    for value in ["true", "'stake'", "'2000ms'"] {
-        read_setup(&stored.replace(value, "'maybe'")).expect_err(value);
-    }
+    assert!(setup.is_isolated());
 }
 
 #[test]
 fn a_file_can_name_every_preset() {
-    for preset in PresetName::ALL {
+    for preset in Preset::ALL {
         read_setup(&format!("network.preset = '{}'", preset.name())).expect("a preset");
     }
 

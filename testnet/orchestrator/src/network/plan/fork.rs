@@ -211,7 +211,7 @@ impl Fork {
         setup: &NetworkSpec,
         described: &Genesis,
     ) -> Result<Genesis, String> {
-        let names_runtime = setup.network.params.contains_key("runtime");
+        let names_runtime = setup.network.chain_params().contains_key("runtime");
         let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
 
         // The description may say `latest`. Its genesis has the numbers.
@@ -260,7 +260,7 @@ fn can_validate(neuron: &GenesisNeuron) -> bool {
 /// The subnet of a network file, if it has one. Fails if it has several, or a simulated market.
 fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
     match setup.subnets.len() {
-        1 if setup.subnets[0].has_market() => {
+        1 if setup.subnets[0].market.is_some() => {
             Err("a fork uses the real subnet's market; remove `market`".to_owned())
         }
         0 | 1 => Ok(setup.subnets.first()),

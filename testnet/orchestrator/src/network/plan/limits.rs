@@ -1,18 +1,15 @@
 //! Limits the number of processes on one computer. A network that is spread over several computers has no such limit.
 
 use super::{NeuronRecord, Options};
-use crate::screen::wrapping::print_stderr;
 use std::collections::BTreeSet;
-use taonet_simulator::scenario::read::lints::uses_count;
 
 /// The maximum number of miners and validators that run as processes: two full subnets. A program in Python needs
-/// about 33 MB. A network file without `count` may list more.
+/// about 33 MB.
 pub(crate) const MAX_NEURON_PROCESSES: usize = 512;
 
 impl Options {
-    /// Checks that the network file, whose text is `file`, does not start too many neurons. A typo in a `count` could
-    /// exhaust the memory, so that is an error. A file that lists each neuron does so on purpose, and gets only a note.
-    pub fn check_count(&self, file: &str) -> Result<(), String> {
+    /// Checks that the network does not start so many neurons that it could exhaust the memory.
+    pub fn check_count(&self) -> Result<(), String> {
         let count = self.neurons()?.iter().filter(|neuron| !neuron.is_idle()).count();
         if count <= MAX_NEURON_PROCESSES {
             return Ok(());
@@ -20,12 +17,7 @@ impl Options {
 
         let many = format!("{count} miners and validators would each run as a process");
         let remedy = "set `command = false` for some of them, or simulate them in a scenario with `--on sim`";
-        if uses_count(file) {
-            return Err(format!("{many}, but the limit is {MAX_NEURON_PROCESSES}; {remedy}"));
-        }
-
-        print_stderr(&format!("note: {many}; if you run out of memory, {remedy}"));
-        Ok(())
+        Err(format!("{many}, but the limit is {MAX_NEURON_PROCESSES}; {remedy}"))
     }
 
     /// Checks that each neuron gets a folder of its own.

@@ -4,7 +4,7 @@
 
 use crate::network::stored::record::NeuronRecord;
 use taonet_chain::Genesis;
-use taonet_simulator::harness::spec::PresetName;
+use taonet_simulator::harness::Preset;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// The pools are small, so that a purchase for 100 TAO raises a price by a fifth.
@@ -28,8 +28,8 @@ const DEMO_TAO_WEIGHT: &str = "18%";
 const MOVING_ALPHA: &str = "0.1";
 
 /// The values of `NetworkRecord::preset` for the variants that are presets.
-pub const DEMO: &str = PresetName::Demo.name();
-pub const SDK: &str = PresetName::Sdk.name();
+pub const DEMO: &str = Preset::Demo.name();
+pub const SDK: &str = Preset::Sdk.name();
 
 /// How a network differs from its preset.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -67,8 +67,8 @@ pub(crate) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
             declare(&mut validator.sdk, validator.command.as_deref(), true);
         }
 
-        let awaited: Vec<bool> = subnet.miners.iter().map(|miner| subnet.waits_for(&miner.name)).collect();
-        for (miner, is_awaited) in subnet.miners.iter_mut().zip(awaited) {
+        for miner in &mut subnet.miners {
+            let is_awaited = miner.is_awaited();
             declare(&mut miner.sdk, miner.command.as_deref(), is_awaited);
         }
     }

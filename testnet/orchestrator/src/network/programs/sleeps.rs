@@ -40,7 +40,7 @@ pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Resu
     for netuid in record.netuids() {
         // The only subnet of a file may stand for a fork's, which has another netuid.
         let subnet = subnets.iter().find(|(number, _)| *number == netuid || subnets.len() == 1);
-        set(&record.dir, netuid, given.or_else(|| subnet?.1.added().max_sleep)).map_err(unwritable)?;
+        set(&record.dir, netuid, given.or_else(|| subnet?.1.max_sleep)).map_err(unwritable)?;
     }
     Ok(())
 }

@@ -1,10 +1,10 @@
-//! What a description chooses for a subnet besides parameters: its netuid, UIDs, and miners that nobody waits for.
+//! Gives each subnet its netuid, and each neuron its UID.
 //!
 //! Rules:
 //! 1. A subnet may choose its netuid, and a neuron its UID. The others get the lowest free numbers, in their order.
 //! 2. A subnet has no gaps, so a *vacant* neuron holds each free UID below the highest. It has no stake or program.
 
-use super::{HarnessError, Member, NetworkSpec, Refusal, SubnetSpec, entries::Choice};
+use super::{HarnessError, Member, NetworkSpec, Refusal, SubnetSpec};
 use std::collections::BTreeSet;
 use taonet_chain::{AccountId, Sr25519Keypair};
 
@@ -19,56 +19,33 @@ fn filled(chosen: &[Option<u16>], first: u16) -> Vec<u16> {
 }
 
 impl SubnetSpec {
-    /// Chooses the netuid, such as the one that the subnet has on mainnet.
-    pub fn netuid(self, netuid: u16) -> SubnetSpec {
-        self.param(Choice::Netuid.key(), netuid)
-    }
-
-    /// Chooses the UID of a neuron.
-    pub fn uid(self, neuron: &str, uid: u16) -> SubnetSpec {
-        self.param(Choice::Uid(neuron).key(), uid)
-    }
-
     /// The UID that a neuron has chosen.
     pub fn chosen_uid(&self, neuron: &str) -> Option<u16> {
-        self.chosen(Choice::Uid(neuron))
-    }
-
-    /// Says that the program of a miner sends no transaction, so that a network of processes does not wait for one.
-    pub fn not_waiting_for(self, miner: &str) -> SubnetSpec {
-        self.param(Choice::NoWait(miner).key(), false)
-    }
-
-    /// Whether a network of processes waits for the first transaction of this miner's program.
-    pub fn waits_for(&self, miner: &str) -> bool {
-        !self.params.contains_key(&Choice::NoWait(miner).key())
-    }
-
-    fn chosen(&self, choice: Choice<'_>) -> Option<u16> {
-        self.params.get(&choice.key())?.0.parse().ok()
+        self.members().find(|member| member.name == neuron)?.uid
     }
 
     /// The neurons of the genesis by UID; `None` is a vacant neuron.
     pub(super) fn by_uid(&self) -> Result<Vec<Option<Member<'_>>>, Refusal> {
         let members: Vec<Member<'_>> = self.members().filter(|member| !member.joins).collect();
-        let names: BTreeSet<&str> = members.iter().map(|member| member.name).collect();
         let invalid = |name, sentence: String| Err(self.refusal(self.key_of(name, "uid"), sentence));
 
         // Check the UIDs that were chosen.
-        for (key, value) in &self.params {
-            let Some(Choice::Uid(name)) = Choice::read(key) else { continue };
-            if !names.contains(name) {
+        for Member { name, uid, joins, .. } in self.members() {
+            let Some(uid) = uid else { continue };
+            if joins {
                 let sentence = format!("{name} is not registered at genesis, so its UID cannot be set");
                 return invalid(name, sentence);
             }
-            if self.chosen_uid(name).is_none_or(|uid| uid > HIGHEST) {
-                let sentence = format!("invalid UID {} for {name}; use one below max_allowed_uids", value.0);
-                return invalid(name, sentence);
+            if uid > HIGHEST {
+                return invalid(
+                    name,
+                    format!("invalid UID {uid} for {name}; use one below max_allowed_uids"),
+                );
             }
         }
 
         // Give the other neurons the free UIDs, and put everybody in place.
-        let chosen: Vec<_> = members.iter().map(|member| self.chosen_uid(member.name)).collect();
+        let chosen: Vec<_> = members.iter().map(|member| member.uid).collect();
         let uids = filled(&chosen, 0);
         let mut all = vec![None; uids.iter().max().map_or(0, |highest| usize::from(*highest) + 1)];
         for (uid, member) in uids.into_iter().zip(members) {
@@ -92,7 +69,7 @@ pub(super) fn vacant(netuid: u16, uid: usize) -> Result<AccountId, HarnessError>
 impl NetworkSpec {
     /// The subnets in their order, each with its netuid.
     pub fn numbered(&self) -> impl Iterator<Item = (u16, &SubnetSpec)> {
-        let chosen: Vec<_> = self.subnets.iter().map(|subnet| subnet.chosen(Choice::Netuid)).collect();
+        let chosen: Vec<_> = self.subnets.iter().map(|subnet| subnet.netuid).collect();
         filled(&chosen, 1).into_iter().zip(&self.subnets)
     }
 
@@ -111,12 +88,9 @@ impl NetworkSpec {
         let mut seen = BTreeSet::new();
         for (netuid, subnet) in self.numbered() {
             let invalid = |sentence: String| Err(subnet.refusal("netuid", sentence));
-            let is_valid =
-                subnet.chosen(Choice::Netuid).is_some_and(|netuid| (1..=HIGHEST).contains(&netuid));
-            if !is_valid && let Some(text) = subnet.params.get(&Choice::Netuid.key()) {
-                return invalid(format!("invalid netuid {}; use 1 to {HIGHEST}", text.0));
+            if !(1..=HIGHEST).contains(&netuid) {
+                return invalid(format!("invalid netuid {netuid}; use 1 to {HIGHEST}"));
             }
-
             if !seen.insert(netuid) {
                 return invalid(format!("netuid {netuid} is used by two subnets; change one"));
             }

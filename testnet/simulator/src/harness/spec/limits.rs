@@ -50,7 +50,7 @@ impl NetworkSpec {
         // The size of a subnet includes the vacant UIDs below the highest chosen one.
         let sizes = self.subnets.iter().map(|subnet| {
             // A UID that cannot be chosen has an error of its own.
-            let uids = subnet.members().filter_map(|member| subnet.chosen_uid(member.name));
+            let uids = subnet.members().filter_map(|member| member.uid);
             let slots = uids.filter(|uid| *uid < MAX_NEURONS_IN_SUBNET).max().map_or(0, |uid| uid + 1);
             subnet.members().count().max(slots.into())
         });

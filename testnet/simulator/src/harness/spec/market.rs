@@ -9,21 +9,20 @@
 //! The figures are those of mainnet at block 8,791,253, on 7 August 2026, from the file
 //! `registry/native/finney-subnets.json` of JSONbored/metagraphed. Medians are over the 75 subnets that got TAO.
 //!
-//! This happens in two stages. When a file is read, `tables.rs` calls `MarketTable::place`. It sets the subnet's pool,
-//! and stores the share and the sales as text under `market` in the subnet's `params`. When the genesis is derived,
-//! `spec.rs` calls `enable_emission` and then `add_market`, which reads that entry back and adds the placeholders.
+//! A market sets the default pool of its subnet. `spec.rs` derives the genesis with `check_market`, `enable_emission`
+//! and `add_market`.
 //! `sellers` describes the neurons' sales; `harness/sellers.rs` defines its result. `WHOLE` is 100 % in billionths.
 //!
 //! The *emission gate* shifts TAO away from subnets with small shares. Its *bar* is the share of which exactly half
 //! passes the gate. What passes is then scaled up so that the shares sum to 1 again.
 
-use super::{HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec, entries::MARKET_KEY};
+use super::{HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec, optional_text};
 use crate::harness::sellers::{Sellers, WHOLE};
-use serde::{Deserialize, Deserializer, de};
+use serde::{Deserialize, Deserializer, Serialize, de};
 use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
 use taonet_chain::{
     AccountId, Genesis, Keypair,
-    genesis::{GenesisAccount, GenesisSubnet, ParamText, ParamTexts, SubnetHistory, extras::Extra},
+    genesis::{GenesisAccount, GenesisSubnet, ParamTexts, SubnetHistory},
     params::{names, revisions::Correction},
 };
 use taonet_subnets::{
@@ -32,8 +31,8 @@ use taonet_subnets::{
     values,
 };
 
-/// The median share of a block's TAO, in billionths: 0.21 %.
-const MEDIAN_SHARE: u64 = 2_100_000;
+/// The median share of a block's TAO: 0.21 %.
+const MEDIAN_SHARE: Share = Share(2_100_000);
 const MEDIAN_PRICE: Tao = Tao::new(7_300_000);
 const MEDIAN_POOL: Tao = Tao::whole(9_000);
 const ISSUANCE: Tao = Tao::whole(11_207_000);
@@ -42,9 +41,7 @@ const OTHER_POOL: Tao = Tao::whole(1_017_000);
 /// The bar of the emission gate, as a share of all moving prices.
 const BAR: f64 = 0.0082;
 /// No public figure says how much of their rewards neurons sell.
-const ASSUMED_SALES: u64 = WHOLE / 2;
-
-const NO_PRICE: &str = "an empty pool has no price; raise `tao`";
+const ASSUMED_SALES: Share = Share(WHOLE / 2);
 
 /// The parameter that says which subnet, counted from the largest, is the bar of the emission gate.
 const RANK: &str = "emission_bar_rank";
@@ -52,70 +49,64 @@ const RANK: &str = "emission_bar_rank";
 /// The shares that a subnet can ask for: 0.001 % to 50 %.
 const SHARES: RangeInclusive<u64> = WHOLE / 100_000..=WHOLE / 2;
 
-/// The market's entry in [`SubnetSpec::params`], which never reaches a genesis.
-const MARKET: Extra<Market> =
-    Extra::new(MARKET_KEY, "Set `market` next to the subnet's name, not in its `params`.");
+/// A part of a whole, from 0 to 100 %. It is parsed from text such as `0.5` or `50%`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Share(u64);
 
-/// The values of the table `market` that are kept in the subnet's `params`, in billionths. The table's other values
-/// only set the subnet's pool.
-#[derive(Clone, Copy, Default, PartialEq)]
-struct Market {
-    /// The subnet's share of the TAO.
-    share: u64,
-    miners_sell: u64,
-    validators_sell: u64,
+impl Share {
+    pub(crate) fn of_billionths(billionths: u64) -> Option<Share> {
+        (billionths <= WHOLE).then_some(Share(billionths))
+    }
 }
 
-impl fmt::Display for Market {
+impl fmt::Display for Share {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {} {}", self.share, self.miners_sell, self.validators_sell)
+        f.write_str(&values::show_percent(self.0, WHOLE))
     }
 }
 
-impl FromStr for Market {
-    type Err = &'static str;
+impl FromStr for Share {
+    type Err = taonet_subnets::Error;
 
-    fn from_str(text: &str) -> Result<Market, &'static str> {
-        match Vec::from_iter(text.split(' ').map(str::parse))[..] {
-            [Ok(share), Ok(miners_sell @ ..=WHOLE), Ok(validators_sell @ ..=WHOLE)]
-                if SHARES.contains(&share) =>
-            {
-                Ok(Market { share, miners_sell, validators_sell })
-            }
-            _ => Err("`market` is not a parameter"),
-        }
+    fn from_str(text: &str) -> Result<Share, Self::Err> {
+        values::ratio(text, WHOLE).map(Share)
     }
 }
 
-/// The table `market`.
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct MarketTable {
+/// The table `market` of a subnet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct MarketSpec {
     /// The subnet's share of a block's 0.5 TAO, from 0.001 % to 50 %; by default 0.21 %.
-    share: Option<ParamText>,
+    #[serde(with = "optional_text")]
+    pub share: Option<Share>,
     /// The alpha price in TAO, from 0.0001 to 1; by default 0.0073. The subnet's own `tao` and `alpha` work too.
-    price: Option<ParamText>,
+    #[serde(with = "optional_text")]
+    pub price: Option<Tao>,
     /// The TAO in the subnet's pool; by default 9,000.
-    tao: Option<ParamText>,
+    #[serde(with = "optional_text")]
+    pub tao: Option<Tao>,
     /// The share of its rewards that a miner sells after each epoch, once the amount is worth 0.02 TAO. The default of
     /// 50 % is an assumption.
-    miners_sell: Option<ParamText>,
+    #[serde(with = "optional_text")]
+    pub miners_sell: Option<Share>,
     /// The same for validators.
-    validators_sell: Option<ParamText>,
+    #[serde(with = "optional_text")]
+    pub validators_sell: Option<Share>,
 }
 
 /// Reads a boolean or a table.
-pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketTable>, D::Error> {
+pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketSpec>, D::Error> {
     struct Forms;
     impl<'de> de::Visitor<'de> for Forms {
-        type Value = Option<MarketTable>;
+        type Value = Option<MarketSpec>;
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             f.write_str("true, false, or a table such as { share = \"1%\", price = 0.01 }")
         }
 
         fn visit_bool<E>(self, is_on: bool) -> Result<Self::Value, E> {
-            Ok(is_on.then(MarketTable::default))
+            Ok(is_on.then(MarketSpec::default))
         }
 
         fn visit_str<E: de::Error>(self, text: &str) -> Result<Self::Value, E> {
@@ -128,115 +119,83 @@ pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketTa
         }
 
         fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
-            MarketTable::deserialize(de::value::MapAccessDeserializer::new(map)).map(Some)
+            MarketSpec::deserialize(de::value::MapAccessDeserializer::new(map)).map(Some)
         }
     }
     from.deserialize_any(Forms)
 }
 
-/// A key of a subnet's table that cannot be accepted.
-#[derive(Debug, thiserror::Error)]
-#[error("{sentence}")]
-#[doc(hidden)]
-pub struct WrongKey {
-    /// Its path within the table that was converted.
-    pub(crate) key: String,
-    pub(crate) sentence: String,
+impl MarketSpec {
+    /// The share, in billionths.
+    fn share(&self) -> u64 {
+        self.share.unwrap_or(MEDIAN_SHARE).0
+    }
+
+    pub(crate) fn has_valid_share(&self) -> bool {
+        SHARES.contains(&self.share())
+    }
+
+    /// The price, in RAO.
+    fn price(&self) -> u64 {
+        self.price.unwrap_or(MEDIAN_PRICE).units()
+    }
+
+    /// The pool of the subnet that has this market.
+    pub(super) fn reserves(&self, subnet: &SubnetSpec) -> (Tao, Alpha) {
+        let tao = self.tao.or(subnet.tao).unwrap_or(MEDIAN_POOL);
+        let at_price = u128::from(tao.units()) * u128::from(WHOLE) / u128::from(self.price().max(1));
+        (tao, subnet.alpha.unwrap_or(Alpha::new(at_price.try_into().unwrap_or(u64::MAX))))
+    }
 }
 
-impl MarketTable {
-    /// Gives a subnet this market. `tao` and `alpha` are the subnet's own keys.
-    pub(super) fn place(
-        self,
-        subnet: &mut SubnetSpec,
-        tao: Option<Tao>,
-        alpha: Option<Alpha>,
-    ) -> Result<(), WrongKey> {
-        let wrong =
-            |key: &str, sentence: &str| Err(WrongKey { key: key.to_owned(), sentence: sentence.to_owned() });
-        let invalid = |key: &str, error: &dyn fmt::Display| WrongKey {
-            key: key.to_owned(),
-            sentence: format!("{key}: {error}"),
-        };
-        let part = |key, text: Option<ParamText>, default: u64| {
-            text.map_or(Ok(default), |text| {
-                values::ratio(&text.0, WHOLE).map_err(|error| invalid(key, &error))
-            })
-        };
-
-        // Read the shares, and store them among the subnet's parameters.
-        let market = Market {
-            share: part("market.share", self.share, MEDIAN_SHARE)?,
-            miners_sell: part("market.miners_sell", self.miners_sell, ASSUMED_SALES)?,
-            validators_sell: part("market.validators_sell", self.validators_sell, ASSUMED_SALES)?,
-        };
-        if !SHARES.contains(&market.share) {
-            return Err(invalid("market.share", &"expected 0.001% to 50%"));
+impl SubnetSpec {
+    /// Checks the subnet's market, if it has one.
+    pub(super) fn check_market(&self) -> Result<(), Refusal> {
+        let Some(market) = &self.market else { return Ok(()) };
+        let wrong = |key: &str, sentence: &str| Err(self.refusal(key, sentence));
+        if !market.has_valid_share() {
+            return wrong("market.share", "market.share: expected 0.001% to 50%");
         }
-
-        if MARKET.is_in(&subnet.params) {
-            return wrong(
-                "params.market",
-                "`market` is not a parameter; remove `market` from the subnet's `params`",
-            );
-        }
-        MARKET.write(&mut subnet.params, market);
 
         // The pool can be set by the market's keys or by the subnet's own, but not by both.
-        let sets_tao_twice = self.tao.is_some() && tao.is_some();
-        if sets_tao_twice || self.price.is_some() && alpha.is_some() {
+        let sets_tao_twice = market.tao.is_some() && self.tao.is_some();
+        if sets_tao_twice || market.price.is_some() && self.alpha.is_some() {
             let sentence =
                 "the market and the subnet both set the pool; remove the subnet's `tao` and `alpha`";
             return wrong(if sets_tao_twice { "tao" } else { "alpha" }, sentence);
         }
-
-        // If the pool turns out too large, the error points to the first of these keys that is set.
-        let sizes = [("alpha", alpha.is_some()), ("market.tao", self.tao.is_some()), ("tao", tao.is_some())];
-        let key_of_size =
-            sizes.into_iter().find(|(_, is_set)| *is_set).map_or("market.price", |(key, _)| key);
-
-        let amount = |key, text: Option<ParamText>, default: Tao| {
-            text.map_or(Ok(default), |text| text.0.parse::<Tao>().map_err(|error| invalid(key, &error)))
-        };
-        let price = amount("market.price", self.price, MEDIAN_PRICE)?.units();
-        if !(WHOLE / 10_000..=WHOLE).contains(&price) {
-            return Err(invalid("market.price", &"expected 0.0001 to 1 TAO per alpha"));
+        if !(WHOLE / 10_000..=WHOLE).contains(&market.price()) {
+            return wrong("market.price", "market.price: expected 0.0001 to 1 TAO per alpha");
         }
-        subnet.tao = amount("market.tao", self.tao, tao.unwrap_or(MEDIAN_POOL))?;
-        let at_price = u128::from(subnet.tao.units()) * u128::from(WHOLE) / u128::from(price);
-        subnet.alpha = alpha.unwrap_or(Alpha::new(at_price.try_into().unwrap_or(u64::MAX)));
 
-        if subnet.alpha.units() >= MAX_SUPPLY / 2 {
+        let (tao, alpha) = self.reserves();
+        if alpha.units() >= MAX_SUPPLY / 2 {
+            // The error points to the first of these keys that is set.
+            let sizes = [
+                ("alpha", self.alpha.is_some()),
+                ("market.tao", market.tao.is_some()),
+                ("tao", self.tao.is_some()),
+            ];
+            let key = sizes.into_iter().find(|(_, is_set)| *is_set).map_or("market.price", |(key, _)| key);
             let sentence = "the market's pool would hold at least half of all alpha; raise its `price`, or \
                             lower its `tao`";
-            return wrong(key_of_size, sentence);
+            return wrong(key, sentence);
         }
-        if subnet.tao.is_zero() {
-            return wrong(if tao.is_some() { "tao" } else { "market.tao" }, NO_PRICE);
+        if tao.is_zero() {
+            let key = if self.tao.is_some() { "tao" } else { "market.tao" };
+            return wrong(key, "an empty pool has no price; raise `tao`");
         }
         Ok(())
     }
 }
 
-impl SubnetSpec {
-    /// The subnet's market. An invalid entry is none here, and an error of the genesis.
-    fn market(&self) -> Option<Market> {
-        if self.has_market() { MARKET.read(&self.params, "params").ok() } else { None }
-    }
-
-    /// Whether the subnet has the key `market`.
-    #[doc(hidden)]
-    pub fn has_market(&self) -> bool {
-        MARKET.is_in(&self.params)
-    }
-}
-
 impl NetworkSpec {
     /// The neurons that sell, if any do.
-    #[doc(hidden)]
     pub fn sellers(&self) -> Option<Sellers> {
-        let (netuid, Market { miners_sell: of_miners, validators_sell: of_validators, .. }) =
-            self.numbered().find_map(|(netuid, subnet)| Some((netuid, subnet.market()?)))?;
+        let (netuid, market) =
+            self.numbered().find_map(|(netuid, subnet)| Some((netuid, subnet.market.as_ref()?)))?;
+        let Share(of_miners) = market.miners_sell.unwrap_or(ASSUMED_SALES);
+        let Share(of_validators) = market.validators_sell.unwrap_or(ASSUMED_SALES);
         (of_miners + of_validators > 0).then(|| Sellers {
             netuid,
             of_miners,
@@ -246,13 +205,11 @@ impl NetworkSpec {
     }
 
     /// Takes the sellers out, for a caller that sends their sales itself.
-    #[doc(hidden)]
     pub fn take_sellers(&mut self) -> Option<Sellers> {
         let sellers = self.sellers();
-        for subnet in &mut self.subnets {
-            if let Some(market) = subnet.market() {
-                MARKET.write(&mut subnet.params, Market { miners_sell: 0, validators_sell: 0, ..market });
-            }
+        for market in self.subnets.iter_mut().filter_map(|subnet| subnet.market.as_mut()) {
+            market.miners_sell = Some(Share(0));
+            market.validators_sell = Some(Share(0));
         }
         sellers
     }
@@ -263,7 +220,7 @@ impl NetworkSpec {
             |params: &ParamTexts| params.keys().all(|name| names::own(name) != "emission_enabled");
         let by_preset =
             self.network.preset == Preset::Mainnet && self.revision()?.has(Correction::StartedSubnetsEmit);
-        let has_market = self.subnets.iter().any(SubnetSpec::has_market);
+        let has_market = self.subnets.iter().any(|subnet| subnet.market.is_some());
 
         if (by_preset || has_market) && leaves_default(&self.network.new_subnet) {
             for subnet in &mut genesis.subnets {
@@ -278,31 +235,33 @@ impl NetworkSpec {
     /// Adds the placeholder subnets and their owner to a genesis that has the described subnets and accounts. Does
     /// nothing if no subnet has a market.
     pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), Refusal> {
-        let mut placed = (0..self.subnets.len()).filter(|at| self.subnets[*at].has_market());
-        let Some(at) = placed.next() else { return Ok(()) };
-        let Market { share, .. } = MARKET.read(&self.subnets[at].params, &format!("subnets[{at}].params"))?;
-        let subnet = &self.subnets[at];
+        let mut placed = self.subnets.iter().filter_map(|subnet| Some((subnet, subnet.market.as_ref()?)));
+        let Some((subnet, market)) = placed.next() else { return Ok(()) };
 
-        if let Some(second) = placed.next() {
+        if let Some((second, _)) = placed.next() {
             let sentence =
                 "only one subnet can have a `market`; keep one, and set `tao` and `alpha` on the others";
-            return Err(self.subnets[second].refusal("market", sentence));
+            return Err(second.refusal("market", sentence));
         }
         if !subnet.started || subnet.shares_per_unit.is_some() {
             let sentence = "`market` requires a started subnet whose price is not fixed; remove \
              `started` and `shares_per_unit`";
             return Err(subnet.refusal(if subnet.started { "shares_per_unit" } else { "started" }, sentence));
         }
-        if subnet.tao.is_zero() {
-            return Err(subnet.refusal("tao", NO_PRICE));
-        }
 
         // Find the prices of the placeholders at which the subnet gets its share.
-        let price = |subnet: &SubnetSpec| subnet.tao.units() as f64 / subnet.alpha.units().max(1) as f64;
-        let rivals =
-            self.subnets.iter().filter(|subnet| subnet.started && !subnet.has_market()).map(price).collect();
+        let price = |subnet: &SubnetSpec| {
+            let (tao, alpha) = subnet.reserves();
+            tao.units() as f64 / alpha.units().max(1) as f64
+        };
+        let rivals = self
+            .subnets
+            .iter()
+            .filter(|subnet| subnet.started && subnet.market.is_none())
+            .map(price)
+            .collect();
         let prices = Prices { own: price(subnet), rivals, has_gate: self.runtime().emission_gate };
-        let others = prices.others_for(share as f64 / WHOLE as f64).ok_or_else(|| {
+        let others = prices.others_for(market.share() as f64 / WHOLE as f64).ok_or_else(|| {
             subnet.refusal(
                 "market.share",
                 "market.share cannot be reached because the other subnets take too much of the emissions; \

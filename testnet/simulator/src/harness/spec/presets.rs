@@ -1,51 +1,61 @@
 //! The presets that a network file and `taonet up --preset` can name.
 
-use super::Preset;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use taonet_chain::params::runtimes::Runtime;
+
+/// The block time of [`Preset::Sdk`], in milliseconds. Programs that use the official Bittensor SDK poll for a new
+/// block only every few seconds.
+pub const SDK_SLOT_MS: u64 = 1_000;
+
+/// The tempo of [`Preset::Sdk`]. Programs that use the official SDK set weights every hundred blocks.
+pub const SDK_TEMPO: u16 = 100;
 
 /// The demo keeps this runtime when a newer one is added, because the lessons print its numbers.
 const DEMO_RUNTIME: u16 = 495;
 
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+/// The parameters and the timing that a network starts from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum PresetName {
+pub enum Preset {
+    /// A development network under the runtime of the lessons.
     Demo,
+    /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
     #[default]
     Dev,
+    /// The accounts and parameters of [`taonet_chain::Genesis::localnet`]. Its subnet 1 stays unless the description
+    /// has subnets.
     Localnet,
+    /// Mainnet's settings: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The genesis of a
+    /// description still has the `dev` flag, so that miners may publish loopback addresses.
     #[serde(alias = "realistic")]
     Mainnet,
+    /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
+    /// [`SDK_TEMPO`]).
     Sdk,
 }
 
-impl PresetName {
-    pub const ALL: [PresetName; 5] =
-        [PresetName::Demo, PresetName::Dev, PresetName::Localnet, PresetName::Mainnet, PresetName::Sdk];
+impl Preset {
+    /// All presets, in the order of their names.
+    pub const ALL: [Preset; 5] = [Preset::Demo, Preset::Dev, Preset::Localnet, Preset::Mainnet, Preset::Sdk];
 
+    /// The name in a file and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
-            PresetName::Demo => "demo",
-            PresetName::Dev => "dev",
-            PresetName::Localnet => "localnet",
-            PresetName::Mainnet => "mainnet",
-            PresetName::Sdk => "sdk",
+            Preset::Demo => "demo",
+            Preset::Dev => "dev",
+            Preset::Localnet => "localnet",
+            Preset::Mainnet => "mainnet",
+            Preset::Sdk => "sdk",
         }
     }
 
     /// The runtime that the preset selects, unless the user names another.
     pub fn runtime(self) -> Option<&'static Runtime> {
-        Runtime::ALL.iter().find(|runtime| self == PresetName::Demo && runtime.number == DEMO_RUNTIME)
+        Runtime::ALL.iter().find(|runtime| self == Preset::Demo && runtime.number == DEMO_RUNTIME)
     }
 
-    /// What a described network starts from.
-    pub(super) fn base(self) -> Preset {
-        match self {
-            PresetName::Demo | PresetName::Dev => Preset::Dev,
-            PresetName::Localnet => Preset::Localnet,
-            PresetName::Mainnet => Preset::Mainnet,
-            PresetName::Sdk => Preset::Sdk,
-        }
+    /// Whether this is `dev`, or a preset that is derived from it.
+    pub fn is_development(self) -> bool {
+        matches!(self, Preset::Demo | Preset::Dev | Preset::Sdk)
     }
 }

@@ -6,17 +6,17 @@
 //!    refuses it only if the neuron's folder is taken. A simulation has no commands and no folder.
 //! 3. What works, but not as it seems, gets a [remark](remarks).
 //!
-//! These functions read the raw TOML, in which an entry with a `count` is still one entry. Text that is not TOML counts
-//! as an empty file, because the parser reports that error. `syntax.rs` calls `check_counts` when it parses a file. The
-//! `taonet` command calls `remarks` and `clashes` for warnings, and `check_folders` for a network of processes.
+//! These functions read a file's values, in which an entry with a `count` is still one entry. `syntax.rs` calls
+//! `check_counts` before it deserializes a file. The `taonet` command calls `remarks` and `clashes` for warnings, and
+//! `check_folders` for a network of processes.
 //! Warnings have the type `HarnessError` only because it carries a line and a column.
 
-pub use crate::harness::spec::tables::is_like_path;
+use super::Document;
 use crate::{HarnessError, harness::spec::limits::check_sizes};
 use std::collections::BTreeMap;
 use taonet_chain::AccountId;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
-use toml::{Table, Value};
+use toml::Value;
 
 /// The maximum number of remarks or clashes that are reported for a file.
 const MAX_REPORTED: usize = 20;
@@ -48,15 +48,14 @@ pub(super) fn number(value: Option<&Value>) -> Option<usize> {
 }
 
 /// Gives the first findings their lines and columns.
-fn located(text: &str, found: Vec<Finding>) -> Vec<HarnessError> {
-    let at = |(path, sentence): Finding| HarnessError::at_value(text, &path, sentence);
+fn located(file: &Document, found: Vec<Finding>) -> Vec<HarnessError> {
+    let at = |(path, sentence): Finding| HarnessError::at_value(file.text(), &path, sentence);
     found.into_iter().take(MAX_REPORTED).map(at).collect()
 }
 
 /// Checks the number of neurons that the entries stand for, before the entries are expanded.
-pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
-    let file: Table = text.parse().unwrap_or_default();
-    let subnets: Vec<&Value> = items(file.get("subnet")).map(|(_, subnet)| subnet).collect();
+pub(super) fn check_counts(file: &Document) -> Result<(), HarnessError> {
+    let subnets: Vec<&Value> = items(file.values().get("subnet")).map(|(_, subnet)| subnet).collect();
 
     let count = |entry: &Value| number(entry.get("count")).unwrap_or(1);
     let size =
@@ -68,7 +67,7 @@ pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
             .filter(|(_, entry)| count(entry) > 1)
             .max_by_key(|(_, entry)| count(entry));
         let key = largest.map(|(path, _)| format!("{path}.count")).unwrap_or_default();
-        HarnessError::at_value(text, &format!("subnet.{index}.{key}"), sentence)
+        HarnessError::at_value(file.text(), &format!("subnet.{index}.{key}"), sentence)
     })
 }
 
@@ -94,34 +93,25 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
     })
 }
 
-/// Whether an entry of the file stands for several neurons.
-#[doc(hidden)]
-pub fn uses_count(text: &str) -> bool {
-    let file: Table = text.parse().unwrap_or_default();
-    items(file.get("subnet"))
-        .flat_map(|(_, subnet)| neurons(subnet))
-        .any(|(_, entry)| entry.get("count").is_some())
-}
-
 /// Refuses the first clash that leaves a neuron without a folder of its own.
 #[doc(hidden)]
-pub fn check_folders(text: &str) -> Result<(), HarnessError> {
+pub fn check_folders(file: &Document) -> Result<(), HarnessError> {
     let is_taken = |name: &str, meaning: &str| {
         [A_FILE, A_NODE].contains(&meaning) && (cfg!(target_os = "macos") || name == name.to_lowercase())
     };
-    clashes_where(text, is_taken).into_iter().next().map_or(Ok(()), Err)
+    clashes_where(file, is_taken).into_iter().next().map_or(Ok(()), Err)
 }
 
 /// The names that have another meaning on a network of processes.
-pub fn clashes(text: &str) -> Vec<HarnessError> {
-    clashes_where(text, |_, _| true)
+pub fn clashes(file: &Document) -> Vec<HarnessError> {
+    clashes_where(file, |_, _| true)
 }
 
 /// The clashes for which `is_wanted` holds. It gets the name and the name's other meaning.
-fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessError> {
-    let file: Table = text.parse().unwrap_or_default();
-    let nodes =
-        number(file.get("network").and_then(|network| network.get("authorities"))).unwrap_or(4).min(128);
+fn clashes_where(file: &Document, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessError> {
+    let nodes = number(file.values().get("network").and_then(|network| network.get("authorities")))
+        .unwrap_or(4)
+        .min(128);
 
     let clash = |path: String, name: &str, meaning: &str| {
         let sentence = format!("on a running network, `{name}` means {meaning}; choose another name");
@@ -129,7 +119,7 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
     };
 
     let mut found = Vec::new();
-    for (index, subnet) in items(file.get("subnet")) {
+    for (index, subnet) in items(file.values().get("subnet")) {
         let path = format!("subnet.{index}");
         let name = name_of(subnet);
 
@@ -147,17 +137,16 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
             found.extend(meaning.and_then(|meaning| clash(format!("{path}.{place}"), name, meaning)));
         }
     }
-    located(text, found)
+    located(file, found)
 }
 
 /// Warnings about what works, but not as it seems.
-pub fn remarks(text: &str) -> Vec<HarnessError> {
-    let file: Table = text.parse().unwrap_or_default();
-
-    let accounts = items(file.get("account")).map(|(index, account)| (format!("account.{index}"), account));
+pub fn remarks(file: &Document) -> Vec<HarnessError> {
+    let accounts =
+        items(file.values().get("account")).map(|(index, account)| (format!("account.{index}"), account));
     let mut participants = accounts.collect::<Vec<_>>();
     let mut found = Vec::new();
-    for (index, subnet) in items(file.get("subnet")) {
+    for (index, subnet) in items(file.values().get("subnet")) {
         for (path, sentence) in on_subnet(subnet) {
             found.push((format!("subnet.{index}.{path}"), sentence));
         }
@@ -166,7 +155,7 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
         }
     }
 
-    if text.trim().is_empty() {
+    if file.text().trim().is_empty() {
         found.push((String::new(), "the file is empty".to_owned()));
     }
 
@@ -184,7 +173,7 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
         found.push((format!("{path}.name"), sentence));
     }
 
-    located(text, found)
+    located(file, found)
 }
 
 /// The warnings about one subnet. Their paths are relative to the subnet's table.

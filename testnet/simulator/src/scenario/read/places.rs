@@ -9,7 +9,7 @@
 //! `subnets[0].neurons[3]`, back to the file. That mapping mirrors how `NetworkSpec::unchecked_genesis` orders subnets,
 //! root stakes and accounts, and must change with it.
 
-use super::{HarnessError, Names, NetworkSpec, Table, Value, lints::number};
+use super::{Document, HarnessError, Names, NetworkSpec, Value, lints::number};
 use crate::harness::{
     SubnetSpec,
     keys::{cold, set_param},
@@ -35,11 +35,12 @@ pub(super) fn invalid<T>(path: impl Into<String>, sentence: impl Into<String>) -
     Err(Invalid(At::Value(path.into()), sentence.into()))
 }
 
-/// Converts the place of an error to a line and a column of `text`.
-pub(super) fn located<T>(text: &str, result: Valid<T>) -> Result<T, HarnessError> {
+/// Converts the place of an error to a line and a column of `file`.
+pub(super) fn located<T>(file: &Document, result: Valid<T>) -> Result<T, HarnessError> {
+    let text = file.text();
     result.map_err(|Invalid(at, sentence)| {
         let byte = match at {
-            At::Value(path) => places::of(text, &as_written(text, &path).unwrap_or(path)).value,
+            At::Value(path) => places::of(text, &as_written(file, &path).unwrap_or(path)).value,
             At::Key(path) => places::of(text, &path).key,
             // If the string has an escape sequence before the error, the reported column is too small. This case is
             // rare, so it is not handled.
@@ -58,11 +59,10 @@ fn after_quotes(text: &str, start: usize) -> usize {
 }
 
 /// The path in the file for a path that has the index of a neuron. An entry with a `count` stands for several neurons.
-fn as_written(text: &str, path: &str) -> Option<String> {
+fn as_written(file: &Document, path: &str) -> Option<String> {
     let ["subnet", subnet, role, neuron, key] = path.split('.').collect::<Vec<_>>()[..] else { return None };
-    let file = text.parse::<Table>().ok()?;
     let neuron = neuron.parse::<usize>().ok()?;
-    let entries = file.get("subnet")?.get(subnet.parse::<usize>().ok()?)?.get(role)?.as_array()?;
+    let entries = file.values().get("subnet")?.get(subnet.parse::<usize>().ok()?)?.get(role)?.as_array()?;
 
     let mut end = 0;
     for (index, entry) in entries.iter().enumerate() {
@@ -75,7 +75,7 @@ fn as_written(text: &str, path: &str) -> Option<String> {
 }
 
 /// The place of an error in the action with this index: the key or the value that causes the same error by itself.
-pub(super) fn of_action_error(text: &str, index: usize, names: &Names<'_>, error: String) -> Invalid {
+pub(super) fn of_action_error(file: &Document, index: usize, names: &Names<'_>, error: String) -> Invalid {
     // The error does not say where it comes from. So check each name and each parameter on its own.
     let is_cause = |value: &Value| {
         let errors = match (value, value.get("name").and_then(Value::as_str), value.get("value")) {
@@ -89,9 +89,8 @@ pub(super) fn of_action_error(text: &str, index: usize, names: &Names<'_>, error
         errors.iter().any(|result| result.as_ref().err() == Some(&error))
     };
 
-    let file = text.parse::<Table>().unwrap_or_default();
     let path = format!("at.{index}.do");
-    let action = file.get("at").and_then(|all| all.get(index)?.get("do"));
+    let action = file.values().get("at").and_then(|all| all.get(index)?.get("do"));
     Invalid(action.and_then(|action| find(action, &path, &is_cause)).unwrap_or(At::Value(path)), error)
 }
 
@@ -223,7 +222,7 @@ fn path_of_field(setup: &NetworkSpec, field: &str) -> Option<String> {
         ["subnets", index, "neurons", uid] => path_of_neuron(setup, index.parse().ok()?, uid.parse().ok()?),
         ["subnets", index, ref rest @ ..] => {
             let lacks_alpha =
-                rest == ["tao"] && setup.subnets.get(index.parse::<usize>().ok()?)?.alpha.is_zero();
+                rest == ["tao"] && setup.subnets.get(index.parse::<usize>().ok()?)?.reserves().1.is_zero();
             Some(format!("subnet.{index}.{}", if lacks_alpha { "alpha".to_owned() } else { rest.join(".") }))
         }
         ["root", "stakes", index, ..] => {

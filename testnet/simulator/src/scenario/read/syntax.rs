@@ -1,21 +1,23 @@
-//! Parses TOML, and adds hints to the parser's errors.
+//! Deserializes a file, and adds hints to the parser's errors.
 
-use super::{HarnessError, Table, Value, lints, nearest};
+use super::{Document, HarnessError, Value, lints, nearest};
 use serde::de::DeserializeOwned;
 use taonet_chain::genesis::{dumps, runtime::read_toml};
 
-pub(super) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
-    toml::from_str(text).map_err(|error| unreadable(text, error.span(), error.message()))
+/// Fails if the file is not TOML.
+pub(super) fn check_syntax(file: &Document) -> Result<(), HarnessError> {
+    file.syntax_error().map_or(Ok(()), |error| Err(unreadable(file, error.span(), error.message())))
 }
 
-/// Parses a network file or a scenario. The keys `runtime` and `revision` become parameters of the network.
-pub(super) fn parse_description<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
-    lints::check_counts(text)?;
-    read_toml(text, &["network", "params"]).map_err(|(message, span)| unreadable(text, span, &message))
+/// Deserializes a network file or a scenario. The keys `runtime` and `revision` become parameters of the network.
+pub(super) fn deserialize<T: DeserializeOwned>(file: &Document) -> Result<T, HarnessError> {
+    lints::check_counts(file)?;
+    read_toml(file.text(), &["network", "params"]).map_err(|(message, span)| unreadable(file, span, &message))
 }
 
 /// The error for a message of the TOML parser, with a hint.
-fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -> HarnessError {
+fn unreadable(file: &Document, span: Option<std::ops::Range<usize>>, message: &str) -> HarnessError {
+    let text = file.text();
     let at = span.map_or(0, |span| span.start);
     if let Some(sentence) = dumps::unreadable(text, at) {
         return HarnessError::at(text, at, sentence);
@@ -28,7 +30,7 @@ fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -
         return HarnessError::at(text, at, sentence);
     }
 
-    let hinted = hint(text, at, message.trim_end())
+    let hinted = hint(file, at, message.trim_end())
         .map(|hint| format!("{}; {hint}", message.trim_end().replace('\n', "; ")));
     HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
 }
@@ -55,13 +57,15 @@ fn with_nearest(message: &str) -> String {
 }
 
 /// The hint for the TOML reader's `message` about the byte `at`.
-fn hint(text: &str, at: usize, message: &str) -> Option<String> {
+fn hint(file: &Document, at: usize, message: &str) -> Option<String> {
+    let text = file.text();
+    let file = file.values();
+
     // Find the name of the table if the error's line is a table header, and the key if the error is an unknown key.
     let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next().unwrap_or_default().trim();
     let table = line.strip_prefix('[').and_then(|rest| rest.trim_start_matches('[').split(']').next());
     let unknown = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
-    let file: Table = text.parse().unwrap_or_default();
 
     let is_list = |name: &str| {
         let last = name.rsplit('.').next().unwrap_or_default().trim();

@@ -3,15 +3,8 @@
 //! That can depend on parameters which the preset or the runtime sets, so the values are read from the state at
 //! genesis. A dump lists every parameter, whether or not its author cares, and gets no such notes.
 
-use super::network_file;
-use crate::harness::{
-    HarnessError,
-    spec::{
-        entries::is_ignored,
-        file::{NetworkFile, NetworkTable},
-        tables::SubnetTable,
-    },
-};
+use super::{Document, read_network};
+use crate::harness::HarnessError;
 use std::cell::LazyCell;
 use taonet_chain::{
     genesis::{ParamTexts, dumps},
@@ -31,10 +24,10 @@ enum Target {
 }
 
 /// The notes, each with its line. An invalid file gets none, because its error is reported instead.
-pub fn unused_parameters(text: &str) -> Vec<HarnessError> {
+pub fn unused_parameters(file: &Document) -> Vec<HarnessError> {
     // Most files set no such parameter, and need no state.
     let genesis = LazyCell::new(|| {
-        let setup = network_file(text).ok()?;
+        let setup = read_network(file).ok()?;
         let state = MemoryChain::new(&setup.unchecked_genesis().ok()?).ok()?.state;
         Some((state, Vec::from_iter(setup.numbered().map(|(netuid, _)| netuid))))
     });
@@ -51,16 +44,8 @@ pub fn unused_parameters(text: &str) -> Vec<HarnessError> {
     };
 
     let mut notes = Vec::new();
-    for (target, params) in tables(&text.parse().unwrap_or_default()) {
-        for (name, value) in &params {
-            let is_entry_without_use = is_ignored::<NetworkFile>(name, value)
-                || is_ignored::<NetworkTable>(name, value)
-                || is_ignored::<SubnetTable>(name, value);
-            if is_entry_without_use {
-                let note = format!("`{name}` is not a parameter, and has no effect; remove it");
-                notes.push(HarnessError::at_value(text, &target.path(), note));
-            }
-
+    for (target, params) in tables(file.values()) {
+        for name in params.keys() {
             // `dumps` makes the note on `activity_cutoff`, which a dump needs too.
             if let Some(param) = Param::by_name(names::own(name))
                 && unused::may_be_unused(param.id)
@@ -68,7 +53,7 @@ pub fn unused_parameters(text: &str) -> Vec<HarnessError> {
                 && !dumps::is_dump(&params)
                 && let Some(note) = note_on(param.id, target)
             {
-                notes.push(HarnessError::at_value(text, &format!("{}.{name}", target.path()), note));
+                notes.push(HarnessError::at_value(file.text(), &format!("{}.{name}", target.path()), note));
             }
         }
     }

@@ -85,16 +85,14 @@ impl Up {
             return Err(CliError::usage(sentence, "Give each neuron one program."));
         }
 
-        self.source = self.source()?;
+        self.source = self.source()?.map(Box::new);
         Ok(self)
     }
 
     /// The file of `--setup`. It is read once, because it may be a pipe.
     pub(super) fn source(&self) -> Result<Option<Source>, CliError> {
         match &self.source {
-            Some(Source { name, text, folder }) => {
-                Ok(Some(Source { folder: folder.clone(), ..Source::new(name, text) }))
-            }
+            Some(source) => Ok(Some(Source::clone(source))),
             None => self.setup.as_deref().map(Source::read).transpose(),
         }
     }

@@ -3,57 +3,48 @@
 use super::{Pace, Up};
 use crate::cli::output::CliError;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use taonet_orchestrator::network::plan::{self, Variant};
-use taonet_simulator::harness::spec::PresetName;
+use taonet_orchestrator::network::plan::Variant;
+use taonet_simulator::harness::Preset;
 
-pub(super) fn parser() -> impl TypedValueParser<Value = PresetName> {
-    let values = PresetName::ALL.map(|preset| PossibleValue::new(preset.name()).help(help(preset)));
+pub(super) fn parser() -> impl TypedValueParser<Value = Preset> {
+    let values = Preset::ALL.map(|preset| PossibleValue::new(preset.name()).help(help(preset)));
 
     PossibleValuesParser::new(values).try_map(|text| {
-        let named = PresetName::ALL.into_iter().find(|preset| preset.name().eq_ignore_ascii_case(&text));
+        let named = Preset::ALL.into_iter().find(|preset| preset.name().eq_ignore_ascii_case(&text));
         named.ok_or("there is no such preset")
     })
 }
 
-fn help(preset: PresetName) -> &'static str {
+fn help(preset: Preset) -> &'static str {
     match preset {
-        PresetName::Demo => {
+        Preset::Demo => {
             "For learning: like dev, but on runtime 495, and prices affect emissions within seconds. With \
              --setup, runs the file's network on runtime 495"
         }
-        PresetName::Dev => {
+        Preset::Dev => {
             "A block every 250 ms and active subnets; weights and parameters can be set at any time"
         }
-        PresetName::Localnet => {
+        Preset::Localnet => {
             "Like the subtensor-localnet image: same ports, accounts, chain id and parameters; two nodes, no neurons"
         }
-        PresetName::Mainnet => "Blocks every 12 s and mainnet's defaults; no subnet yet",
-        PresetName::Sdk => "Like dev with --blocks sdk, for programs that use the official SDK",
+        Preset::Mainnet => "Blocks every 12 s and mainnet's defaults; no subnet yet",
+        Preset::Sdk => "Like dev with --blocks sdk, for programs that use the official SDK",
     }
 }
 
 impl Up {
-    /// The preset that the genesis starts from.
-    pub(super) fn base_preset(&self) -> plan::Preset {
-        match self.preset {
-            PresetName::Demo | PresetName::Dev | PresetName::Sdk => plan::Preset::Dev,
-            PresetName::Localnet => plan::Preset::Localnet,
-            PresetName::Mainnet => plan::Preset::Mainnet,
-        }
-    }
-
     /// Sets the options that the preset stands for.
     pub(super) fn apply_preset(&mut self) {
         self.runtime = self.runtime.or(self.preset.runtime());
-        if self.preset == PresetName::Sdk {
+        if self.preset == Preset::Sdk {
             self.blocks = Some(Pace::Sdk);
         }
     }
 
     pub(super) fn variant(&self) -> Variant {
         match self.preset {
-            PresetName::Demo if self.setup.is_none() => Variant::Demo,
-            PresetName::Sdk => Variant::Sdk,
+            Preset::Demo if self.setup.is_none() => Variant::Demo,
+            Preset::Sdk => Variant::Sdk,
             _ if self.dtao => Variant::Dtao,
             _ => Variant::Plain,
         }
@@ -61,16 +52,16 @@ impl Up {
 
     /// Refuses options that the preset would ignore.
     pub(super) fn check_preset(&self) -> Result<(), CliError> {
-        if self.preset == PresetName::Mainnet && self.blocks.is_some() {
+        if self.preset == Preset::Mainnet && self.blocks.is_some() {
             let message = "the mainnet preset always produces a block every 12 s";
             return Err(CliError::usage(message, "Omit --blocks or --preset."));
         }
 
         let conflicts: &[&str] = match self.preset {
-            PresetName::Demo => &[],
-            PresetName::Dev => &["setup"],
-            PresetName::Sdk => &["setup", "blocks"],
-            PresetName::Localnet | PresetName::Mainnet => &["setup", "subnets", "bare", "until_epoch"],
+            Preset::Demo => &[],
+            Preset::Dev => &["setup"],
+            Preset::Sdk => &["setup", "blocks"],
+            Preset::Localnet | Preset::Mainnet => &["setup", "subnets", "bare", "until_epoch"],
         };
         let Some(option) = conflicts.iter().find(|option| self.has("preset") && self.has(option)) else {
             return Ok(());

@@ -9,7 +9,7 @@ use std::{
     path::PathBuf,
     process::{Command, Output},
 };
-use taonet_simulator::scenario::read::{network_tables, read_setup, with_network};
+use taonet_simulator::scenario::{Document, read_setup};
 
 const NETWORK: &str = "
 [network]
@@ -139,14 +139,14 @@ fn a_kept_network_stays_isolated_and_its_copy_starts_with_the_users_files() {
 fn the_key_reaches_a_scenario_and_leaves_the_genesis_alone() {
     let file = format!("isolate = true # a comment{NETWORK}");
     let head = "schema = 1\nname = 's'\ntime.until.epochs = 1\n";
-    let tables = network_tables(&file).expect("valid");
-    let scenario = with_network(&format!("{head}setup = 'file'\n"), &tables).expect("valid");
+    let tables = Document::new(&file).network_tables().expect("valid");
+    let scenario = Document::new(&format!("{head}setup = 'file'\n")).with_network(tables).expect("valid");
 
     let plain = read_setup(&format!("isolate = false{NETWORK}")).expect("valid");
-    assert!(!plain.network.is_isolated());
-    for text in [format!("{head}{file}"), scenario, file] {
+    assert!(!plain.is_isolated());
+    for text in [format!("{head}{file}"), scenario.text().to_owned(), file] {
         let setup = read_setup(&text).expect(&text);
-        assert!(setup.network.is_isolated(), "{text}");
+        assert!(setup.is_isolated(), "{text}");
         assert_eq!(setup.genesis().expect("valid").hash(), plain.genesis().expect("valid").hash());
     }
 }

@@ -61,7 +61,7 @@ pub(crate) fn create(
     setup: Option<&NetworkSpec>,
     is_drill: bool,
 ) -> Result<(), ApiError> {
-    let is_isolated = setup.is_some_and(|setup| setup.network.is_isolated());
+    let is_isolated = setup.is_some_and(NetworkSpec::is_isolated);
     match Settings::choose(is_isolated, is_drill) {
         Some(settings) => settings.create(&record.folder().isolation()).map_err(unwritable),
         None => Ok(()),
@@ -72,7 +72,7 @@ pub(crate) fn create(
 pub(crate) fn check_unchanged(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
     let was_isolated =
         settings_of(&record.folder().isolation())?.is_some_and(|settings| settings.is_isolated);
-    if setup.is_none_or(|setup| setup.network.is_isolated() == was_isolated) {
+    if setup.is_none_or(|setup| setup.is_isolated() == was_isolated) {
         return Ok(());
     }
 

@@ -1,0 +1,102 @@
+//! A network file or a scenario, parsed for all who read it.
+//!
+//! The text is kept beside the values, and is what gets stored. Printing the values would respell numbers, such as
+//! `0.50`, and the hash of a genesis covers their spelling. For the same reason a description is deserialized from the
+//! text (`read/syntax.rs`), where an error also finds its line.
+
+use crate::old_files::{self, Renamed};
+use taonet_chain::{genesis::dumps, text::places};
+use toml::Table;
+
+/// A network file or a scenario, with today's keys. Every line has the number that it has in the user's file.
+#[derive(Clone, Debug)]
+pub struct Document {
+    text: String,
+    /// Empty if the text is not TOML.
+    values: Table,
+    syntax_error: Option<toml::de::Error>,
+    renamed: Vec<Renamed>,
+    /// What [`Document::canonical`] prints in place of `values`.
+    canonical: Option<Table>,
+}
+
+/// What a scenario takes from the network file that it names.
+pub struct NetworkTables {
+    pub(super) tables: Table,
+    pub(super) isolate: Option<bool>,
+}
+
+impl Document {
+    /// Parses a file, in which pasted hyperparameters need not be TOML. Reading its network or its scenario reports
+    /// any error.
+    pub fn new(text: &str) -> Document {
+        let mut file = Document::parse(dumps::as_toml(text));
+        if let Some((text, renamed)) = old_files::renew(&file.text, &file.values) {
+            file = Document { renamed, ..Document::parse(text) };
+        }
+        file.renamed.extend(old_files::aliases(&file.values));
+        file
+    }
+
+    /// Parses text that is TOML with today's keys.
+    pub(super) fn parse(text: String) -> Document {
+        let (values, syntax_error) = match text.parse() {
+            Ok(values) => (values, None),
+            Err(error) => (Table::new(), Some(error)),
+        };
+        Document { text, values, syntax_error, renamed: Vec::new(), canonical: None }
+    }
+
+    /// The text, with the file's comments.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// The values as they are written: an entry with a `count` is still one entry. Text that is not TOML has none.
+    pub fn values(&self) -> &Table {
+        &self.values
+    }
+
+    /// Why the text is not TOML.
+    pub fn syntax_error(&self) -> Option<&toml::de::Error> {
+        self.syntax_error.as_ref()
+    }
+
+    /// The old spellings that the user's file has, each with today's.
+    pub fn renamed(&self) -> &[(&'static str, &'static str)] {
+        &self.renamed
+    }
+
+    /// Whether this is a scenario, and not a network file.
+    pub fn is_scenario(&self) -> bool {
+        self.values.contains_key("schema")
+    }
+
+    /// The path of the network file that a scenario names under `setup`.
+    pub fn named_setup(&self) -> Option<&str> {
+        self.values.get("setup")?.as_str()
+    }
+
+    /// The values without comments and spacing. Networks store a hash of this, so it must not change.
+    pub fn canonical(&self) -> Option<String> {
+        self.syntax_error.is_none().then(|| self.canonical.as_ref().unwrap_or(&self.values).to_string())
+    }
+
+    /// Comments out the key `setup`, and appends the tables. The scenario's lines keep their numbers.
+    pub(super) fn joined(&self, NetworkTables { tables, isolate }: NetworkTables) -> Document {
+        let (before, after) = self.text.split_at(places::of(&self.text, "setup").key);
+
+        // Appended text cannot have a top-level key, so `isolate` takes the place of `setup`. The scenario's own wins.
+        let inherited = isolate.filter(|_| !self.values.contains_key("isolate"));
+        let key = inherited.map(|isolate| format!("isolate = {isolate} ")).unwrap_or_default();
+        let mut joined = Document::parse(format!("{before}{key}# {after}\n{tables}"));
+
+        if let Some(isolate) = isolate {
+            let mut values = joined.values.clone();
+            values.retain(|key, _| key != "isolate" || inherited.is_none());
+            old_files::add_isolate_to_fingerprint(&mut values, isolate);
+            joined.canonical = Some(values);
+        }
+        joined
+    }
+}
