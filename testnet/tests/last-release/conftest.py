@@ -92,8 +92,10 @@ def rust_test(built):
     [program] = [file for source, file in programs.items() if source.endswith("/testnet/tests/it/main.rs")]
 
     def run(name, **variables):
-        done = subprocess.run([program, "--exact", name], env=os.environ | variables, stdout=subprocess.PIPE, text=True)
-        assert "ok. 1 passed" in done.stdout, done.stdout
+        command, environment = [program, "--exact", name], os.environ | variables
+        done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, text=True, timeout=600)
+        if "ok. 1 passed" not in done.stdout:
+            pytest.fail(done.stdout, pytrace=False)
 
     return run
 

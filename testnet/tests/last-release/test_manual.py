@@ -9,8 +9,8 @@ import pytest
 from release import OLD, TODAY, code
 
 PAGES = {file.name: file.relative_to(OLD) for file in [OLD / "README.md", *sorted(OLD.glob("docs/book/*.md"))]}
-# The commands of these pages need tools, a model or time that this suite does not have.
-NOT_RUN = {"drill.md", "localnet.md", "public-network.md", "real-model.md", "speed.md", "tutorial-contracts.md"}
+# The commands of these pages need tools, a model, time or data that this suite does not have.
+NOT_RUN = "drill.md localnet.md public-network.md real-model.md speed.md tutorial-contracts.md upgrade.md".split()
 # This page is one script, because it changes the directory.
 PYTHON_TUTORIAL = "tutorial-python.md"
 

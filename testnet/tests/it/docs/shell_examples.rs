@@ -380,7 +380,7 @@ fn the_commands_of_the_readme_work() {
     Reader::new().reads("README.md");
 }
 
-/// Compares no output, except where a command waits for it. The suite `last-release` runs its pages through this test:
+/// Compares no output, except where the page waits for it. The suite `last-release` runs its pages through this test:
 /// `TAONET_MANUAL` is the folder of that release, and `TAONET_PAGE` a path in it.
 #[test]
 fn the_commands_of_a_page_succeed() {
@@ -388,8 +388,14 @@ fn the_commands_of_a_page_succeed() {
     let page = env::var("TAONET_PAGE").unwrap_or_else(|_| "docs/book/lesson-pool.md".to_owned());
     let reader = Reader::new();
 
+    // The page goes on once these have printed what it shows. A network has its own sign of being up.
+    let is_awaited = |line: &String| {
+        line.contains("# repeat until")
+            || line.ends_with("# in a second window") && !line.starts_with("taonet up")
+    };
+
     for mut step in steps(&reader.open_in(Path::new(&clone), &page)) {
-        if !step.lines.iter().any(|line| line.contains("# repeat until")) {
+        if !step.lines.iter().any(is_awaited) {
             step.shown.clear();
         }
         reader.takes(&step);
