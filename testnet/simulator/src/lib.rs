@@ -15,11 +15,9 @@
 
 pub mod compare;
 pub mod explain;
-#[doc(hidden)]
 pub mod figures;
 pub mod harness;
 pub mod lab;
-#[doc(hidden)]
 pub mod layout;
 mod old_files;
 pub mod scenario;

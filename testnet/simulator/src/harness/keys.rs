@@ -29,7 +29,6 @@ const MAX_NAME: usize = 64;
 pub(super) const VALIDITY_BLOCKS: u64 = 512;
 
 /// The participant whose coldkey is the sudo key of every network under test.
-#[doc(hidden)]
 pub const SUDO: &str = "Alice";
 
 /// One of the two keys of a participant.
@@ -93,7 +92,6 @@ pub fn node(name: &str, authorities: u16) -> Option<Keypair> {
 }
 
 /// Derives a participant's key from its name.
-#[doc(hidden)]
 pub fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
     let key = uri(name, which).and_then(|uri| Keypair::from_uri(&uri).ok());
     key.ok_or_else(|| HarnessError::Name(name.to_owned()))
@@ -124,7 +122,6 @@ pub(super) fn param_text(name: &str, value: impl fmt::Display) -> ParamText {
 }
 
 /// The call that sets a parameter of a subnet, or of the network.
-#[doc(hidden)]
 pub fn set_param(netuid: Option<u16>, name: &str, value: impl fmt::Display) -> Result<Call, HarnessError> {
     let ParamText(text) = param_text(name, value);
     let invalid = || HarnessError::Param(text.clone(), name.to_owned());

@@ -45,15 +45,12 @@
 use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 
 mod cluster;
-#[doc(hidden)]
 pub mod dropped_commits;
-#[doc(hidden)]
 pub mod joining;
 pub mod keys;
 mod own_consensus;
 mod participants;
 mod runtime;
-#[doc(hidden)]
 pub mod sellers;
 mod sim;
 pub mod spec;
@@ -61,7 +58,6 @@ mod task_limits;
 #[cfg(test)]
 mod tests;
 mod traders;
-#[doc(hidden)]
 pub mod unscored;
 mod view;
 
@@ -71,10 +67,10 @@ pub use cluster::{Cluster, ClusterBuilder, Cut, NodeReport};
 pub use ndarray;
 pub use participants::RemoteChain;
 pub use sim::{Builder, Checkpoint, Sim};
+pub(crate) use spec::MarketSpec;
 pub(crate) use spec::as_text;
 pub use spec::{
-    AccountSpec, MarketSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec, TradeSpec,
-    ValidatorSpec,
+    AccountSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec, TradeSpec, ValidatorSpec,
 };
 pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
 pub use view::{Done, Metagraph, NeuronView, Pool, View};

@@ -697,13 +697,11 @@ impl RemoteChain {
     }
 
     /// Gives a name to an account that the description does not have.
-    #[doc(hidden)]
     pub fn name(&mut self, account: AccountId, name: &str) {
         self.directory.names.add(Some(account), name);
     }
 
     /// The sales of a market's neurons. It must see every block.
-    #[doc(hidden)]
     pub fn due_sales(&mut self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
         self.participants.sellers.as_mut().map(|sellers| sellers.on_block(state, height)).unwrap_or_default()
     }

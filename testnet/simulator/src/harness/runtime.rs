@@ -39,7 +39,6 @@ impl NetworkSpec {
     }
 
     /// This network under each revision that a stored chain of it can have, newest first.
-    #[doc(hidden)]
     pub fn under_each_revision(&self) -> Vec<NetworkSpec> {
         let under = |revision: Revision| {
             let mut spec = self.clone();

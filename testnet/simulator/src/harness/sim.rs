@@ -240,7 +240,6 @@ impl Sim {
     }
 
     /// Whether a call that was sent is still in the mempool.
-    #[doc(hidden)]
     pub fn is_waiting(&self, id: &Hash) -> bool {
         self.now.mempool.contains(id)
     }
@@ -344,7 +343,6 @@ impl Sim {
     }
 
     /// Like [`Sim::explain_epoch`], with the weights and shares of one mechanism.
-    #[doc(hidden)]
     pub fn explain_mechanism(&self, subnet: &str, mechanism: u8) -> Result<String, HarnessError> {
         self.now.history.explain_mechanism(&self.view(), subnet, mechanism)
     }
@@ -384,13 +382,11 @@ impl Sim {
     }
 
     /// Makes a block, and returns what its epochs have paid, by netuid.
-    #[doc(hidden)]
     pub fn run_block_with_payouts(&mut self) -> BTreeMap<u16, Payout> {
         self.now.make_block(true)
     }
 
     /// The last block with its results.
-    #[doc(hidden)]
     pub fn last_block(&self) -> Option<&Record> {
         self.now.history.get(self.height())
     }
@@ -566,7 +562,6 @@ impl Builder {
     }
 
     /// The description so far.
-    #[doc(hidden)]
     pub fn setup_mut(&mut self) -> &mut NetworkSpec {
         &mut self.setup
     }

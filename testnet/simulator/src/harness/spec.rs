@@ -27,9 +27,11 @@ mod presets;
 mod refusal;
 mod roster;
 
+pub(crate) use forms::Count;
 pub(crate) use forms::as_text;
-pub use forms::{Count, is_like_path};
-pub use market::{MarketSpec, Share};
+pub use forms::is_like_path;
+pub(crate) use market::MarketSpec;
+pub(crate) use market::Share;
 pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
 pub(crate) use refusal::Refusal;
 pub(crate) use roster::Roster;
@@ -440,7 +442,6 @@ impl SubnetSpec {
     }
 
     /// The names of all neurons: first those in the genesis, then those that register later.
-    #[doc(hidden)]
     pub fn neurons(&self) -> impl Iterator<Item = &str> {
         let first = self.members().filter(|member| !member.joins);
         first.chain(self.members().filter(|member| member.joins)).map(|member| member.name)

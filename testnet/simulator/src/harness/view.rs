@@ -138,13 +138,11 @@ impl<'a> View<'a> {
     }
 
     /// The key with which a participant signs a call.
-    #[doc(hidden)]
     pub fn signer(&self, who: &str, call: &Call) -> Result<Keypair, HarnessError> {
         self.directory.signer(who, call)
     }
 
     /// Fails if a mempool would refuse this call as the next one of `key`.
-    #[doc(hidden)]
     pub fn admit(&self, key: &Keypair, call: Call) -> Result<(), taonet_consensus::Error> {
         let nonce = accounts::nonce(self.state, &key.account());
         let transaction = sign(settings(self.state).genesis, self.height, key, call, nonce, Tao::ZERO);
@@ -278,7 +276,6 @@ pub struct Done {
 
 impl Done {
     /// The result of a transaction of `who`, if this block has it.
-    #[doc(hidden)]
     pub fn find(record: &Record, who: &str, id: &Hash) -> Option<Result<Done, HarnessError>> {
         let height = record.block.header.height;
         let receipt = *record.receipts.iter().find(|receipt| receipt.transaction == *id)?;
@@ -392,7 +389,6 @@ impl View<'_> {
     }
 
     /// The height of a subnet's most recent epoch.
-    #[doc(hidden)]
     pub fn last_epoch_height(&self, subnet: &str) -> Result<u64, HarnessError> {
         let dissolved = || HarnessError::Dissolved(subnet.to_owned());
         match subnets::state_of(self.state, self.netuid(subnet)?).ok_or_else(dissolved)?.clock.last_step_block
@@ -403,7 +399,6 @@ impl View<'_> {
     }
 
     /// The text of `taonet explain epoch`, from the block of that epoch and the states around it.
-    #[doc(hidden)]
     pub fn explain_epoch(
         &self,
         subnet: &str,

@@ -12,7 +12,7 @@ use super::file::{Action, AlphaAction, Amount, BackendKind, Names, Request, Requ
 use crate::{
     explain::epoch::Epoch,
     harness::{
-        AnyTask, Builder, Cluster, HarnessError, NetworkSpec, Sim, View,
+        Builder, Cluster, HarnessError, NetworkSpec, Sim, View,
         keys::{self, SUDO},
         or_calm,
         spec::Roster,
@@ -97,7 +97,7 @@ pub trait Backend {
 }
 
 /// A [`Sim`] as a backend.
-pub struct SimBackend {
+pub(crate) struct SimBackend {
     sim: Sim,
     /// The time of the genesis, in milliseconds.
     started: u64,
@@ -108,35 +108,17 @@ impl SimBackend {
     ///
     /// # Errors
     /// If the scenario needs nodes or links, or if it describes an invalid network.
-    pub fn new(scenario: &Scenario) -> Result<SimBackend, HarnessError> {
-        SimBackend::start(scenario, None, Vec::new())
+    pub(crate) fn new(scenario: &Scenario) -> Result<SimBackend, HarnessError> {
+        SimBackend::drawing_from(scenario, Vec::new())
     }
 
     /// Like [`SimBackend::new`], but validators draw their questions from these block hashes.
     pub(crate) fn drawing_from(scenario: &Scenario, draws: Vec<Hash>) -> Result<SimBackend, HarnessError> {
-        SimBackend::start(scenario, None, draws)
-    }
-
-    /// Builds the network of a scenario. Every subnet works on `task` instead of its built-in task.
-    ///
-    /// # Errors
-    /// The same as for [`SimBackend::new`].
-    pub fn with_task(scenario: &Scenario, task: impl Into<AnyTask>) -> Result<SimBackend, HarnessError> {
-        SimBackend::start(scenario, Some(task.into()), Vec::new())
-    }
-
-    fn start(
-        scenario: &Scenario,
-        task: Option<AnyTask>,
-        draws: Vec<Hash>,
-    ) -> Result<SimBackend, HarnessError> {
         if scenario.needs_network() {
             return Err(HarnessError::Backend(NO_NETWORK.to_owned()));
         }
 
-        let tasks =
-            scenario.subnets.iter().filter_map(|subnet| Some((subnet.name.clone(), task.clone()?))).collect();
-        let sim = Sim::drawing_from(scenario.setup(), &tasks, draws)?;
+        let sim = Sim::drawing_from(scenario.setup(), &Default::default(), draws)?;
         Ok(SimBackend { started: sim.time(), sim })
     }
 }
@@ -192,7 +174,7 @@ impl Backend for SimBackend {
 ///
 /// The backend reads the chain's state from the first running node that has the highest block, and sends the calls of
 /// actions to that node.
-pub struct ClusterBackend {
+pub(crate) struct ClusterBackend {
     cluster: Cluster,
     /// The virtual time at the start, in milliseconds.
     started: u64,
@@ -207,7 +189,7 @@ impl ClusterBackend {
     ///
     /// # Errors
     /// If the scenario describes an invalid network.
-    pub fn new(scenario: &Scenario) -> Result<ClusterBackend, HarnessError> {
+    pub(crate) fn new(scenario: &Scenario) -> Result<ClusterBackend, HarnessError> {
         let link = or_calm(scenario.network.link);
         let builder = Builder::from(scenario.setup()).cluster();
         let cluster = builder.build()?;

@@ -24,11 +24,11 @@ use std::{fmt, mem::discriminant};
 use taonet_subnets::values::is_one_of;
 
 /// The maximum length of an assertion, in bytes.
-pub const MAX_LENGTH: usize = 1_000;
+pub(crate) const MAX_LENGTH: usize = 1_000;
 
 /// The maximum nesting depth of parentheses, unary operators and calls. The limit protects the stack of the recursive
 /// parser.
-pub const MAX_DEPTH: usize = 32;
+pub(crate) const MAX_DEPTH: usize = 32;
 
 /// An assertion, or a part of one. `at` is the byte offset of its operator in the assertion's text.
 #[allow(missing_docs)]
@@ -119,7 +119,7 @@ impl Expr {
     ///
     /// # Errors
     /// The first error of `check`.
-    pub fn each_call(
+    pub(crate) fn each_call(
         &self,
         check: &mut dyn FnMut(&Call) -> Result<(), HarnessError>,
     ) -> Result<(), HarnessError> {

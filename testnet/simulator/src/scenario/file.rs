@@ -49,7 +49,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 use toml::Spanned;
 
 /// The version of the format that this program reads.
-pub const SCHEMA: u32 = 1;
+pub(crate) const SCHEMA: u32 = 1;
 
 /// A scenario.
 #[derive(Clone, Debug, Deserialize)]
@@ -293,7 +293,7 @@ impl Scenario {
 
 impl Action {
     /// Whether the action changes nodes or links rather than the state of the chain.
-    pub fn is_fault(&self) -> bool {
+    pub(crate) fn is_fault(&self) -> bool {
         use Action::{Crash, Heal, Link, Partition, Start};
         matches!(self, Partition(_) | Heal | Crash(_) | Start(_) | Link { .. })
     }
@@ -336,7 +336,7 @@ impl fmt::Display for BackendKind {
 }
 
 /// Maps the name of each sender to its requests, in sending order.
-pub type Requests = BTreeMap<String, Vec<Request>>;
+pub(crate) type Requests = BTreeMap<String, Vec<Request>>;
 
 /// A call that a participant sends, in the notation of scenario files. Section 6 of `docs/spec/networks.md` describes
 /// each request.

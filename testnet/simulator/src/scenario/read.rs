@@ -25,7 +25,6 @@
 pub mod lints;
 mod places;
 mod syntax;
-#[doc(hidden)]
 pub mod unused;
 
 use super::{
@@ -55,7 +54,7 @@ use taonet_subnets::neurons::{MinerPolicy, WeightSource, registry::AnyTask};
 use toml::Value;
 
 /// The maximum length of a run, in blocks. Mainnet makes this many blocks in a day.
-pub const MAX_BLOCKS: u64 = 7_200;
+pub(crate) const MAX_BLOCKS: u64 = 7_200;
 
 /// The largest number of nodes that may run as processes. `taonet up` has the same limit.
 const MAX_PROCESSES: u16 = 64;

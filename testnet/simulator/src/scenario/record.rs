@@ -36,10 +36,10 @@ use taonet_chain::{
 };
 
 /// The maximum number of points in a series. This is enough, because plots are only a few hundred pixels wide.
-pub const MAX_POINTS: usize = 2_000;
+pub(crate) const MAX_POINTS: usize = 2_000;
 
 /// The maximum number of recorded epochs per subnet. Beyond this limit, the oldest epochs are dropped.
-pub const MAX_EPOCHS: usize = 500;
+pub(crate) const MAX_EPOCHS: usize = 500;
 
 /// The maximum number of marks. Beyond this limit, new marks are dropped.
 const MAX_MARKS: usize = 1_000;
@@ -239,7 +239,6 @@ impl Recording {
 
     /// The hotkeys that a report calls validators, by netuid. Each neuron is judged by the last epoch in which it took
     /// part. `role_of` gives the role under which a name is listed in the scenario or the network file.
-    #[doc(hidden)]
     pub fn validators(
         &self,
         role_of: impl Fn(&String) -> Option<NeuronRole>,

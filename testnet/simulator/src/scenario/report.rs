@@ -24,7 +24,6 @@ pub const HTML: &str = include_str!("../../page/index.html");
 /// The page's style sheet.
 pub const STYLE: &str = include_str!("../../page/page.css");
 /// The script that draws plots. It is part of [`SCRIPT`], and the playground uses it too.
-#[doc(hidden)]
 pub const PLOTS: &str = include_str!("../../page/plots.js");
 /// The page's script, without the part that loads the data.
 pub const SCRIPT: &str = concat!(
@@ -107,7 +106,6 @@ impl<'a> Page<'a> {
 }
 
 /// The warning for a run in which one subnet took all new TAO, in total or at the end.
-#[doc(hidden)]
 pub fn note(recording: &Recording) -> Option<&'static str> {
     let subnets = recording.subnets.values();
     let end = subnets.clone().map(|subnet| subnet.last_block).max()?;

@@ -2,7 +2,8 @@
 //! that produce it.
 //!
 //! Rules:
-//! 1. No line is wider than [`layout::WIDTH`] columns. Long lists continue on the next line, and very long lists are truncated.
+//! 1. No line is wider than [`layout::WIDTH`] columns. Long lists continue on the next line, and very long lists are
+//!    truncated.
 //! 2. These functions only format. The other modules of `explain` compute the numbers.
 
 use super::{

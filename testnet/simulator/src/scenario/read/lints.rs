@@ -94,7 +94,6 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
 }
 
 /// Refuses the first clash that leaves a neuron without a folder of its own.
-#[doc(hidden)]
 pub fn check_folders(file: &Document) -> Result<(), HarnessError> {
     let is_taken = |name: &str, meaning: &str| {
         [A_FILE, A_NODE].contains(&meaning) && (cfg!(target_os = "macos") || name == name.to_lowercase())
