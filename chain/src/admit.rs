@@ -10,7 +10,7 @@
 //! Rules:
 //! 1. Only this module checks a transaction's size, network, range of valid heights, nonce, signature and fee. The
 //!    extensions add their checks in [`hooks`] and in `extensions/restrictions.rs`.
-//! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
+//! 2. The mempool accepts a nonce that is up to `MAX_NONCE_AHEAD` above the signer's next nonce. A block executes
 //!    only the transaction with the next nonce.
 //! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
 //!    for free. The same check applies to every call of a signer for whom an extension demands it. But Bittensor's

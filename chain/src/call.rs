@@ -475,7 +475,7 @@ calls! {
     178 batch_commit_weights BatchCommitWeights { netuids: Vec<u16>, commit_hashes: Vec<Hash> }
         costs 100 + 200 * commit_hashes.len() as u64, by WEIGHTS, Free, Safe, Weights;
     /// Associates an Ethereum address with the signing hotkey. The address's key has signed the hotkey and
-    /// `block_number` ([`signed_hash`](crate::ledger::evm_keys::signed_hash)).
+    /// `block_number` (`signed_hash`).
     179 associate_evm_key AssociateEvmKey { netuid: u16, evm_key: Address, block_number: u64, signature: Vec<u8> }
         costs 400, by VALIDATE, Free, Safe, Hotkey;
     /// Lets the owner of a subnet have the voting power of its validators tracked.

@@ -63,14 +63,11 @@ mod verified;
 
 pub use double_sign_guard::DoubleSignGuard;
 pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoing, Timer};
-pub use link::NodeFaults;
-pub use link::{Link, LinkStatus};
+pub use link::{Link, LinkStatus, NodeFaults};
 pub use mempool::Mempool;
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
-pub use replica::{LogPosition, Rejoining, Surroundings};
-pub use replica::{Replica, control};
-pub use snapshot::Position;
-pub use snapshot::{Chunk, Snapshot, SnapshotManifest};
+pub use replica::{LogPosition, Rejoining, Replica, Surroundings, control};
+pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{MemoryStore, Store, WalEntry};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};

@@ -14,7 +14,7 @@
 //! 6. A *free call* (a call without a fee) cannot be validated until all earlier nonces of its account are used. To
 //!    limit spam, only neurons may submit a free call after a nonce gap.
 //! 7. A waiting transaction may become invalid, or may never reach any proposer. A node that never proposes would not
-//!    notice either case. After each block, a nearly full pool therefore rechecks some accounts ([`Mempool::recheck`]).
+//!    notice either case. After each block, a nearly full pool therefore rechecks some accounts (`Mempool::recheck`).
 //!    Invalid transactions are dropped, and valid ones are broadcast again. Any other pool only drops free calls that
 //!    have missed some blocks and are invalid, so that a neuron can replace them.
 //! 8. Tips are ignored on free calls, such as a neuron's call to set weights. A full pool therefore *protects* one

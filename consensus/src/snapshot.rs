@@ -18,7 +18,7 @@
 //!    least one of these authorities is honest, so the chunk really is that long.
 //!
 //! A node takes a snapshot only when a peer needs one. The snapshot holds the state at the last height that is a
-//! multiple of [`INTERVAL`], and is served for [`LIFE`] blocks. During these blocks, the state is not copied again, no
+//! multiple of `INTERVAL`, and is served for `LIFE` blocks. During these blocks, the state is not copied again, no
 //! matter how many nodes join.
 //!
 //! This file has the data types and the splitting into responses. `replica/sync.rs` serves snapshots with `fit_chunks`,

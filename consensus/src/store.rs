@@ -12,7 +12,7 @@
 //!    ([`crate::snapshot`]).
 //! 6. A crash or a power failure may lose operations since the last [`Store::sync_wal`]. If an operation is lost, so
 //!    are all later ones.
-//! 7. A log with a damaged entry is rejected ([`WalEntry::belongs_to`]): a node that does not know what it signed must
+//! 7. A log with a damaged entry is rejected (`WalEntry::belongs_to`): a node that does not know what it signed must
 //!    not vote.
 //!
 //! `WalEntry` is written to disk with Borsh, which encodes a variant by its position. To keep stored logs readable,

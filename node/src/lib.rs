@@ -67,10 +67,9 @@ pub mod roles {
     pub use taonet_neuron::roles::*;
 }
 
-pub use api_error::ApiError;
-pub use api_error::ErrorName;
+pub use api_error::{ApiError, ErrorName};
 pub use client::{Client, Signer};
 pub use config::{NodeConfig, Settings};
 pub use error::Error;
-pub use node::{Handle, spawn};
+pub use node::{Handle, run, spawn};
 pub use operations::permissions::Permission;

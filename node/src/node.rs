@@ -78,7 +78,7 @@ pub async fn spawn(config: NodeConfig) -> Result<Handle, Error> {
 }
 
 /// Runs a node with its Substrate endpoint until `stop` resolves.
-pub(crate) async fn run(
+pub async fn run(
     config: NodeConfig,
     options: &Options,
     syncs: Syncs,

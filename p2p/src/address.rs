@@ -84,13 +84,10 @@ impl Address {
     pub fn of_host(host: &str, port: u16) -> Address {
         match host.parse() {
             Ok(ip) => Address::tcp(SocketAddr::new(ip, port)),
-            Err(_) => {
-                // Releases up to 0.7.0 read only `/dns4`.
-                Address {
-                    host: Some(Host::V4(host.to_owned())),
-                    ..Address::tcp((Ipv4Addr::UNSPECIFIED, port).into())
-                }
-            }
+            Err(_) => Address {
+                host: Some(Host::V4(host.to_owned())),
+                ..Address::tcp((Ipv4Addr::UNSPECIFIED, port).into())
+            },
         }
     }
 

@@ -23,7 +23,7 @@
 //! 4. Gossip and direct messages can be lost. Replicas exchange `Status` messages to find out which messages a peer has
 //!    missed, and then resend those messages.
 //! 5. **Votes before transactions.** Votes and transactions have separate topics, and separate lanes in the event queue
-//!    ([`Events`]).
+//!    (`Events`).
 //! 6. **Peers are not trusted.** All frames, queues and lists are bounded; see `config.rs`. Only `codec.rs` decodes
 //!    bytes. Repeated protocol violations lead to a ban. Every wait for a peer has a timeout. Authorities can connect
 //!    even when other peers have used up the connection limits.
@@ -71,12 +71,9 @@ pub use config::Limits;
 pub use discovery::Discovery;
 pub use failures::DialFailure;
 pub use faults::{FaultControl, MAX_LOSS_PPM, NodeFaults, check_link};
-
 pub use network::{Config, Extras, Network, spawn, spawn_with};
-pub(crate) use queue::Events;
-pub use queue::{Event, GossipId};
+pub use queue::{Event, Events, GossipId};
 pub use reports::Reports;
-
 pub use swarm_loop::Command;
 pub use version::Version;
 

@@ -25,9 +25,8 @@ pub mod validator;
 
 pub use miner::{Caller, MAX_REQUESTS_PER_BLOCK, MinerRole, MinerView};
 pub use policy::{MinerPolicy, Policy, TraderAction, TraderPolicy, WeightSource};
-pub use validator::Ratings;
 pub use validator::{
-    Neuron, PublishedWeights, Rating, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
+    Neuron, PublishedWeights, Rating, Ratings, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
 };
 
 /// The index of a neuron within its subnet.

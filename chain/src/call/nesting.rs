@@ -96,7 +96,7 @@ impl Inner {
     }
 
     /// Wraps a call that may have inner calls itself; `None` for a development call, and if one more level would exceed
-    /// [`MAX_CALL_DEPTH`].
+    /// `MAX_CALL_DEPTH`.
     pub fn nested(call: Call) -> Option<Inner> {
         if call.is_development() || call.depth() >= MAX_CALL_DEPTH {
             return None;

@@ -7,12 +7,12 @@
 //! 1. A commit is either a *hash commit*, which the validator reveals later, or a *timelocked commit*, which the chain
 //!    decrypts. Like weights, commits are stored by *index*, a number that identifies one mechanism of one subnet (see
 //!    `epochs.rs`). A hotkey has at most [`MAX_OPEN_COMMITS`] hash commits.
-//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). An epoch can be deferred, so that it runs later than
+//! 2. A commit belongs to the epoch of its block (`now_epoch`). An epoch can be deferred, so that it runs later than
 //!    it was due. A commit made during that delay counts as if the epoch had already run.
 //! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. The table `WAITING` records
 //!    which lists exist. `WAITING` is a single state entry, so a block with nothing to decrypt needs only one read.
 //! 4. An epoch ignores a validator's weight for a neuron if the neuron is newer than the validator's oldest unrevealed
-//!    commit ([`oldest_open`]).
+//!    commit (`oldest_open`).
 //!
 //! This file only stores commits. The calls check them, and `step/timelocks.rs` opens the timelocked ones.
 //! `TIMELOCKED`, `SEALED` and `WAITING` must agree, so commits are added only by `push_timelocked`, and removed only by

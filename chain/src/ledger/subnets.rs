@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Netuid 0 is root: it has no market (one alpha is one TAO) and no epochs.
 //! 2. The netuid of a dissolved subnet is used again. The next subnet with that netuid inherits a few values
-//!    ([`Remains`]).
+//!    (`Remains`).
 //! 3. [`SubnetState`] is one value, so that an empty block writes only two keys per subnet: this value and the balance
 //!    of the subnet's account.
 //!

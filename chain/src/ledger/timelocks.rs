@@ -6,7 +6,7 @@
 //! Rules:
 //! 1. A timelocked field stays in its commitment until its round has come. `QUEUE` lists such fields in the order in
 //!    which they are due, so a block reads only those that it opens.
-//! 2. A hotkey keeps its last [`MAX_REVEALED`] payloads on a subnet, whatever it commits later.
+//! 2. A hotkey keeps its last `MAX_REVEALED` payloads on a subnet, whatever it commits later.
 //! 3. If the chain drops weights that the SDK has sealed, it keeps the reason until it reveals other weights of that
 //!    validator.
 //! 4. What is encrypted for the public beacon can never be opened here. It is refused, unless `public_timelocks` is on.

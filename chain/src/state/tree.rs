@@ -1,7 +1,7 @@
 //! The commitment to the state: a Merkle tree of fixed depth whose leaves are buckets of entries.
 //!
 //! Rules:
-//! 1. The first [`DEPTH`] bits of a key's hash are the number of its bucket.
+//! 1. The first `DEPTH` bits of a key's hash are the number of its bucket.
 //! 2. A bucket's leaf is the hash of its entries `(key hash, value hash)` in ascending order; an empty bucket is
 //!    [`Hash::ZERO`].
 //! 3. Inner node `i` is the hash of nodes `2i` and `2i + 1`, or [`Hash::ZERO`] if both of them are zero; node 1 is the
@@ -61,7 +61,7 @@ pub struct Delta {
 pub struct Proof {
     /// All entries of the key's bucket, ascending by key hash.
     pub entries: Vec<(Hash, Hash)>,
-    /// The [`DEPTH`] siblings along the path from the leaf to the root.
+    /// The `DEPTH` siblings along the path from the leaf to the root.
     pub siblings: Vec<Hash>,
 }
 

@@ -7,7 +7,7 @@
 //! 1. Each node is a [`taonet_consensus::Replica`] with an in-memory `Disk`. The actions of all nodes become events
 //!    in one queue.
 //! 2. Events with the same time happen in the order in which they were added, and every random choice comes from the
-//!    seed. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every build.
+//!    seed. Two runs with the same seed therefore have the same `World::digest`, on every machine and in every build.
 //! 3. The [`checks`] run after every step of a node. A run ends at the first [`Violation`].
 //! 4. Links can be slow, lossy or cut ([`Link`]). Disks can fail at any write (`Disk`). Authorities can be Byzantine
 //!    ([`byzantine`]), or run a second node with the same key ([`Options::twin`]).

@@ -10,11 +10,11 @@
 //! 3. The disk must have free space when a node starts and before each commit. If space is
 //!    short, the store fails before it writes. So the WAL stays intact, and the node can continue later.
 //! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, `fatal` unwinds that
-//!    thread, and the node stops. Other threads read through a [`Reader`], which returns errors instead and never stops
+//!    thread, and the node stops. Other threads read through a `Reader`, which returns errors instead and never stops
 //!    the node.
 //! 5. Three threads write: the driver thread, one that copies the state for snapshot sync (`snapshot`), and one that
 //!    prunes the history (`prune`).
-//! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch. A state key that several of these blocks
+//! 6. After `RocksStore::group_commits`, consecutive blocks share a batch. A state key that several of these blocks
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
 //!    date. Until the batch is written, readers do not see its blocks, and a crash loses them. Afterwards, the
 //!    database reads as if each block had been written on its own.
@@ -64,8 +64,7 @@ pub(crate) mod tests;
 pub use bounds::bounds_of;
 pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_valid_name};
 pub(crate) use columns::Location;
-pub use columns::Results;
-pub use columns::Syncs;
+pub use columns::{Results, Syncs};
 pub(crate) use format2::NOT_RECORDED;
 pub(crate) use migration::Migration;
 pub use old_blocks::ROUTINE_EVENTS;
@@ -74,8 +73,7 @@ pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
 pub(crate) use past::{PastCache, StateAt};
 pub use progress::ProgressNote;
-pub(crate) use reader::Reader;
-pub(crate) use reader::View;
+pub(crate) use reader::{Reader, View};
 pub(crate) use revert::{Difference, Revert};
 pub use saved::Saved;
 

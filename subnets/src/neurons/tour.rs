@@ -5,7 +5,7 @@
 //!    ([`Challenge::draw`]).
 //! 2. An answer is an order of the points. It is valid if it contains every point exactly once; the trip returns to its
 //!    first point. A *leg* connects two consecutive points. Its length is their Euclidean distance, rounded down
-//!    ([`Point::distance`]).
+//!    (`Point::distance`).
 //! 3. The score compares an answer with the shortest known tour. The known tours are the round's valid answers, plus
 //!    one tour that the validator computes itself. The score is `(best / length)^8` ([`Judge`]). A tour that is more
 //!    than three times as long as the best one scores 0, as a random order of the points does.

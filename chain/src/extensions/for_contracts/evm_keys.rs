@@ -36,7 +36,7 @@ pub(crate) fn of_hotkey(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) 
     EVM_KEYS.get(state, &(netuid, *hotkey))
 }
 
-/// Like [`of_hotkey`], for a UID.
+/// Like `of_hotkey`, for a UID.
 pub fn of_uid(state: &dyn StateRead, netuid: u16, uid: u16) -> Option<(Address, u64)> {
     of_hotkey(state, netuid, &neurons::neurons(state, netuid).get(usize::from(uid))?.hotkey)
 }

@@ -4,7 +4,7 @@
 //! 1. While a subnet tracks it, each epoch moves the power of every validator with a permit towards its stake weight.
 //!    The step is the part `voting_power_ema_alpha` of the distance. A neuron without a permit has no power.
 //! 2. A power that falls from `stake_threshold` or more to below it is removed.
-//! 3. Tracking ends at the first epoch that is at least [`GRACE_BLOCKS`] after the request to end it.
+//! 3. Tracking ends at the first epoch that is at least `GRACE_BLOCKS` after the request to end it.
 
 use crate::{
     crypto::AccountId,

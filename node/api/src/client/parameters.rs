@@ -61,7 +61,7 @@ impl Parameters {
         })
     }
 
-    /// The value of a parameter that nodes of earlier releases lack.
+    /// The value of a parameter, or `None` if the node has not sent it.
     ///
     /// # Errors
     /// The value is not a `T`.
@@ -76,7 +76,7 @@ impl Parameters {
         })
     }
 
-    /// The runtime in the parameters of a network. A release without that parameter has only the first runtime.
+    /// The runtime in the parameters of a network. Without that parameter, it is the first runtime.
     ///
     /// # Errors
     /// The value is not a number.

@@ -59,9 +59,9 @@ pub use reader::{Progress, Reader};
 pub(crate) use server::serve;
 pub use shield::public_key;
 
-/// What the command `taonet node` adds to the settings of the endpoint.
+/// What the endpoint needs besides the settings in `node.toml`.
 #[derive(Clone)]
-pub(crate) struct Options {
+pub struct Options {
     pub(crate) runtime: &'static dyn Runtime,
     /// Addresses besides the one in `node.toml`.
     pub(crate) addresses: Vec<SocketAddr>,
@@ -72,7 +72,7 @@ pub(crate) struct Options {
 
 impl Options {
     /// The defaults.
-    pub(crate) fn new(runtime: &'static dyn Runtime) -> Options {
+    pub fn new(runtime: &'static dyn Runtime) -> Options {
         let connections_per_address = server::LIMITS.connections_per_address;
         Options { runtime, addresses: Vec::new(), allows_all_origins: false, connections_per_address }
     }

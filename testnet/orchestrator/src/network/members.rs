@@ -160,17 +160,13 @@ impl NetworkRecord {
         Members::of(self).add_neuron(new).await
     }
 
-    /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
+    /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it. Calls
+    /// `on_wait` before it waits for an election.
     ///
     /// # Errors
     /// Fails before anything changes if a name is unknown, or no node or too few authorities would remain. Fails before
     /// anything is deleted if an authority cannot leave its seat.
-    pub(crate) async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        self.remove_with(names, &drop).await
-    }
-
-    /// Like [`NetworkRecord::remove`], and calls `on_wait` before it waits for an election.
-    pub async fn remove_with(&mut self, names: &[&str], on_wait: OnWait<'_>) -> Result<(), ApiError> {
+    pub async fn remove(&mut self, names: &[&str], on_wait: OnWait<'_>) -> Result<(), ApiError> {
         Box::pin(Members::of(self).remove(names, on_wait)).await
     }
 

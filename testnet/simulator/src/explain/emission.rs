@@ -17,14 +17,9 @@
 mod effects;
 mod halvings;
 
-pub(crate) use effects::GateEffect;
-pub(crate) use effects::Gated;
-pub use effects::NewerRules;
-pub(crate) use effects::SplitEffect;
-pub(crate) use effects::Waiting;
-pub(crate) use halvings::AlphaHalving;
+pub use effects::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
 pub(crate) use halvings::alpha_per_block;
-pub use halvings::{alpha_halvings, halved_note};
+pub use halvings::{AlphaHalving, alpha_halvings, halved_note};
 
 use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use crate::HarnessError;

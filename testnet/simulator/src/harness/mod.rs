@@ -67,10 +67,10 @@ pub use cluster::{Cluster, ClusterBuilder, Cut, NodeReport};
 pub use ndarray;
 pub use participants::RemoteChain;
 pub use sim::{Builder, Checkpoint, Sim};
-pub(crate) use spec::MarketSpec;
 pub(crate) use spec::as_text;
 pub use spec::{
-    AccountSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec, TradeSpec, ValidatorSpec,
+    AccountSpec, MarketSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec, TradeSpec,
+    ValidatorSpec,
 };
 pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
 pub use view::{Done, Metagraph, NeuronView, Pool, View};

@@ -27,11 +27,9 @@ mod presets;
 mod refusal;
 mod roster;
 
-pub(crate) use forms::Count;
 pub(crate) use forms::as_text;
-pub use forms::is_like_path;
-pub(crate) use market::MarketSpec;
-pub(crate) use market::Share;
+pub use forms::{Count, is_like_path};
+pub use market::{MarketSpec, Share};
 pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
 pub(crate) use refusal::Refusal;
 pub(crate) use roster::Roster;

@@ -17,8 +17,7 @@ mod runtime;
 
 pub use backend::Backend;
 pub(crate) use backend::SimBackend;
-pub use document::Document;
-pub use document::NetworkTables;
+pub use document::{Document, NetworkTables};
 pub use facts::facts;
 pub use file::{BackendKind, Checked, Scenario};
 pub use read::{broken, read, read_setup};

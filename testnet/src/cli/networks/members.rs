@@ -237,7 +237,7 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
     let removed = with_progress(
         &screen,
         " removing; an elected authority leaves at the end of its era",
-        record.remove_with(&names, &|election| announce(&screen, &election)),
+        record.remove(&names, &|election| announce(&screen, &election)),
     )
     .await;
     // The address may be closed even if a later step has failed.

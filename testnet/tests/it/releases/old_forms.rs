@@ -1,4 +1,4 @@
-//! Tests that what users wrote for earlier releases still works: scripts, files and crates.
+//! Tests the files and names that earlier releases accepted.
 
 use crate::support::home::{Home, text};
 use std::{fs, process::Output};

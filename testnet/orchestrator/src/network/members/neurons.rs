@@ -206,7 +206,7 @@ impl Members<'_> {
             error.remedy =
                 "fix the program and add it again; pass --no-wait if it sends no transactions".into();
         }
-        self.record.remove(&[&new.name]).await?;
+        self.record.remove(&[&new.name], &drop).await?;
         Err(error)
     }
 
