@@ -39,7 +39,7 @@ exec 3<&0
 """
 
 # The variables of taonet that a network gets from the user's shell.
-PASSED_ON = ("TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT")
+PASSED_ON = ("TAONET_ENDPOINT_KEY", "TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT")
 
 # The descriptors of the pipes and the locks. A forked process must not keep them open.
 HELD: set[int] = set()

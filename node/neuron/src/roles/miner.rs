@@ -28,7 +28,7 @@ use super::{
 };
 use axum::response::IntoResponse;
 use futures::{StreamExt, stream::FuturesUnordered};
-use model::{FIELDS_VARIABLE, base_url};
+use model::{ApiKeys, FIELDS_VARIABLE, base_url};
 use std::{
     collections::{BTreeMap, VecDeque},
     env,
@@ -54,7 +54,7 @@ pub struct MinerArgs {
     #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
     pub method: Option<String>,
     /// Mine with your own model, served by the chat-completions server at this URL, such as
-    /// http://127.0.0.1:11434/v1. If OPENAI_API_KEY is set, it is sent to that server.
+    /// http://127.0.0.1:11434/v1. If it needs an API key, set TAONET_ENDPOINT_KEY.
     #[arg(long, value_name = "URL", value_parser = base_url)]
     pub endpoint: Option<String>,
     /// The model to request from the server at --endpoint, or at OPENAI_BASE_URL if --endpoint is omitted. To
@@ -94,18 +94,20 @@ impl MinerArgs {
                 ));
             }
 
-            let base = match (endpoint, env::var("OPENAI_BASE_URL")) {
+            let keys = ApiKeys::from_environment();
+            let api_key = keys.key_for(endpoint.as_deref());
+            let base = match (endpoint, &keys.openai_url) {
                 (Some(base), _) => base,
-                (None, Ok(text)) if !text.is_empty() => {
-                    base_url(&text).map_err(|remedy| invalid("OPENAI_BASE_URL is not a valid URL", remedy))?
+                (None, Some(text)) => {
+                    base_url(text).map_err(|remedy| invalid("OPENAI_BASE_URL is not a valid URL", remedy))?
                 }
-                (None, _) => {
+                (None, None) => {
                     return Err(invalid("no model server was given", "Pass the URL with --endpoint."));
                 }
             };
 
             policy.method = model.unwrap_or_else(|| "default".to_owned());
-            let mut endpoint = Endpoint::new(&base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
+            let mut endpoint = Endpoint::new(&base, policy.method.clone(), api_key);
             endpoint.subnet = BuiltIn::named(subnet);
 
             if let Some(fields) = env::var(FIELDS_VARIABLE).ok().filter(|fields| !fields.is_empty()) {

@@ -40,7 +40,8 @@ const VARIABLES: &str = "\
 | `TAONET_MAY_CRASH` | a comma-separated list of neurons that are allowed to exit |
 | `TAONET_NODE_HOSTS` | a comma-separated list of hosts; by default, a miner listens where they can reach it |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) that a miner sends to its model |
-| `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the URL and API key of a miner's model server |
+| `TAONET_ENDPOINT_KEY` | the API key of the model server at a miner's `--endpoint` |
+| `OPENAI_BASE_URL`, `OPENAI_API_KEY` | a miner's default model server, and the key for it (if unset, for OpenAI) |
 | `BT_DEFAULT_TOKEN_WALLET` | an address that [`taonet localnet`](localnet.md) funds |
 | `ROCKSDB_LIB_DIR`, `ROCKSDB_STATIC`, `ROCKSDB_FROM_SOURCE` | [which RocksDB a build uses](install.md#rocksdb) |
 | `NO_COLOR` | turns colors off |

@@ -3,7 +3,7 @@
 #[cfg(target_os = "linux")]
 mod setup;
 
-use crate::support::home::{Home, nodes, text, until};
+use crate::support::home::{Home, TAONET, nodes, said, text, until};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
@@ -11,6 +11,7 @@ use std::{
     io::{BufRead, BufReader, Read, Write},
     net::{TcpListener, TcpStream},
     path::Path,
+    process::Command,
     sync::mpsc,
     thread,
 };
@@ -30,9 +31,9 @@ os.execv(sys.argv[2], sys.argv[2:])
 
 /// The program, on a system that lacks the system call with this number.
 #[cfg(target_os = "linux")]
-pub(crate) fn taonet_without(number: u16) -> std::process::Command {
+pub(crate) fn taonet_without(number: u16) -> Command {
     crate::support::home::require_python();
-    let mut command = std::process::Command::new("python3");
+    let mut command = Command::new("python3");
     command.args(["-c", WITHOUT_SYSTEM_CALL, &number.to_string(), crate::support::home::TAONET]);
     command
 }
@@ -146,6 +147,58 @@ fn a_miner_keeps_the_query_of_its_model_server() {
     let mut seen = BTreeSet::new();
     until("each miner has asked its model", || {
         seen.extend(request_lines.try_iter());
+        assert!(seen.is_subset(&expected), "{seen:?}");
+        seen == expected
+    });
+}
+
+#[test]
+fn an_api_key_goes_only_to_the_server_that_it_was_set_for() {
+    let server = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let url = format!("http://{}", server.local_addr().expect("an address"));
+    let (sender, requests) = mpsc::channel();
+    thread::spawn(move || {
+        server.incoming().flatten().try_for_each(|stream| {
+            let lines = BufReader::new(stream).lines().map_while(Result::ok);
+            let head = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
+            let Some(path) = head.first().and_then(|line| line.split('/').nth(1)) else { return Ok(()) };
+            let key = head.iter().find_map(|line| line.strip_prefix("authorization: Bearer "));
+            sender.send(format!("{path}: {}", key.unwrap_or("no key")))
+        })
+    });
+
+    // The miners inherit both keys from `up`. Each asks at a path with its own name.
+    let table = [
+        ("own", format!("taonet miner --endpoint {url}/own"), "for-endpoint"),
+        ("other", format!("env TAONET_ENDPOINT_KEY= taonet miner --endpoint {url}/other"), "no key"),
+        ("base", "taonet miner --model any".to_owned(), "for-openai"),
+        (
+            "same",
+            format!(
+                "env TAONET_ENDPOINT_KEY= OPENAI_BASE_URL={url}/same/ taonet miner --endpoint {url}/same"
+            ),
+            "for-openai",
+        ),
+    ];
+    let miners =
+        table.each_ref().map(|(name, command, _)| format!("{{ name = '{name}', command = '{command}' }}"));
+    let home = Home::new();
+    let file = home.0.path().join("subnet.toml");
+    let validators = "validators = [{ name = 'judge', stake = 1000 }]";
+    let subnet = format!("[[subnet]]\nname = 'text'\n{validators}\nminers = [{}]", miners.join(", "));
+    fs::write(&file, format!("network.authorities = 1\n{subnet}")).expect("written");
+
+    let mut up = Command::new(TAONET);
+    up.args(["up", "--detach", "--setup"]).arg(&file).current_dir(home.0.path());
+    up.env("TAONET_HOME", home.0.path()).env("TAONET_ENDPOINT_KEY", "for-endpoint");
+    up.env("OPENAI_BASE_URL", format!("{url}/base")).env("OPENAI_API_KEY", "for-openai");
+    let output = up.output().expect("taonet runs");
+    assert!(output.status.success(), "{}", said(&output));
+
+    let expected = BTreeSet::from(table.map(|(name, _, key)| format!("{name}: {key}")));
+    let mut seen = BTreeSet::new();
+    until("each miner has asked its model", || {
+        seen.extend(requests.try_iter());
         assert!(seen.is_subset(&expected), "{seen:?}");
         seen == expected
     });

@@ -24,7 +24,7 @@ use axum::{
 };
 use futures::{StreamExt, stream};
 use serde_json::{Map, Value, json};
-use std::{sync::Mutex, time::Duration};
+use std::{env, sync::Mutex, time::Duration};
 use taonet_api::{api_error::escaped, system::connections::locked};
 use taonet_subnets::neurons::{
     beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
@@ -44,6 +44,40 @@ const MAX_QUESTION_BYTES: usize = 2_000;
 
 /// The environment variable with a JSON object, whose fields replace those of each request. `null` removes a field.
 pub(super) const FIELDS_VARIABLE: &str = "TAONET_MODEL_FIELDS";
+
+/// The environment variable with the API key of the server at `--endpoint`.
+const KEY_VARIABLE: &str = "TAONET_ENDPOINT_KEY";
+/// The server that `OPENAI_API_KEY` is for, unless `OPENAI_BASE_URL` names another.
+const OPENAI_URL: &str = "https://api.openai.com/v1";
+
+/// The API keys in the environment. Each goes only to the server that it was set for.
+pub(super) struct ApiKeys {
+    of_endpoint: Option<String>,
+    of_openai: Option<String>,
+    /// The value of `OPENAI_BASE_URL`.
+    pub(super) openai_url: Option<String>,
+}
+
+impl ApiKeys {
+    pub(super) fn from_environment() -> ApiKeys {
+        let variable = |name| env::var(name).ok().filter(|value| !value.is_empty());
+        ApiKeys {
+            of_endpoint: variable(KEY_VARIABLE),
+            of_openai: variable("OPENAI_API_KEY"),
+            openai_url: variable("OPENAI_BASE_URL"),
+        }
+    }
+
+    /// The key for `endpoint`, which comes from [`base_url`]. Without one, the key for `OPENAI_BASE_URL`.
+    pub(super) fn key_for(&self, endpoint: Option<&str>) -> Option<String> {
+        let Some(endpoint) = endpoint else { return self.of_openai.clone() };
+
+        // The path counts too, because one host can lead to several providers.
+        let openai = base_url(self.openai_url.as_deref().unwrap_or(OPENAI_URL));
+        let is_openai = openai.is_ok_and(|url| url == endpoint);
+        self.of_endpoint.clone().or_else(|| self.of_openai.clone().filter(|_| is_openai))
+    }
+}
 
 /// A server with a model.
 pub(crate) struct Endpoint {
@@ -178,8 +212,12 @@ impl Endpoint {
             let choice = &reply["choices"][0];
             if !choice["message"].is_object() {
                 let body = String::from_utf8_lossy(response.body());
-                let hint = (status == 400).then(|| format!(" (set {FIELDS_VARIABLE} to change the request)"));
-                return Err(format!("status {status}{}: {body}", hint.unwrap_or_default()));
+                let hint = match status.as_u16() {
+                    400 => format!(" (set {FIELDS_VARIABLE} to change the request)"),
+                    401 => format!(" (the API key for --endpoint comes from {KEY_VARIABLE})"),
+                    _ => String::new(),
+                };
+                return Err(format!("status {status}{hint}: {body}"));
             }
 
             // `None` means that the model wrote only thoughts, or ran out of tokens before its answer began.
@@ -286,6 +324,21 @@ mod tests {
                 .is_ok()
         };
         assert_eq!([read(2_000, 0), read(2_001, 0), read(0, 2_000)], [true, false, false]);
+    }
+
+    #[test]
+    fn the_key_of_openai_is_for_openai_unless_its_url_says_otherwise() {
+        let gets_key = |openai_url: Option<&str>, endpoint| {
+            let openai_url = openai_url.map(str::to_owned);
+            let keys = ApiKeys { of_endpoint: None, of_openai: Some("invented".to_owned()), openai_url };
+            keys.key_for(Some(&base_url(endpoint).expect("a URL"))).is_some()
+        };
+
+        assert!(gets_key(None, "https://api.openai.com"));
+        assert!(!gets_key(None, "http://api.openai.com/v1"));
+        assert!(!gets_key(None, "https://api.openai.com.example/v1"));
+        assert!(!gets_key(Some("https://models.example"), OPENAI_URL));
+        assert!(!gets_key(Some("no URL"), OPENAI_URL));
     }
 
     #[test]
