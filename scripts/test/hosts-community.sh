@@ -86,7 +86,8 @@ shows '^0$' power "$n0"
 say "another authority leaves for good, and the chain goes on"
 switch_off 10.0.0.4
 shows '^0$' power "$(address $owner net/n3/key)"
-at $newcomer wallet transfer -k me --to //Zed --amount 1
+refused NotConfirmed wallet transfer -k me --to //Zed --amount 1
+at $newcomer wallet transfer -k me --to //Zed --amount 1 --yes
 shows '"balance": 1000000000' at 10.0.0.2 --json wallet balance //Zed
 
 say "the bootnode returns, and wins its seat back"

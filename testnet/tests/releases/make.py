@@ -297,7 +297,7 @@ def export_network() -> None:
     os.environ["TAONET_RPC"] = "http://127.0.0.1:9850"
     try:
         next(line for line in nodes[0].stderr if "serves clients" in line)
-        height = taonet("tx transfer --to //Zed --amount 7 --key exported/keys/sudo")["height"]
+        height = taonet("tx transfer --to //Zed --amount 7 --key exported/keys/sudo --yes")["height"]
         for line in [f"query account //Zed --block {height}", f"query block {height}"]:
             record("exported", line)
     finally:

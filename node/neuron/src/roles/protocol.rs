@@ -387,10 +387,29 @@ fn root_cause(error: &dyn Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
 }
 
-/// Whether the address of a miner may be used. Development networks allow any address. Other networks allow only
-/// globally reachable addresses.
+/// Whether the address of a miner may be used. Development networks allow any address that is not link-local. Other
+/// networks allow only globally reachable addresses.
 pub fn may_connect(miner: &Neuron, is_dev: bool) -> bool {
-    miner.axon.is_some_and(|axon| is_dev || is_global(axon.ip()))
+    miner.axon.is_some_and(|axon| if is_dev { !is_link_local(axon.ip()) } else { is_global(axon.ip()) })
+}
+
+/// Whether an address is link-local, as the metadata service of a cloud provider is, or embeds one that is.
+fn is_link_local(address: IpAddr) -> bool {
+    let address = match address {
+        IpAddr::V4(address) => return address.is_link_local(),
+        IpAddr::V6(address) => address,
+    };
+
+    match address.segments() {
+        // These forms embed an IPv4 address: compatible and mapped, translated, NAT64, and 6to4.
+        [0, 0, 0, 0, 0, 0 | 0xffff, high, low]
+        | [0, 0, 0, 0, 0xffff, 0, high, low]
+        | [0x64, 0xff9b, .., high, low]
+        | [0x2002, high, low, ..] => {
+            Ipv4Addr::from_bits(u32::from(high) << 16 | u32::from(low)).is_link_local()
+        }
+        _ => address.is_unicast_link_local(),
+    }
 }
 
 /// Whether an address is globally reachable, according to the IANA registries of special-purpose addresses.
@@ -469,6 +488,42 @@ mod tests {
             }
             let _ = serde_json::from_str::<ErrorReply>(&text);
         });
+    }
+
+    #[test]
+    fn no_network_allows_link_local_addresses() {
+        let allows = |ip: &str, is_dev| {
+            let miner = Neuron {
+                uid: 1,
+                hotkey: taonet_chain::AccountId([1; 32]),
+                permit: false,
+                registered_at: 0,
+                last_update: 0,
+                incentive: 0,
+                axon: Some(std::net::SocketAddr::new(ip.parse().expect("an address"), 8091)),
+            };
+            may_connect(&miner, is_dev)
+        };
+
+        for link_local in [
+            "169.254.0.1",
+            "169.254.255.255",
+            "fe80::1",
+            "febf::1",
+            "::ffff:169.254.0.1",
+            "::169.254.0.1",
+            "::ffff:0:169.254.0.1",
+            "64:ff9b::169.254.0.1",
+            "2002:a9fe:1::",
+        ] {
+            assert!(!allows(link_local, true) && !allows(link_local, false), "{link_local}");
+        }
+        for private in ["127.0.0.1", "10.0.0.5", "192.168.1.1", "::1", "fd00::1", "::ffff:10.0.0.5"] {
+            assert!(allows(private, true) && !allows(private, false), "{private}");
+        }
+        for public in ["169.253.255.255", "169.255.0.0", "2606:4700::a9fe:1"] {
+            assert!(allows(public, true) && allows(public, false), "{public}");
+        }
     }
 
     #[test]

@@ -111,7 +111,8 @@ impl Query {
     /// Sends a signed question to one miner.
     pub(super) async fn send(&self, miner: &Neuron, question: &Question) -> Result<Reply, NoResponse> {
         if miner.axon.is_some() && !may_connect(miner, self.is_dev) {
-            return Err(NoResponse::Other("its address is not public".to_owned()));
+            let reason = if self.is_dev { "its address is link-local" } else { "its address is not public" };
+            return Err(NoResponse::Other(reason.to_owned()));
         }
         let body = question.body();
         if question.challenge.as_str().len() > self.max_bytes {

@@ -7,6 +7,8 @@
 //! 3. A command that waits for a block warns the user if blocks are made only on request.
 //! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
 //!    networks.
+//! 5. A public network needs confirmation for every transaction, and a restricted one for those with a risk: a large
+//!    loss, a stopped chain, or what `Names::risks` finds. Without a terminal, only `--yes` confirms.
 //!
 //! Every transaction command ends in `Session::sign`, and passes through three stages:
 //! - `sign` chooses the key, gets the call from the command, wraps it in a proxy call for `--proxy-for`, refuses unsafe
@@ -112,6 +114,15 @@ pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     }
 }
 
+/// Asks the user to accept a risk, after showing `warning`. Without a terminal it fails, and names the risk.
+fn confirm_risk(warning: &str, risk: &str) -> Result<(), ApiError> {
+    match ask(&format!("{warning}{}Sign anyway?", for_stderr("warning: ", risk))) {
+        Some(true) => Ok(()),
+        Some(false) => Err(not_confirmed("not signed")),
+        None => Err(not_confirmed(&format!("not signed without confirmation: {risk}"))),
+    }
+}
+
 /// Whether the user wants to be asked before money is wasted. A program that reads JSON does not, and `--quiet` would
 /// hide the reason.
 pub(super) const fn may_ask_about_waste(output: Output) -> bool {
@@ -183,7 +194,6 @@ impl Session {
         // Checks before anything is sent. `require_trusted` must come after `plan`, because it judges the names that
         // have been resolved so far. A trade needs a limit, because others can move the price after the user saw it.
         self.names.require_trusted(&status)?;
-        self.names.warn_of_public_keys(kind, &plan.call);
 
         let needs_limit = kind == NetworkKind::Public && !signing.dry_run;
         if needs_limit && let Some(option) = missing_limit(&plan.call) {
@@ -199,19 +209,25 @@ impl Session {
         // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
         // less than a second. Such a registration has no price to show anyway.
         let (actor, inner_call) = proxy_calls::innermost(origin, &call);
-        let sent = if matches!(inner_call, Call::Register { .. }) && kind.is_development() && !signing.dry_run
-        {
-            self.submit(&signer, plan, &signing, &status).await
-        } else {
-            let forecast = self.forecast(&signer, &call).await;
-            if let Err(error) = &forecast
-                && let Some(refusal) =
-                    missing_arguments::explain(self, actor, inner_call, signing.omitted_hotkey, error).await?
-            {
-                return Err(self.with_commands(refusal, origin, &call).await);
-            }
-            self.send(&signer, plan, forecast, &signing, &status).await
+        let needs_no_confirmation = || match kind {
+            NetworkKind::Open => true,
+            NetworkKind::Restricted => self.output.yes || self.names.risks(&origin, &call).is_empty(),
+            NetworkKind::Public => false,
         };
+        let sent =
+            if matches!(inner_call, Call::Register { .. }) && !signing.dry_run && needs_no_confirmation() {
+                self.submit(&signer, plan, &signing, &status).await
+            } else {
+                let forecast = self.forecast(&signer, &call).await;
+                if let Err(error) = &forecast
+                    && let Some(refusal) =
+                        missing_arguments::explain(self, actor, inner_call, signing.omitted_hotkey, error)
+                            .await?
+                {
+                    return Err(self.with_commands(refusal, origin, &call).await);
+                }
+                self.send(&signer, plan, forecast, &signing, &status, kind).await
+            };
 
         let Err(error) = sent else { return Ok(()) };
         Err(self.with_advice(error, origin, call).await)
@@ -240,6 +256,7 @@ impl Session {
         forecast: Result<Forecast, ApiError>,
         signing: &Signing,
         status: &Status,
+        kind: NetworkKind,
     ) -> Result<(), ApiError> {
         let (actor, call) = proxy_calls::innermost(signer.account(), &plan.call);
         self.warn_of_lost_dividends(&actor, call).await?;
@@ -259,7 +276,14 @@ impl Session {
         let stops =
             authority_warnings::foresee(self, signer.account(), &plan.call, status, signing.dry_run).await?;
 
+        let is_restricted = kind == NetworkKind::Restricted;
+        let mut risks =
+            if is_restricted { self.names.risks(&signer.account(), &plan.call) } else { Vec::new() };
+
         if signing.dry_run {
+            for risk in risks {
+                self.output.warn(for_stderr("warning: ", &risk).trim_end());
+            }
             let forecast = forecast?;
             self.output.result(&forecast, || screens::forecast(call.name(), &forecast, &self.names));
             effects::foresee(self, signer.account(), &plan.call).await;
@@ -274,8 +298,20 @@ impl Session {
         }
         let wastes = minds_waste && (is_withheld || !warning.is_empty());
 
-        // `confirm` asks nothing on a development network, so ask here if there was a serious warning.
-        if (stops || wastes || loses_much) && status.dev && !self.names.global().yes {
+        if is_restricted && loses_much {
+            risks.push("this trade loses much of its value".to_owned());
+        }
+        if is_restricted && stops {
+            risks.push("this change of the authorities can stop the chain".to_owned());
+        }
+
+        // `confirm` asks nothing on a development network, so ask here if there is a risk or a serious warning.
+        let may_ask = status.dev && !self.names.global().yes;
+        if may_ask && !risks.is_empty() {
+            // The reason why a call fails helps more than a question about it.
+            forecast.as_ref().map_err(ApiError::clone)?;
+            confirm_risk(&warning, &risks.join("; "))?;
+        } else if may_ask && (stops || wastes || loses_much) {
             let question = if stops || wastes { "Sign anyway?" } else { "Trade anyway?" };
             ask_anyway(&format!("{warning}{question}"))?;
         }

@@ -16,7 +16,7 @@
 //!    it reloads the names, at most once a second.
 //! 5. Untrusted names are those of subnets (an owner can choose any name), of development keys (their secrets are
 //!    public), and of accounts in a network's files. A command that uses such a name refuses to sign, except on a
-//!    development network. On a restricted one, it warns of development keys ([`public_keys`]).
+//!    development network. On a restricted one, it asks for confirmation ([`public_keys`]).
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
 //!    points to, or else from a node of the shared network.
 //! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
@@ -80,9 +80,8 @@ struct Shared {
     known: Mutex<Known>,
     /// Whether the name of a subnet was parsed before the network was known.
     unresolved: AtomicBool,
-    /// The error for the first untrusted name that the command has used. It is raised only if the command signs on a
-    /// network that is not a development network.
-    untrusted: OnceLock<ApiError>,
+    /// The first untrusted name that the command has used.
+    untrusted: OnceLock<UntrustedName>,
     /// The accounts of the development keys that the command has resolved.
     public_keys: Mutex<BTreeSet<AccountId>>,
     /// Whether the command changes nothing.
@@ -93,6 +92,12 @@ struct Shared {
     signing_key: OnceLock<(AccountId, String)>,
     /// The URI that [`Names::as_ed25519`] has chosen. It needs no second note.
     chosen: OnceLock<String>,
+}
+
+/// Why a name is not trusted, and what to write instead.
+struct UntrustedName {
+    reason: String,
+    remedy: &'static str,
 }
 
 impl Names {
@@ -119,16 +124,17 @@ impl Names {
         self.0.global.get_or_init(Global::default)
     }
 
-    /// Records that the command uses a name that is safe only on a development network.
-    fn distrust(&self, reason: &str, remedy: &str) {
-        let sentence = format!("this is not a development network, and {reason}");
-        self.0.untrusted.get_or_init(|| ApiError::invalid(sentence, remedy));
+    /// Records that the command uses a name that is safe only on an open network.
+    fn distrust(&self, reason: &str, remedy: &'static str) {
+        self.0.untrusted.get_or_init(|| UntrustedName { reason: reason.to_owned(), remedy });
     }
 
     /// Fails if the command has used an untrusted name, unless `status` comes from a development network.
     pub(crate) fn require_trusted(&self, status: &Status) -> Result<(), ApiError> {
         match self.0.untrusted.get() {
-            Some(error) if !status.dev => Err(error.clone()),
+            Some(UntrustedName { reason, remedy }) if !status.dev => {
+                Err(ApiError::invalid(format!("this is not a development network, and {reason}"), remedy))
+            }
             _ => Ok(()),
         }
     }

@@ -128,8 +128,11 @@ impl Shell {
         if is_restricted && !case.setup.iter().any(|command| command == RESTRICT) {
             self.succeed(RESTRICT)?;
         }
+
+        // There, a secret key needs confirmation to deal with a development key.
+        let yes = if is_restricted { "--yes " } else { "" };
         for command in &case.setup {
-            self.succeed(command)?;
+            self.succeed(&format!("{yes}{command}"))?;
         }
 
         let failed = self.taonet(&case.task);
@@ -162,7 +165,7 @@ impl Shell {
 
         let mut last = String::new();
         for command in commands {
-            last = self.succeed(command).map_err(|error| format!("{hint}{error}"))?;
+            last = self.succeed(&format!("{yes}{command}")).map_err(|error| format!("{hint}{error}"))?;
         }
         if last.contains(&case.result) { Ok(()) } else { Err(format!("expected `{}`: {last}", case.result)) }
     }

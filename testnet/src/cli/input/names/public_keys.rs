@@ -1,13 +1,12 @@
-//! Warns when a transaction on a restricted network benefits a key whose secret is public.
+//! Finds out whether a transaction entrusts what a secret key has to a public key, or to an untrusted name.
 //!
-//! On an open network such keys are normal, and a public network refuses their names. A restricted network protects its
-//! TAO, but scripts use these names there too. So the command warns, and neither fails nor asks.
+//! On an open network such keys and names are normal, and a public network refuses the names. A restricted network is
+//! in between: it asks for confirmation.
 
 use super::Names;
-use crate::cli::output::{Output, for_stderr};
 use std::{collections::BTreeSet, sync::PoisonError};
 use taonet_chain::{
-    AccountId, Call, NetworkKind,
+    AccountId, Call,
     encoding::to_borsh,
     ethereum::{Address, DEV_KEYS},
     keys::DEV_ACCOUNTS,
@@ -16,20 +15,27 @@ use taonet_node::config::{self, OF_SDK};
 use taonet_orchestrator::network::stored::names::is_development;
 
 impl Names {
-    /// Prints a warning for each public key to which `call` may give money or power.
-    pub(crate) fn warn_of_public_keys(&self, kind: NetworkKind, call: &Call) {
-        if kind != NetworkKind::Restricted {
-            return;
+    /// The reasons why `signer` should think twice before it signs `call`. Call this after resolving all arguments.
+    pub(crate) fn risks(&self, signer: &AccountId, call: &Call) -> Vec<String> {
+        // Anybody can already take whatever a development key has.
+        let public = self.public_accounts();
+        if public.contains(signer) {
+            return Vec::new();
         }
 
-        for account in self.public_accounts().iter().filter(|account| may_benefit(call, account)) {
-            let text = format!(
-                "{} is a development key, whose secret is public. Anybody can use any funds or permissions that \
-                 it receives. Create a secret key with `taonet wallet create`.",
-                self.show(account)
-            );
-            Output::from(self.global()).warn(for_stderr("warning: ", &text).trim_end());
+        let describe = |account| {
+            let name = self.show(account);
+            format!(
+                "{name} is a development key, whose secret is public, so anybody can use what it receives"
+            )
+        };
+        let risks = Vec::from_iter(public.iter().filter(|account| may_benefit(call, account)).map(describe));
+
+        // The name of a development key is untrusted too, and would be reported twice.
+        if risks.is_empty() {
+            return Vec::from_iter(self.0.untrusted.get().map(|name| name.reason.clone()));
         }
+        risks
     }
 
     /// The accounts of all development keys that are built in, have a name, or were passed to this command.

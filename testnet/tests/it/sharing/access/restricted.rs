@@ -3,10 +3,10 @@
 use super::{Network, page};
 use crate::{
     sharing::joining::{Background, level, run},
-    support::home::{Home, nodes, refused, said, text},
+    support::home::{Home, nodes, refused, text},
 };
 use std::{fs, path::Path};
-use taonet_chain::{Keypair, NetworkKind, ethereum::DEV_KEYS};
+use taonet_chain::NetworkKind;
 
 const REASON: &str = "restrict_dev is set";
 
@@ -84,37 +84,4 @@ fn a_refused_fault_does_not_keep_the_nodes_of_a_public_network_from_starting() {
 
     refused(&network.home, "net partition n0", "only on development networks");
     run(&network.home, "net restart n0");
-}
-
-#[test]
-fn a_command_warns_before_it_benefits_a_public_key_and_still_succeeds() {
-    let home = Home::new();
-    home.up(&["--bare", "--blocks", "50ms"]);
-    let warns = |line: &str| {
-        let output = home.taonet(&Vec::from_iter(line.split(' ')));
-        assert!(output.status.success(), "{line}: {}", said(&output));
-        said(&output).contains("is a development key, whose secret is public")
-    };
-
-    run(&home, "wallet create me");
-    assert!(!warns("wallet transfer --to bob --amount 1"));
-    run(&home, "dev set-param restrict_dev true");
-
-    let address = Keypair::from_uri("//Eve").expect("a key").account().to_string();
-    for recipient in ["bob", "m1", "//judge", "//judge//cold", "sdk://Bob", &address, DEV_KEYS[1].0] {
-        assert!(warns(&format!("wallet transfer --to {recipient} --amount 1 --dry-run")), "{recipient}");
-    }
-
-    for (line, expected) in [
-        ("--json wallet transfer --to bob --amount 1", true),
-        ("wallet transfer --to me --amount 1", false),
-        ("dev fund bob 1", true),
-        ("dev impersonate bob -- transfer --to me --amount 1", false),
-        ("dev impersonate me -- transfer --to bob --amount 0.5", true),
-        ("stake add -H val-a -u 1 --amount 9", true),
-        ("stake remove -H val-a -u 1 --amount 1", false),
-        ("governance hand-over bob", true),
-    ] {
-        assert_eq!(warns(line), expected, "{line}");
-    }
 }

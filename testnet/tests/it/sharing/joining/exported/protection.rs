@@ -1,12 +1,13 @@
-//! What protects an exported network: `restrict_dev`, the check for a key that runs twice, and the reports of jail.
+//! What protects an exported network: `restrict_dev`, confirmations, the check for a key that runs twice, and the
+//! reports of jail.
 
 use super::{Export, own_hosts};
 use crate::{
     sharing::joining::{Background, ip, status},
-    support::home::{number, said, until},
+    support::home::{number, refused, run, said, until},
 };
 use std::{fs, path::Path, process::Command};
-use taonet_chain::Genesis;
+use taonet_chain::{Genesis, Keypair, ethereum::DEV_KEYS};
 
 impl Export {
     /// Changes the genesis before the first start.
@@ -37,7 +38,7 @@ fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
         let line = format!("--json --rpc {} {line} -k //Zed", export.node(0, "rpc"));
         said(&export.home.taonet(&Vec::from_iter(line.split(' '))))
     };
-    let zed = taonet_chain::Keypair::from_uri("//Zed").expect("a key").account();
+    let zed = Keypair::from_uri("//Zed").expect("a key").account();
 
     assert!(stranger("dev fund //Zed 5").contains("CannotPayFee"));
     export.run(0, &format!("dev fund {zed} 1 --key keys/sudo"));
@@ -58,6 +59,58 @@ fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
     let answer = stranger("tx transfer --to //Bob --amount 900");
     assert!(answer.contains("InsufficientBalance") && !answer.contains("dev fund"), "{answer}");
     export.run(0, &format!("dev fund {zed} 1 --key keys/sudo"));
+}
+
+#[test]
+fn a_risky_transaction_needs_confirmation() {
+    let export = Export::new(None, &format!("--blocks 100ms {}", own_hosts(240, 1)));
+    let _node = export.start(0);
+    let home = &export.home;
+    let rpc = export.node(0, "rpc");
+
+    // The folder's name has a space, so the keys get names.
+    run(home, "wallet create me");
+    let keys = home.0.path().join("keys");
+    fs::copy(export.dir.join("keys/sudo"), keys.join("owner")).expect("copied");
+    fs::copy(export.dir.join("keys/judge.hot"), keys.join("hot")).expect("copied");
+    let as_owner = |line: &str| format!("--rpc {rpc} {line} -k owner");
+
+    let before = export.run(0, "wallet balance owner");
+    let address = Keypair::from_uri("//Eve").expect("a key").account().to_string();
+    for recipient in ["bob", "m1", "//judge", "//judge//cold", "sdk://Bob", &address, DEV_KEYS[1].0] {
+        refused(home, &as_owner(&format!("wallet transfer --to {recipient} --amount 1")), "secret is public");
+    }
+    for (line, says) in [
+        ("--quiet wallet transfer --to bob --amount 1", "Use --yes"),
+        ("dev fund bob 1", "secret is public"),
+        ("governance hand-over bob", "secret is public"),
+        ("stake add -H hot -u 1 --amount 4000", "loses much of its value"),
+        ("stake add -H hot -u tour --amount 1", "any owner can name a subnet"),
+        ("authorities set --authority me", "can stop the chain"),
+        ("wallet transfer --to bob --amount 9000000", "InsufficientBalance"),
+    ] {
+        refused(home, &as_owner(line), says);
+    }
+
+    let line = as_owner("wallet transfer --to bob --amount 1 --dry-run");
+    let preview = home.taonet(&Vec::from_iter(line.split(' ')));
+    assert!(preview.status.success() && said(&preview).contains("secret is public"), "{}", said(&preview));
+    assert_eq!(export.run(0, "wallet balance owner")["balance"], before["balance"]);
+    assert!(number(&before, "balance") > 0);
+
+    for line in [
+        "wallet transfer --to me --amount 1",
+        "stake add -H hot -u 1 --amount 1",
+        "subnets register -H me -u 0",
+        "stake add -H me -u 0 --amount 12000",
+        "--yes stake add -H hot -u 1 --amount 4000",
+        "--yes wallet transfer --to bob --amount 5",
+    ] {
+        run(home, &as_owner(line));
+    }
+
+    // A development key has nothing to protect.
+    run(home, &format!("--rpc {rpc} wallet transfer --to eve --amount 1 -k bob"));
 }
 
 #[test]
