@@ -7,6 +7,7 @@ list of requests, is `testnet/src/cli/pipe.rs`.
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import threading
 import weakref
@@ -20,7 +21,11 @@ from ._warnings import pass_on
 __tracebackhide__ = True
 
 
-def end(child: subprocess.Popen[bytes]) -> None:
+def end(child: subprocess.Popen[bytes], owner: int) -> None:
+    # A forked process must not end the child of its parent.
+    if os.getpid() != owner:
+        return
+
     child.kill()
     for stream in filter(None, (child.stdin, child.stdout)):
         with suppress(OSError):
@@ -50,12 +55,14 @@ class Pipe:
     """The child starts with the first request, and ends with `close` or with this process.
 
     If a request is interrupted, the child ends, because its answer would be taken for that of the next request. A
-    new child takes its place, unless the old one held a `Sim`.
+    new child takes its place, unless the old one held a `Sim`. Likewise, a forked process starts a child of its own,
+    and cannot use its parent's `Sim`.
     """
 
     def __init__(self, env: Mapping[str, str] | None = None, *, is_sim: bool = False) -> None:
         self._env, self._is_sim, self._has_ended = env, is_sim, False
         self._child: subprocess.Popen[bytes] | None = None
+        self._owner = os.getpid()
 
         # The lock keeps a request and its answer together if several threads ask. It is reentrant because `_start` asks
         # too, from inside `ask`.
@@ -72,6 +79,9 @@ class Pipe:
         for word in reversed(request.split(".")):
             message = {word: message}
         line = ENCODER.encode(message).encode() + b"\n"
+
+        if os.getpid() != self._owner:
+            self._leave_child_to_parent()
 
         with self._lock:
             child, reply = self._child or self._start(), b""
@@ -116,14 +126,22 @@ class Pipe:
             self._child, self._has_ended = None, True
             self._end()
 
+    def _leave_child_to_parent(self) -> None:
+        if self._is_sim:
+            remedy = "Start a Sim in the forked process, or pass it the values that it needs."
+            raise TaonetError("InvalidArgument", "a Sim belongs to the process that started it", remedy)
+
+        # A thread of the parent may have held the lock during the fork.
+        self._child, self._lock, self._owner = None, threading.RLock(), os.getpid()
+
     def _start(self) -> subprocess.Popen[bytes]:
         if self._is_sim and self._has_ended:
             raise TaonetError("NetworkDown", "this Sim is closed, or a call to it was interrupted", "Start a new one.")
 
         line = [program(), "--json", "--quiet", "pipe"]
         self._child = child = subprocess.Popen(line, env=self._env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self._end = weakref.finalize(self, end, child)
-        # The child ends when its input closes. A forked process must not end the child of its parent.
+        self._end = weakref.finalize(self, end, child, self._owner)
+        # The child ends when its input closes.
         self._end.atexit = False
 
         # A new child knows none of the names that the last one was told.
