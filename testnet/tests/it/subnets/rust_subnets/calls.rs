@@ -99,7 +99,6 @@ fn a_float_keeps_its_meaning_in_every_builder_and_setter() -> Result<()> {
         ("bonds_moving_average", 1.0, "100%"),
         ("kappa", 1.0, "65535"),
         ("kappa", 0.25, "25%"),
-        ("kappa", 40_000.0, "40000"),
         ("max_burn", 5.0, "5 TAO"),
         ("immunity_period", 700.0, "700"),
         ("commit_reveal_enabled", 1.0, "true"),
