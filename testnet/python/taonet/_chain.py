@@ -46,7 +46,8 @@ class Neuron:
 
     `withheld` is the part of `emission` that was not paid out because the subnet's owner mined it. `collateral` is
     alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn` more. With several mechanisms,
-    `emission` is less than the neuron's reward, so use `received` in `history` instead.
+    `emission` is less than the neuron's reward, so use `received` in `history` instead. `is_owner` says whether its
+    hotkey is the subnet's owner hotkey.
     """
 
     uid: int
@@ -68,6 +69,7 @@ class Neuron:
     collateral: float = field(default=0.0, compare=False)
     collateral_to_earn: float = field(default=0.0, compare=False)
     commitment: Commitment | None = field(default=None, compare=False)
+    is_owner: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True)

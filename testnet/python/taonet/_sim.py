@@ -13,7 +13,7 @@ from __future__ import annotations
 import os
 import time
 import traceback
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import CoroutineType
@@ -39,8 +39,9 @@ class Miner:
     """A miner as a scoring function sees it. `ask` calls the miner's function, or returns `None` if it is down.
 
     `stake` and `validator_permit` come from the metagraph, `serves` says whether it has an axon, and `block` is the
-    block of this round. A plain scoring function gets the answer of an `async def` miner directly, whereas an async
-    one must await `ask` and `ask_within`.
+    block of this round. `owner_uid` is the UID of the subnet's owner hotkey, if it has one; weight for it is burned.
+    A plain scoring function gets the answer of an `async def` miner directly, whereas an async one must await `ask`
+    and `ask_within`.
     """
 
     uid: int
@@ -54,6 +55,7 @@ class Miner:
     validator_permit: bool = field(default=False, compare=False)
     serves: bool = field(default=True, compare=False)
     block: int = field(default=0, compare=False)
+    owner_uid: int | None = field(default=None, compare=False)
 
     def ask_within(self, seconds: float, /, *arguments: object, **keywords: object) -> Reply:
         """Like `ask`, but returns a `Reply`. A `Late` answer that takes longer than `seconds` times out."""
@@ -102,17 +104,31 @@ def until_epoch(netuid: int, epochs: int) -> dict[str, Any]:
     return {"epoch": {"netuid": netuid, "epochs": epochs}}
 
 
-def stakes_of(metagraph: Metagraph) -> Stakes:
-    return Stakes([one.stake for one in metagraph], [one.validator_permit for one in metagraph])
+def round_of(metagraph: Metagraph) -> Round:
+    stakes = Stakes([one.stake for one in metagraph], [one.validator_permit for one in metagraph])
+    return Round(metagraph.height, metagraph.neurons, stakes)
 
 
-def miner_of(one: Neuron, ask: Function, block: int, stakes: Stakes) -> Miner:
-    stake = stakes.stake[one.uid]
-    permit = stakes.validator_permit[one.uid]
-    serves = one.axon is not None
-    return Miner(
-        one.uid, one.name, one.hotkey, one.coldkey, ask, one.registered_at, one.commitment, stake, permit, serves, block
-    )
+def miners_of(listed: Iterable[tuple[Neuron, Function]], round: Round) -> list[Miner]:
+    """Each neuron with its `ask`, as a scoring function sees it in a round."""
+    owner_uid = next((one.uid for one in round.neurons if one.is_owner), None)
+    return [
+        Miner(
+            one.uid,
+            one.name,
+            one.hotkey,
+            one.coldkey,
+            ask,
+            one.registered_at,
+            one.commitment,
+            stake=round.stakes.stake[one.uid],
+            validator_permit=round.stakes.validator_permit[one.uid],
+            serves=one.axon is not None,
+            block=round.block,
+            owner_uid=owner_uid,
+        )
+        for one, ask in listed
+    ]
 
 
 @dataclass
@@ -518,7 +534,7 @@ class Sim(AnyNetwork):
         return sent
 
     def _as_miner(self, name: str, netuid: int, metagraph: Metagraph) -> Miner:
-        return miner_of(metagraph[name], patient(self._ask(name, netuid)), metagraph.height, stakes_of(metagraph))
+        return miners_of([(metagraph[name], patient(self._ask(name, netuid)))], round_of(metagraph))[0]
 
     def _confirm_commitments(self, sent: list[SentCommitment]) -> None:
         """Raises the error of a commitment that the chain has refused."""
@@ -584,7 +600,7 @@ class Sim(AnyNetwork):
 
         listed, uids, names = self._views[netuid]
         if netuid not in self._miners:
-            self._miners[netuid] = [miner_of(one, ask, round.block, round.stakes) for one, ask in listed]
+            self._miners[netuid] = miners_of(listed, round)
         miners = self._miners[netuid]
 
         result = self._call_neuron(name, self._now.validators[netuid, name], list(miners))

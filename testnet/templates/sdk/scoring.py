@@ -13,6 +13,14 @@ from typing import Any, Protocol
 ALPHA = 0.3
 
 
+class Reply(Protocol):
+    """An answer and its time. After a failure, `answer` is `None`, and may have come at once."""
+
+    answer: object
+    seconds: float
+    timed_out: bool
+
+
 class Miner(Protocol):
     """A neuron that has published an address."""
 
@@ -20,9 +28,14 @@ class Miner(Protocol):
     hotkey: str
     coldkey: str
     registered_at: int
+    # The UID of the subnet's owner, if it has one. Weight for this UID is burned.
+    owner_uid: int | None
 
     def ask(self, question: Any) -> object:
         """The miner's answer, which can be any JSON value, or `None` if the request fails."""
+
+    def ask_within(self, seconds: float, question: Any) -> Reply:
+        """Like `ask`, but with a time limit of its own. Use it to reward fast answers."""
 
 
 def challenge(random_bits: Callable[[int], int]) -> tuple[list[list[int]], list[int]]:

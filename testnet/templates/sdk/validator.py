@@ -3,6 +3,7 @@
 import json
 import os
 import secrets
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import dataclass
@@ -24,15 +25,15 @@ PARALLEL_REQUESTS = 64
 VERSION = 1
 
 
-def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool) -> object:
+def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool, seconds: float) -> object:
     """The answer of a miner, within limits of time and size."""
-    with closing(HTTPConnection(axon, timeout=TIMEOUT_SECONDS)) as connection:
+    with closing(HTTPConnection(axon, timeout=seconds)) as connection:
         # A miner can publish any address, also one inside the validator's own network.
         if not allow_private and not ip_address(connection.host).is_global:
             raise ValueError("its address is not public; on a local network, pass --allow-private-ips")
         connection.request("POST", "/forward", body, headers)
         # The timeout is for each read, so a miner could send one byte after another for hours.
-        deadline = Timer(TIMEOUT_SECONDS, connection.sock.shutdown, [SHUT_RDWR])
+        deadline = Timer(seconds, connection.sock.shutdown, [SHUT_RDWR])
         deadline.start()
         try:
             with connection.getresponse() as response:
@@ -50,6 +51,15 @@ def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool) -
 
 
 @dataclass
+class Reply:
+    """A `scoring.Reply`."""
+
+    answer: object
+    seconds: float
+    timed_out: bool
+
+
+@dataclass
 class RemoteMiner:
     """A `scoring.Miner` that is asked over HTTP."""
 
@@ -57,21 +67,29 @@ class RemoteMiner:
     hotkey: str
     coldkey: str
     registered_at: int
+    owner_uid: int | None
     _axon: str
     _wallet: bt.Wallet
     _allow_private: bool
 
     def ask(self, question: Any) -> object:
+        return self.ask_within(TIMEOUT_SECONDS, question).answer
+
+    def ask_within(self, seconds: float, question: Any) -> Reply:
         body = json.dumps({"question": question}).encode()
         if len(body) > MAX_BODY:
             raise ValueError(f"a question of {len(body)} bytes is too large for miners; raise MAX_BODY in chain.py")
         headers = bt.http_auth.sign(self._wallet, method="POST", path="/forward", body=body, receiver_ss58=self.hotkey)
+        began = time.monotonic()
         try:
-            return post(self._axon, body, headers, self._allow_private)
+            answer = post(self._axon, body, headers, self._allow_private, seconds)
         except Exception as error:
             # Nothing that a miner sends may crash the validator.
             log.info("no answer from UID %d at %s: %.200r", self.uid, self._axon, error)
-            return None
+            answer = None
+        taken = time.monotonic() - began
+        # As on a Sim, an answer takes at least a millisecond, so that a score can divide by the time.
+        return Reply(answer, max(taken, 0.001), False) if taken < seconds else Reply(None, seconds, True)
 
 
 class Validator:
@@ -121,8 +139,9 @@ class Validator:
 
     def miners(self, metagraph: bt.Metagraph) -> list[RemoteMiner]:
         wallet, private = self.chain.wallet, self.allow_private
+        owner = next((one.uid for one in metagraph if one.hotkey == metagraph.owner_hotkey), None)
         return [
-            RemoteMiner(one.uid, one.hotkey, one.coldkey, one.block_at_registration, one.axon, wallet, private)
+            RemoteMiner(one.uid, one.hotkey, one.coldkey, one.block_at_registration, owner, one.axon, wallet, private)
             for one in metagraph
             if one.axon
         ]

@@ -111,9 +111,13 @@ def miner_that_sends(first, for_ever=b""):
         yield f"127.0.0.1:{listener.getsockname()[1]}"
 
 
-def ask(axon, allow_private=True, question=()):
+def remote(axon, allow_private=True):
     key = Keypair.create_from_uri("//judge")
-    return import_module("validator").RemoteMiner(1, key.ss58_address, "", 0, axon, key, allow_private).ask(question)
+    return import_module("validator").RemoteMiner(1, key.ss58_address, "", 0, None, axon, key, allow_private)
+
+
+def ask(axon, allow_private=True, question=()):
+    return remote(axon, allow_private).ask(question)
 
 
 BAD_ANSWERS = {
@@ -134,6 +138,11 @@ def test_a_bad_answer_counts_as_none(name, monkeypatch):
     monkeypatch.setattr("validator.TIMEOUT_SECONDS", 0.3)
     with miner_that_sends(*BAD_ANSWERS[name]) as axon:
         assert ask(axon) is None
+
+
+def test_an_answer_that_never_ends_times_out_as_on_a_sim():
+    with miner_that_sends(*BAD_ANSWERS["byte by byte"]) as axon:
+        assert vars(remote(axon).ask_within(0.3, ())) == {"answer": None, "seconds": 0.3, "timed_out": True}
 
 
 def test_a_question_or_an_answer_that_is_too_large_is_named(caplog):
@@ -235,11 +244,12 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
     net.epochs(1)
     assert restart_and_step() == pytest.approx(0.51)
 
-    [remote], seen = validators.Validator(chain, state).miners(chain.read()[0]), []
+    [real], seen = validators.Validator(chain, state).miners(chain.read()[0]), []
     sim = taonet.sim("subnet.toml", functions={"judge": seen.extend, "smart": abs, "lazy": abs})
     sim.epochs(1)
-    for name in scoring.Miner.__annotations__:
-        assert getattr(remote, name) == getattr(net["smart"], name)
+    assert real.owner_uid == seen[0].owner_uid == net["owner"].uid == 0
+    for name in scoring.Miner.__annotations__.keys() - {"owner_uid"}:
+        assert getattr(real, name) == getattr(net["smart"], name)
         assert getattr(seen[0], name) == getattr(sim["smart"], name)
 
     state.write_text("{")

@@ -22,7 +22,7 @@ from .._api import by_uid, uids_of
 from .._chain import Neuron
 from .._description import Function, invalid
 from .._late import Late, patient, unwrapped
-from .._sim import Miner, Round, Stakes, miner_of, no_answer
+from .._sim import Miner, Round, Stakes, miners_of, no_answer
 from .design import Attack, Ballot, Calls, Turn, described
 from .shapes import COMMITMENT, Question, Survey, attack_rng, copy_of, is_same
 from .thresholds import RESPONSE, WARM_UP
@@ -242,7 +242,7 @@ class Run:
                 if name not in neurons:
                     continue
                 neuron = aged(neurons[name], self._registered_at.get(name, neurons[name].registered_at))
-                self.calls.committing = miner_of(neuron, self._ask(name), now.block, now.stakes)
+                [self.calls.committing] = miners_of([(neuron, self._ask(name))], now)
 
             data = self.commits[name]()
             if data is not None and not isinstance(data, (str, bytes)):
@@ -274,7 +274,7 @@ class Run:
 
     def _miners(self, round: Round) -> list[Miner]:
         """The miners as the scoring function sees them."""
-        miners = [miner_of(neuron, self._ask(neuron.name), round.block, round.stakes) for neuron in self._neurons]
+        miners = miners_of(((neuron, self._ask(neuron.name)) for neuron in self._neurons), round)
         if not self.staked and not self.unserved:
             return miners
 

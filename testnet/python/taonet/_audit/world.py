@@ -20,7 +20,7 @@ from typing import Any, NamedTuple, Optional
 from .._coroutines import Loop
 from .._description import entries, invalid, names_of, plain
 from .._rows import Commitment
-from .._sim import DueValidator, Round, Sim, Stakes, Votes, no_answer, stakes_of
+from .._sim import DueValidator, Round, Sim, Stakes, Votes, no_answer, round_of
 from .._units import Value
 from .batching import BatchingSim, Refused, refusals
 from .design import Design
@@ -358,7 +358,7 @@ class ChainWorld(World):
 
     def _step_now(self) -> Round:
         metagraph = self._sim.metagraph(self._netuid)
-        return Round(metagraph.height, metagraph.neurons, stakes_of(metagraph))
+        return round_of(metagraph)
 
     def epoch(self, weights_of: WeightsOf) -> Rewards:
         self._epochs += 1

@@ -42,6 +42,7 @@ pub(super) struct Neuron {
     pub(super) axon: Option<String>,
     pub(super) registered_at: u64,
     pub(super) active: bool,
+    pub(super) is_owner: bool,
     #[serde(flatten)]
     pub(super) metrics: NeuronMetrics,
     #[serde(flatten)]

@@ -432,6 +432,8 @@ pub(super) struct Metagraph {
     height: u64,
     epochs: u64,
     price: f64,
+    /// Empty if the subnet has none.
+    owner_hotkey: String,
     neurons: Vec<proto::Neuron>,
     /// More facts by hotkey. They are empty after a conversion, and each `Chain::metagraph` fills them in.
     pub(super) details: DetailsByHotkey,
@@ -460,6 +462,7 @@ impl Metagraph {
             name: neuron_name(&names.of(&neuron.hotkey)),
             metrics: metrics(&neuron, 0),
             details: details.remove(&neuron.hotkey),
+            is_owner: neuron.hotkey == self.owner_hotkey,
             hotkey: neuron.hotkey,
             coldkey: neuron.coldkey,
             validator_permit: neuron.validator_permit,
@@ -508,6 +511,7 @@ impl From<proto::Metagraph> for Metagraph {
             height: subnet.height,
             epochs: subnet.epochs,
             price,
+            owner_hotkey: subnet.owner_hotkey,
             neurons: answer.neurons,
             details: DetailsByHotkey::new(),
             mechanisms: Vec::new(),
@@ -569,6 +573,7 @@ impl Snapshot {
             height: self.height,
             epochs: self.subnet.epochs.ran,
             price,
+            owner_hotkey: self.subnet.owner_hotkey.map(|hotkey| hotkey.to_string()).unwrap_or_default(),
             neurons,
             details: DetailsByHotkey::new(),
             mechanisms: self.mechanisms.clone(),

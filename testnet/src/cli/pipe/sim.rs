@@ -190,6 +190,7 @@ struct KnownNeurons {
     /// The hotkey, the block of its registration, and whether it has an address.
     neurons: Vec<(AccountId, u64, bool)>,
     commitments: BTreeMap<AccountId, Commitment>,
+    owner_hotkey: Option<AccountId>,
 }
 
 /// Everything that a checkpoint restores.
@@ -516,7 +517,9 @@ impl Simulation {
             let neurons =
                 all.iter().map(|neuron| (neuron.hotkey, neuron.registered_at, serves(neuron))).collect();
             let commitments = neuron_details::commitments(now.sim.state(), &now.sim, netuid)?;
-            let known = KnownNeurons { neurons, commitments };
+            let owner_hotkey =
+                subnets::subnet(now.sim.state(), netuid).and_then(|subnet| subnet.owner_hotkey);
+            let known = KnownNeurons { neurons, commitments, owner_hotkey };
             if self.known.get(&netuid) != Some(&known) {
                 changed.insert(netuid, now.metagraph(netuid)?.into_answer(&self.names));
                 self.known.insert(netuid, known);
