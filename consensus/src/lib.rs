@@ -145,9 +145,8 @@ impl Error {
             Error::Invalid(reason) => (reason.name(), reason.code(), reason.remedy()),
             Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
-                let remedy = "Wait for earlier transactions to be included, or replace one by sending a \
-                              transaction with the same nonce and a 10 % higher tip. On mainnet, a tip buys no \
-                              priority, so you can only wait there.";
+                let remedy = "Wait for earlier transactions to be included. A transaction with the same nonce \
+                              and a 10 % higher tip replaces one, unless it is an extrinsic under runtime 495.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
             Error::Conflict => (
@@ -158,7 +157,7 @@ impl Error {
             Error::MempoolFull => (
                 "Full",
                 Code::LimitExceeded,
-                "Try again later, or raise the tip. On mainnet, a tip buys no priority.",
+                "Try again later. A higher tip helps too, except for an extrinsic under runtime 495.",
             ),
             Error::NotDevelopment => cannot_mine(
                 "Start a development network with `taonet up`. To give it mainnet's limits, set `network.preset = \

@@ -83,6 +83,11 @@ fi
 
 for tool in 9 10 11 btcli turbobt older subxt javascript; do
     [ "${only:-$tool}" = "$tool" ] || continue
+    # These SDKs are too old for mainnet, and so for the newest runtime.
+    case $tool in
+    9 | older) export PINNED_RUNTIME=425 ;;
+    *) unset PINNED_RUNTIME ;;
+    esac
     case $tool in
     9)
         install sdk-9 bittensor==9.12.2 async-substrate-interface==1.6.4 bittensor-wallet==4.1.1 bt-decode==0.8.0 \
@@ -94,11 +99,13 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
     10)
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
-        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py \
-            test_subnet.py test_faults.py test_old_blocks.py
+        run sdk-10 test_sdk_9_10.py test_wire.py test_subnet.py test_faults.py test_old_blocks.py
         run sdk-10 test_timelocks.py
         run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py \
-            test_own_process.py test_reverts.py test_scripts_10.py ;;
+            test_own_process.py test_reverts.py test_scripts_10.py
+        # These expect the fees, the root claims and the permissions of this runtime.
+        export PINNED_RUNTIME=425
+        run sdk-10 test_port.py test_origins.py test_reads_10.py test_events.py ;;
     11)
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
@@ -115,7 +122,10 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
-        run btcli test_btcli.py test_btcli_reads.py test_proxies_btcli.py test_dumps.py ;;
+        run btcli test_btcli.py
+        # Some of its commands read storage that mainnet has removed.
+        export PINNED_RUNTIME=425
+        run btcli test_btcli_reads.py test_proxies_btcli.py test_dumps.py ;;
     turbobt)
         install turbobt turbobt==1.3.2 bittensor==11.3.0 bittensor-core==0.1.5 bittensor-drand==1.0.1 \
             scalecodec==1.2.12 websockets==14.2 pytest==8.3.5

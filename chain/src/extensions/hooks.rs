@@ -1,7 +1,8 @@
 //! What the extensions add to admission, to the mempool, to the execution of a block, and to the block step.
 //!
 //! The core of the chain calls these functions, so that it need not know each extension:
-//! - Only the mempool asks `check_admission`, `check_for_pool`, `check_pool`, `contradicts`, `preempts` and `tag`.
+//! - Only the mempool asks `check_admission`, `check_for_pool`, `check_pool`, `contradicts`, `preempts`, `tag`
+//!   and `tip_counts`.
 //! - `check_body` runs both in the mempool and in a block.
 //! - For each transaction of a block, `execute/run.rs` calls `check_transaction`, then `run`, and then `dispatch` if
 //!   `run` has returned `None`. A change to these changes which blocks are valid, or their results.
@@ -190,6 +191,12 @@ pub(crate) fn check_body(
 /// signer, for example after the key was stolen. So a thief cannot block the freeze by filling the account's queue.
 pub fn preempts(state: &dyn StateRead, body: &Body) -> bool {
     swaps::freezes_signer(state, &body.signer, &body.call)
+}
+
+/// Whether the tip of a transaction buys it priority. On mainnet that of an extrinsic does not. Those of native
+/// transactions always do, because guards and safe mode rely on it.
+pub fn tip_counts(state: &dyn StateRead, transaction: &Transaction) -> bool {
+    transaction.extrinsic().is_none() || !runtime(state).equal_priority
 }
 
 /// What a transaction uses up, if it is something that only one waiting transaction can have.

@@ -72,6 +72,10 @@ pub struct Runtime {
     pub fewer_hotkeys: bool,
     /// Subtensor's tools get a separate event when a dissolution is complete.
     pub cleanup_event: bool,
+    /// The mempool ignores the tip of an extrinsic. A block still charges it.
+    pub equal_priority: bool,
+    /// Clients find no storage item that mainnet has removed, and an account's balances have a type of their own.
+    pub newer_storage: bool,
 }
 
 /// A feature of a runtime that older revisions of taonet did not implement.
@@ -135,6 +139,8 @@ const R425: Runtime = Runtime {
     commitments_end_with_uid: false,
     fewer_hotkeys: false,
     cleanup_event: false,
+    equal_priority: false,
+    newer_storage: false,
 };
 
 const R495: Runtime = Runtime {
@@ -201,6 +207,8 @@ const R495: Runtime = Runtime {
     commitments_end_with_uid: true,
     fewer_hotkeys: true,
     cleanup_event: true,
+    equal_priority: true,
+    newer_storage: true,
 };
 
 impl Runtime {

@@ -458,7 +458,7 @@ params! {
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether timelocks for the public drand beacon are accepted, even though this network cannot decrypt them.";
     1_096 wrapped_balances bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether System.Account uses mainnet's current wrapper type for balances, which SDK 9 cannot decode.";
+        "Has no effect, but a stored genesis may name it. The runtime decides the type of a balance.";
     1_100 emission_bar_rank u16 = 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds as "EmissionBarRank"
         if emission_gate
         "Sets the emission gate's bar (threshold) to the share of the subnet with this rank; 0 uses \

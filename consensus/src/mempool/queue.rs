@@ -35,7 +35,9 @@ pub(super) struct Entry {
     pub(super) id: Hash,
     /// The bytes that the transaction takes in memory.
     pub(super) size: usize,
-    /// The tip in RAO per 1,024 bytes. Always 0 for free calls (calls without a fee). Validators set weights with free
+    /// The tip in RAO, or 0 if it buys nothing (rule 14 of the mempool).
+    pub(super) bid: u64,
+    /// The bid per 1,024 bytes. Always 0 for free calls (calls without a fee). Validators set weights with free
     /// calls and have no TAO for tips. If tips counted, others could outbid them.
     pub(super) tip_per_kib: u64,
     /// Whether this is a neuron's small free call, which is protected from eviction.
@@ -61,6 +63,7 @@ impl Entry {
         Entry {
             payer: transaction.body.signer,
             fee: Tao::ZERO,
+            bid: transaction.body.tip.units(),
             transaction,
             id,
             size,
@@ -72,13 +75,18 @@ impl Entry {
         }
     }
 
-    /// Fills in the payer and the fee.
+    /// Fills in the payer and the fee, and ignores a tip that buys nothing.
     pub(super) fn price(&mut self, state: &dyn StateRead) {
         let body = &self.transaction.body;
         let settings = settings(state);
 
         self.payer = *payer(state, body);
         self.fee = fees::fee_in_tao(&settings, body).min(fees::due(state, &settings, body));
+
+        if !hooks::tip_counts(state, &self.transaction) {
+            self.bid = 0;
+            self.tip_per_kib = 0;
+        }
     }
 
     /// Fills in what else depends on the state, for an arrival at `height`.
@@ -117,16 +125,14 @@ impl Entry {
 
         // A transaction that never expires may replace one that does, without a higher tip.
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
-            return new.tip >= waiting.tip;
+            return self.bid >= old.bid;
         }
         new.valid_until >= waiting.valid_until && self.outbids(old)
     }
 
-    /// Whether this entry's tip exceeds the tip of `old` by at least 10 %, and by at least one RAO.
+    /// Whether this entry's bid exceeds that of `old` by at least 10 %, and by at least one RAO.
     pub(super) fn outbids(&self, old: &Entry) -> bool {
-        let tip = self.transaction.body.tip.units();
-        let old = old.transaction.body.tip.units();
-        tip > old && tip - old >= old / 10
+        self.bid > old.bid && self.bid - old.bid >= old.bid / 10
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod failures;
 mod limits;
+mod priority;
 
 use super::{
     queue::{MAX_PROTECTED_BYTES, MAX_PROTECTED_COST},

@@ -47,7 +47,7 @@ use subnets::{
 use taonet_chain::{
     AccountId, BlockContext, Extrinsic, extrinsic,
     extrinsic::{
-        Form, TRANSACTION_VERSION,
+        Edition, TRANSACTION_VERSION,
         codec::{DecodeAll, Encode},
         scale_info::{MetaType, meta_type},
         types::{
@@ -127,7 +127,7 @@ pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
 // expression, such as `subnet(at, netuid)`, differ in their result type, which selects the conversion.
 apis! { at;
     Core {
-        version() -> RuntimeVersion = runtime_version(Form::of(at.state));
+        version() -> RuntimeVersion = runtime_version(Edition::of(at.state));
     }
     Metadata {
         metadata() -> OpaqueMetadata = OpaqueMetadata(metadata_at(at, OLD_METADATA).unwrap_or_default());
@@ -336,12 +336,12 @@ fn api_version(name: &str) -> u32 {
     }
 }
 
-pub(super) fn runtime_version(form: Form) -> RuntimeVersion {
+pub(super) fn runtime_version(edition: Edition) -> RuntimeVersion {
     RuntimeVersion {
         spec_name: "node-subtensor".to_owned(),
         impl_name: "taonet".to_owned(),
         authoring_version: 1,
-        spec_version: form.spec_version(),
+        spec_version: edition.spec_version(),
         impl_version: 1,
         apis: APIS.iter().map(|(name, _)| (Blake2b::<U8>::digest(name).into(), api_version(name))).collect(),
         transaction_version: TRANSACTION_VERSION,
@@ -359,7 +359,7 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     // Any hash works for the era's birth block, because only the signature depends on it.
     let genesis = settings.genesis;
     let birth_hash = settings.genesis;
-    let spec_version = Form::of(at.state).spec_version();
+    let spec_version = Edition::of(at.state).spec_version();
     let extrinsic = Extrinsic { genesis, spec_version, birth, birth_hash, bytes };
     let body = extrinsic.decode().map_err(invalid)?;
 

@@ -10,7 +10,7 @@ use crate::{apis::runtime_version, storage::types::block_number};
 use frame_metadata::v15::PalletConstantMetadata;
 use taonet_chain::{
     extrinsic::{
-        Form,
+        Edition,
         codec::{Compact, Encode},
         scale_info::{TypeInfo, meta_type},
         types::public::Weight,
@@ -30,9 +30,9 @@ const NETWORK: NetworkParams = NetworkParams::DEFAULT;
 const MAINNET_SLOT_MS: u64 = 12_000;
 
 macro_rules! constants {
-    ($slot_ms:ident, $form:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
+    ($slot_ms:ident, $edition:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
         /// The constants of a pallet. `slot_ms` is the network's time between blocks.
-        pub(crate) fn of_pallet(pallet: &str, $slot_ms: u64, $form: Form) -> Vec<PalletConstantMetadata> {
+        pub(crate) fn of_pallet(pallet: &str, $slot_ms: u64, $edition: Edition) -> Vec<PalletConstantMetadata> {
             match pallet {
                 $(stringify!($pallet) => vec![$(constant(stringify!($name), &$value)),*],)*
                 _ => Vec::new(),
@@ -42,14 +42,14 @@ macro_rules! constants {
 }
 
 // A row reads `Name = value;`. The Rust type of the value becomes the constant's type in the metadata, so the
-// suffix of a number matters. A value may use `slot_ms`, the time between blocks, and `form`, the format of
-// extrinsics.
-constants! { slot_ms, form;
+// suffix of a number matters. A value may use `slot_ms`, the time between blocks, and the metadata's
+// `edition`.
+constants! { slot_ms, edition;
     System {
         BlockWeights = block_weights();
         BlockLength = BlockLength { max: Lengths { normal: 7_864_320, operational: 10 << 20, mandatory: 10 << 20 } };
         BlockHashCount = block_number(KNOWN_BLOCKS);
-        DbWeight = RuntimeDbWeight { read: 25_000_000, write: 100_000_000 }; Version = runtime_version(form);
+        DbWeight = RuntimeDbWeight { read: 25_000_000, write: 100_000_000 }; Version = runtime_version(edition);
         SS58Prefix = 42u16;
     }
     Timestamp { MinimumPeriod = slot_ms / 2; }

@@ -12,8 +12,8 @@
 //! `pallets!`. Parts of a pallet that is missing from that table are left out. `metadata_14` or `metadata_15` then
 //! adds the format of extrinsics; only version 15 lists the runtime APIs.
 //!
-//! The result depends on the time between blocks, on the format of extrinsics (`Form`), and on whether balances have
-//! a type of their own (`account.rs`). Any further input must become part of the cache's key.
+//! The result depends on the time between blocks and on the `Edition`. Any further input must become part of the
+//! cache's key.
 
 mod account;
 
@@ -34,14 +34,13 @@ use std::{
 use taonet_chain::{
     AccountId,
     extrinsic::{
-        Form, calls,
+        Edition, Form, calls,
         codec::Encode,
         scale_info::{
             Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
             TypeInfo, Variant, form::PortableForm, meta_type,
         },
         types::public::pallet_module,
-        wraps_balances,
     },
 };
 use taonet_node::substrate::BlockState;
@@ -59,17 +58,17 @@ impl TypeInfo for RuntimeError {
 
 /// The encoded metadata of a network of the first revision. `slot_ms` is its time between blocks.
 pub(super) fn metadata(version: u32, slot_ms: u64) -> Option<Vec<u8>> {
-    cached(version, slot_ms, Form::Short, false)
+    cached(version, slot_ms, Edition::Short)
 }
 
 /// The encoded metadata of the network that has this state.
 pub(super) fn metadata_at(at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> {
-    cached(version, at.slot_ms, Form::of(at.state), wraps_balances(at.state))
+    cached(version, at.slot_ms, Edition::of(at.state))
 }
 
 /// The metadata in version 14 or 15. Each result is computed once.
-fn cached(version: u32, slot_ms: u64, form: Form, wraps_balances: bool) -> Option<Vec<u8>> {
-    type Key = (u32, u64, Form, bool);
+fn cached(version: u32, slot_ms: u64, edition: Edition) -> Option<Vec<u8>> {
+    type Key = (u32, u64, Edition);
     static CACHE: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
 
     let describe: fn(Vec<PalletMetadata>, Form) -> RuntimeMetadataPrefixed = match version {
@@ -78,15 +77,15 @@ fn cached(version: u32, slot_ms: u64, form: Form, wraps_balances: bool) -> Optio
         _ => return None,
     };
     let compute = || {
-        let mut pallets = pallets(slot_ms, form);
-        if wraps_balances {
+        let mut pallets = pallets(slot_ms, edition);
+        if edition == Edition::NewerStorage {
             account::wrap(&mut pallets);
         }
-        describe(pallets, form).encode()
+        describe(pallets, edition.form()).encode()
     };
 
     let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
-    Some(cache.entry((version, slot_ms, form, wraps_balances)).or_insert_with(compute).clone())
+    Some(cache.entry((version, slot_ms, edition)).or_insert_with(compute).clone())
 }
 
 fn metadata_15(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV15 {
@@ -217,10 +216,10 @@ fn if_not_empty(kind: MetaType) -> Option<MetaType> {
 }
 
 /// Describes each pallet: its storage, calls, events, constants and errors.
-fn pallets(slot_ms: u64, form: Form) -> Vec<PalletMetadata> {
+fn pallets(slot_ms: u64, edition: Edition) -> Vec<PalletMetadata> {
     let all_calls = variants(meta_type::<calls::RuntimeCall>());
     let pallet = |&Pallet { index, name, events, errors }: &Pallet| {
-        let mut entries = storage::entries(name);
+        let mut entries = storage::entries(name, edition);
         entries.extend(not_modelled::storage::entries(name));
 
         // `RuntimeCall` has one variant for each pallet, whose only field is the enum of that pallet's calls.
@@ -232,7 +231,7 @@ fn pallets(slot_ms: u64, form: Form) -> Vec<PalletMetadata> {
             storage: (!entries.is_empty()).then_some(PalletStorageMetadata { prefix: name, entries }),
             calls: calls.map(|calls| calls.ty.into()),
             event: if_not_empty(events()).map(Into::into),
-            constants: constants::of_pallet(name, slot_ms, form),
+            constants: constants::of_pallet(name, slot_ms, edition),
             error: if_not_empty(errors()).map(Into::into),
             index,
             docs: Vec::new(),
@@ -269,21 +268,20 @@ pub(super) fn zero(kind: MetaType) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Form, cached, metadata};
+    use super::{Edition, cached, metadata};
     use sha2::{Digest, Sha256};
 
     #[test]
     fn a_changed_metadata_has_a_new_spec_version() {
         let hash = [14, 15].map(|version| {
-            let of =
-                |(form, wraps)| cached(version, 250, form, wraps).expect("a version that clients ask for");
-            let bytes = [(Form::Short, false), (Form::Public, false), (Form::Public, true)].map(of).concat();
+            let of = |edition| cached(version, 250, edition).expect("a version that clients ask for");
+            let bytes = [Edition::Short, Edition::OlderStorage, Edition::NewerStorage].map(of).concat();
             assert!(bytes.starts_with(b"meta"));
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
-        let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
+        let help = "the metadata has changed: raise SPEC_VERSION by two and add to METADATA_HASHES in \
                     chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "ebd7ddb8298d2404 13d2eae490759ea3", "{help}");
+        assert_eq!(hash.join(" "), "db888cd039504ddd 84a2fb7d53dba41e", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -10,6 +10,7 @@
 //! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build one
 //!    page of a listing, the node collects and sorts all values of the map key's first part. It looks up the remaining
 //!    parts only for the keys on that page.
+//! 5. Under runtime 495, the items in [`REMOVED`] are not in the metadata, and have no keys and no values.
 //!
 //! There are three main entry points. The endpoint calls `value` to read a raw key and `keys` to list keys, and
 //! `metadata.rs` calls `entries`. `raw_key` goes the other way: a fork uses it to build the keys that it requests
@@ -31,6 +32,7 @@ use blake2::{Blake2b, Digest, digest::consts::U16};
 use frame_metadata::v15::{StorageEntryMetadata, StorageEntryModifier, StorageEntryType, StorageHasher};
 use std::{collections::BTreeMap, sync::LazyLock};
 use taonet_chain::extrinsic::{
+    Edition,
     calls::xxhash_128,
     codec::{Decode, DecodeAll, Encode},
     scale_info::{MetaType, TypeDef, TypeInfo, meta_type},
@@ -38,6 +40,15 @@ use taonet_chain::extrinsic::{
 
 /// The length of a raw key's prefix, which consists of the hashes of the pallet and of the item.
 const PREFIX_BYTES: usize = 32;
+
+/// The items that mainnet had in runtime 425, but no longer has in 495.
+const REMOVED: [(&str, &str); 5] = [
+    ("Swap", "AlphaSqrtPrice"),
+    ("SubtensorModule", "Alpha"),
+    ("SubtensorModule", "TotalHotkeyShares"),
+    ("SubtensorModule", "RootClaimType"),
+    ("SubtensorModule", "NumRootClaim"),
+];
 
 /// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys.
 static ITEMS: LazyLock<BTreeMap<Vec<u8>, Item>> = LazyLock::new(|| {
@@ -108,6 +119,10 @@ impl Item {
         let parts: Vec<Part> = parts.iter().map(|part| part()).collect();
         let hashers = parts.iter().map(|part| part.hasher.clone()).collect();
         Item { pallet, entry: entry(name, hashers, key_type, value_type, default), parts, read }
+    }
+
+    fn is_in(&self, edition: Edition) -> bool {
+        edition != Edition::NewerStorage || !REMOVED.contains(&(self.pallet, self.entry.name))
     }
 }
 
@@ -191,14 +206,15 @@ impl Part {
 }
 
 /// The items of a pallet for the metadata.
-pub(super) fn entries(pallet: &str) -> Vec<StorageEntryMetadata> {
-    ITEMS.values().filter(|item| item.pallet == pallet).map(|item| item.entry.clone()).collect()
+pub(super) fn entries(pallet: &str, edition: Edition) -> Vec<StorageEntryMetadata> {
+    let own = ITEMS.values().filter(|item| item.pallet == pallet && item.is_in(edition));
+    own.map(|item| item.entry.clone()).collect()
 }
 
 /// The encoded value of a raw key; `None` if there is none.
 pub(super) fn value(at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>> {
     let (prefix, mut rest) = key.split_at_checked(PREFIX_BYTES)?;
-    let item = ITEMS.get(prefix)?;
+    let item = ITEMS.get(prefix).filter(|item| item.is_in(Edition::of(at.state)))?;
     let parts: Vec<Vec<u8>> = item.parts.iter().map(|part| part.read(&mut rest)).collect::<Option<_>>()?;
     if rest.is_empty() { (item.read)(at, &parts.concat()) } else { None }
 }
@@ -215,7 +231,8 @@ pub(super) fn earlier_block(at: &BlockState<'_>, key: &[u8]) -> Option<u64> {
 /// The first `limit` raw keys that begin with `prefix` and are above `after`, ascending.
 pub(super) fn keys(at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>> {
     let mut page = Page { at, prefix, after: after.unwrap_or_default(), limit, found: Vec::new() };
-    for (raw, item) in ITEMS.iter() {
+    let edition = Edition::of(at.state);
+    for (raw, item) in ITEMS.iter().filter(|(_, item)| item.is_in(edition)) {
         page.add(item, raw, &[], &item.parts);
     }
     page.found
@@ -280,7 +297,7 @@ mod tests {
         extrinsic::codec::{Decode, Encode},
         ledger::accounts,
         memory::MemoryChain,
-        params::ParamId,
+        params::{ParamId, runtimes::Runtime},
     };
     use taonet_node::store::Results;
     use taonet_subnets::amount::{Alpha, Tao};
@@ -446,6 +463,27 @@ mod tests {
     }
 
     #[test]
+    fn shares_are_served_only_under_425() {
+        for (runtime, is_served) in [(Runtime::FIRST, true), (Runtime::LATEST, false)] {
+            let genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(runtime);
+            let chain = MemoryChain::new(&genesis).expect("a genesis");
+            let at = &BlockState {
+                state: &chain.state,
+                height: 0,
+                hash: chain.head.id,
+                timestamp_ms: 0,
+                slot_ms: 250,
+                executed: &|| None,
+            };
+
+            let parts = [account("//val-a").encode(), 1u16.encode()];
+            let alpha: u64 = read(at, "TotalHotkeyAlpha", &parts).expect("stake");
+            assert_eq!(read(at, "TotalHotkeyShares", &parts), is_served.then_some(u128::from(alpha) << 64));
+            assert_eq!(!keys(at, &raw_key("SubtensorModule", "Alpha", &[]), None, 1).is_empty(), is_served);
+        }
+    }
+
+    #[test]
     fn items_show_the_real_state() {
         with_state(|at| {
             let netuid = 1u16.encode();
@@ -465,9 +503,6 @@ mod tests {
             let alpha: u64 =
                 read(at, "TotalHotkeyAlpha", &[validator.encode(), netuid.clone()]).expect("stake");
             assert!(alpha >= 6_000_000_000_000);
-            let shares: u128 =
-                read(at, "TotalHotkeyShares", &[validator.encode(), netuid.clone()]).expect("shares");
-            assert_eq!(shares, u128::from(alpha) << 64);
             let number = value(at, &raw_key("System", "Number", &[]));
             assert_eq!(number, Some((at.height as u32).encode()));
             let pending: (Vec<(u64, AccountId)>, u64) =

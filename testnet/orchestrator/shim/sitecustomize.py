@@ -25,12 +25,10 @@ if notes := os.environ.get("TAONET_FAILURE_FILE"):
     import taonet_failures
     import taonet_sleeps
     import taonet_tasks
-    import taonet_versions
 
     folder = os.path.dirname(notes)
     taonet_failures.install(notes)
     taonet_tasks.install(folder)
-    taonet_versions.install(folder)
     taonet_sleeps.install(folder, os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
 
 # This is set for a neuron's program too, if the neuron has its own port at the node.

@@ -19,9 +19,9 @@ import taonet_durations
 import taonet_external_ip
 import taonet_finality
 import taonet_pacing
-import taonet_removed
 import taonet_reverts
 import taonet_timelocks
+import taonet_versions
 import taonet_websockets
 from taonet_chains import CHAINS, ShimError
 from taonet_leak_guard import LeakGuard
@@ -39,8 +39,6 @@ def patch_clients() -> None:
         CHAINS.note_request(connection, url, request)
         guard.check(url, request)
         taonet_pacing.announce_extrinsics(request)
-        if CHAINS.is_active():
-            taonet_removed.check(request)
 
     apply_patches(taonet_websockets.patches(inspect))
     apply_patches(taonet_timelocks.patches(guard))
@@ -49,6 +47,7 @@ def patch_clients() -> None:
     apply_patches(taonet_finality.PATCHES)
     apply_patches(taonet_reverts.PATCHES)
     apply_patches(taonet_external_ip.PATCHES)
+    apply_patches(taonet_versions.PATCHES)
 
 
 def install(url: str | None) -> None:

@@ -33,11 +33,7 @@ pub use long_sleep::LongSleep;
 pub use trial::{Progress, Subject};
 pub use verdict::{Finding, Verdict};
 
-use crate::network::{
-    node::system_failure,
-    programs::isolation,
-    waits::{outdated_sdk, program_warnings},
-};
+use crate::network::{node::system_failure, programs::isolation, waits::program_warnings};
 use std::{
     num::NonZero,
     rc::Rc,
@@ -177,7 +173,7 @@ impl<F: Fn(Event) + Sync> Drill<F> {
 
         let mut trial = trial?;
         let record = trial.record();
-        for warning in [outdated_sdk::warnings(record), program_warnings::of(record).await].concat() {
+        for warning in program_warnings::of(record).await {
             (self.show)(Event::Warning(warning));
         }
 

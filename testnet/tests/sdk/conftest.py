@@ -20,6 +20,10 @@ import pytest
 BOOK = Path(__file__).parents[3] / "docs/book"
 # The programs of the virtual environment come first, as if it were activated.
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
+# scripts/test/sdk.sh names a runtime for tools and tests that need an older one. This is its key in a network file, and
+# its flag.
+PINNED = {"runtime": int(number)} if (number := os.environ.get("PINNED_RUNTIME")) else {}
+PIN = ["--runtime", number] if number else []
 
 
 class Network:
@@ -27,7 +31,8 @@ class Network:
 
     def __init__(self, home, *options, **environment):
         self.environment = os.environ | {"TAONET_HOME": str(home), "PATH": PATH} | environment
-        self.record = json.loads(self.run("taonet", "up", "-d", "--json", *options))["network"]
+        pin = [] if {"--runtime", "--setup", "--state", "--fork"} & set(options) else PIN
+        self.record = json.loads(self.run("taonet", "up", "-d", "--json", *options, *pin))["network"]
         self.url = self.record["nodes"][0]["substrate"]
 
     def run(self, *words):
@@ -126,7 +131,7 @@ def governed(start):
 @pytest.fixture(scope="module")
 def lively(start):
     """A network whose subnet 1 has neurons, weights, a commitment and two epochs behind it."""
-    network = start("--bare", "--nodes", "1", "--blocks", "instant")
+    network = start("--bare", "--nodes", "1", "--blocks", "instant", *PIN or ["--runtime", "latest"])
     for command in [
         "weights set -k //val-a -u 1 --uids 3,4 --weights 1,3",
         "weights set -k //val-b -u 1 --uids 3,4 --weights 1,3",

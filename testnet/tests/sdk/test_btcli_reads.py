@@ -59,7 +59,7 @@ else:
     ]
     EXTRA = {"multisig pending": ["--multisig-threshold", "2", "--signatories", f"{ALICE},{BOB}"]}
     SHOWS = {"wallet balance": "1 positions", "wallet overview": "uid 8", "stake list": "5GrwvaEF", "query uid": "8"}
-    SHOWS |= {"subnets list": "9 neurons", "hparams get": "32767", "root list": "no funds", "proxy list": "none"}
+    SHOWS |= {"subnets list": "12 neurons", "hparams get": "32767", "root list": "40,000.0", "proxy list": "none"}
     NOTHING = {"misc crowd info": "crowdloan 0 not found"}
 
 VALUES = {

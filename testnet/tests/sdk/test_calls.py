@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import bittensor as bt
 import pytest
+from conftest import PINNED
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 Taonet = import_module("taonet").Taonet
@@ -23,7 +24,7 @@ NEURONS = {
 @pytest.fixture
 def net():
     with Taonet() as taonet:
-        net = taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **NEURONS}]})
+        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **NEURONS}]})
         net.set_param("weights_version_key", 7)
         net.epochs(1)
         yield net
@@ -78,7 +79,7 @@ def test_an_epoch_warns_if_the_weights_for_which_it_has_waited_fail_in_their_blo
     once = "taonet weights set -u 1 --uids 1 --weights 1 --version-key 7; sleep 600"
     neurons = {**NEURONS, "validators": [{**NEURONS["validators"][0], "command": once}]}
     with Taonet() as taonet:
-        net = taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons}]})
+        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons}]})
         net.set_param("weights_version_key", 7)
         with bt.Subtensor(net.sdk_url) as client:
             net.epochs(1, wait=False)

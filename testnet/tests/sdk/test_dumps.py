@@ -3,6 +3,7 @@
 from importlib.metadata import PackageNotFoundError, version
 
 import pytest
+from conftest import PINNED
 
 #: Not the defaults, and one of each unit.
 PARAMS = """
@@ -16,6 +17,7 @@ burn_increase_mult = 1.5
 transfers_enabled = false
 yuma_version = 2
 """
+RUNTIMES = list(PINNED.values()) or [425, 495]
 READ = """
 import pprint, sys, bittensor
 if bittensor.__version__.startswith("11."):
@@ -52,7 +54,7 @@ def forms():
 
 @pytest.fixture
 def file(tmp_path):
-    def file(params, runtime=495):
+    def file(params, runtime=RUNTIMES[-1]):
         head = f'runtime = {runtime}\nnetwork.authorities = 1\n[[subnet]]\nname = "s"\n[subnet.params]\n'
         (tmp_path / "network.toml").write_text(head + params)
         return ["--setup", str(tmp_path / "network.toml"), "--bare", "--blocks", "manual", "--sdk-port", "0"]
@@ -60,7 +62,7 @@ def file(tmp_path):
     return file
 
 
-@pytest.mark.parametrize("runtime", [425, 495])
+@pytest.mark.parametrize("runtime", RUNTIMES)
 def test_a_dump_loads_unchanged_and_reads_the_same(start, file, runtime):
     source = start(*file(PARAMS, runtime))
     for form in forms():

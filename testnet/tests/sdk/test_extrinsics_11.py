@@ -54,7 +54,15 @@ def test_the_signed_extensions_are_those_of_the_public_network(localnet):
     assert compare.metadata_of(localnet.url).extensions == compare.public_metadata().extensions
 
 
-def test_the_hash_of_the_metadata_is_checked(client):
+@pytest.fixture(params=["425", "495"])
+def client_of_each_runtime(request, start):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant", "--runtime", request.param)
+    with bt.Subtensor(network.url) as client:
+        yield client
+
+
+def test_the_hash_of_the_metadata_is_checked(client_of_each_runtime):
+    client = client_of_each_runtime
     wallet, transfer = HardwareWallet("TAO"), bt.calls.Balances.transfer_keep_alive(BOB.coldkey.ss58_address, 7)
     result = client.submit_call(transfer, wallet)
     row = f'({wallet.chain[1]}, "{wallet.digest.hex()}")'

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import bittensor as bt
 import pytest
+from conftest import PINNED
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.sync.client import connect
 
@@ -29,7 +30,7 @@ pytestmark = pytest.mark.usefixtures("only_this_computer")
 @pytest.fixture(scope="module")
 def shared():
     with taonet.Taonet() as starter:
-        network = starter.up({"network": {"authorities": 1}, "subnet": [SUBNET]})
+        network = starter.up(PINNED | {"network": {"authorities": 1}, "subnet": [SUBNET]})
         network.run("dev", "blocks", "instant")
         yield network
 

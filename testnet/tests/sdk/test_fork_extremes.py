@@ -26,7 +26,8 @@ PLAIN, LOW, HIGH, EMPTY, HUGE, DUST, BROKEN, GARBLED, YUMA, NULL = 1, 2, 3, 4, 5
 @pytest.fixture(scope="module")
 def metadata(start):
     """taonet's own, because the recorded metadata of the public network is older than Null consensus."""
-    with connect(start("--bare", "--nodes", "1", "--blocks", "manual").url, max_size=None) as node:
+    # Under 425 it has the items of both runtimes.
+    with connect(start("--bare", "--nodes", "1", "--blocks", "manual", "--runtime", "425").url, max_size=None) as node:
         node.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "state_getMetadata", "params": []}))
         return json.loads(node.recv())["result"]
 

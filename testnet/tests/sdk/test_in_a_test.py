@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import bittensor as bt
 import pytest
+from conftest import PIN, PINNED
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 Taonet = import_module("taonet").Taonet
@@ -34,7 +35,7 @@ def transfer(client, sender=BOB, wait=True, **options):
 @pytest.fixture
 def net():
     with Taonet() as taonet:
-        yield taonet.up(None, "--bare", "--nodes", "1")
+        yield taonet.up(None, "--bare", "--nodes", "1", *PIN)
 
 
 def test_only_a_transaction_that_the_test_waits_for_makes_a_block(net):
@@ -162,7 +163,7 @@ if IS_11:
 
     def test_only_the_network_of_the_transaction_makes_a_block_also_with_a_node_down(net):
         with Taonet() as taonet:
-            other = taonet.up(None, "--bare", "--nodes", "4")
+            other = taonet.up(None, "--bare", "--nodes", "4", *PIN)
             other.kill("n3")
             heights = net.height, other.height + 1
             with bt.Subtensor(other.sdk_url) as client:
@@ -201,7 +202,7 @@ def test_a_sleeping_validator_is_followed_shared_between_tests_and_found_dead(tm
     judge = {"name": "judge", "stake": 10_000, "command": "python validator.py"}
     subnet = {"name": "s", "tempo": 10, "validators": [judge], "miners": [{"name": "one", "command": False}]}
     with Taonet(tmp_path) as taonet:
-        net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]}, max_sleep=0.5, timeout=180)
+        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [subnet]}, max_sleep=0.5, timeout=180)
         net.timeout = 180
         # This is what the fixture `taonet_module` does before each test.
         for _ in range(2):

@@ -34,11 +34,15 @@ def test_the_page_is_up_to_date(rows):
     assert compare.PAGE.read_text() == compare.page_with(rows), "run make test SUITE=compare-sdk ARGS=--page"
 
 
-def test_with_wrapped_balances_an_account_has_the_public_networks_types(start, tmp_path):
-    (file := tmp_path / "network.toml").write_text("[network]\nauthorities = 1\nparams.wrapped_balances = true\n")
-    item, network = ("storage", "System.Account"), start("--bare", "--setup", str(file))
-    ours, public = compare.metadata_of(network.url, unwraps=False), compare.public_metadata(unwraps=False)
-    assert ours.items[item] == public.items[item]
+def test_an_account_has_mainnets_types_and_removed_storage_is_gone_except_under_425(start):
+    networks = [start("--bare", "--nodes", "1", "--runtime", runtime) for runtime in ("425", "495")]
+    old, new = (compare.metadata_of(network.url, unwraps=False).items for network in networks)
+    account = ("storage", "System.Account")
+    assert new[account] == compare.public_metadata(unwraps=False).items[account] != old[account]
+
+    removed = old.keys() - new.keys()
+    assert ("storage", "SubtensorModule.Alpha") in removed and len(removed) == 5
+    assert not removed & compare.items_of_sdk()
 
 
 def other_paths(own, theirs):

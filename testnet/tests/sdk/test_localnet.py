@@ -87,9 +87,16 @@ def test_words_without_a_meaning_get_a_note(run, port, tmp_path, words, ignored,
     with (tmp_path / "log").open("w") as log, run(*words, log=log) as line:
         assert line.startswith("Imported #1 ")
         assert ask(port, "system_name") == "taonet"
-    *notes, _ports = (tmp_path / "log").read_text().splitlines()
+    notes = [line for line in (tmp_path / "log").read_text().splitlines() if line.startswith("note: ")]
     assert notes == [f'note: the argument "{word}" is ignored, as it is by subtensor-localnet' for word in ignored]
     assert json.loads((tmp_path / "localnet/network.json").read_text())["slot_ms"] == slot_ms
+
+
+@pytest.mark.parametrize(("runtime", "is_named"), [("425", False), ("495", True)])
+def test_the_start_names_the_runtime_for_old_sdks(run, tmp_path, runtime, is_named):
+    with (tmp_path / "log").open("w") as log, run("--runtime", runtime, log=log):
+        pass
+    assert ("--runtime 425 (`runtime = 425` in a file)" in (tmp_path / "log").read_text()) == is_named
 
 
 def test_a_balance_above_the_supply_gets_a_warning(run, port):

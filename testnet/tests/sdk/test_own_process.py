@@ -14,12 +14,13 @@ from urllib.request import proxy_bypass
 
 import bittensor as bt
 import pytest
+from conftest import PINNED
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 package = import_module("taonet")
 
 IS_11 = version("bittensor").startswith("11.")
-NETWORK = {
+NETWORK = PINNED | {
     "network": {"authorities": 1, "slot_ms": 12_000},
     "subnet": [{"name": "contest", "miners": [{"name": "ann", "command": False}]}],
 }

@@ -154,6 +154,18 @@ def test_notices_come_in_substrates_order(manual, sign):
     assert "Transaction is outdated" in post(manual, "author_submitExtrinsic", [sign(ALICE, nonce=0)])["data"]
 
 
+def test_under_495_a_tip_replaces_nothing(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "manual", "--runtime", "495")
+    substrate = bt.Subtensor(network.url).substrate
+    call = substrate.compose_call("System", "remark", {"remark": "0x00"})
+    signed = (substrate.create_signed_extrinsic(call, ALICE, nonce=0, tip=tip) for tip in (0, 10**9))
+    first, rival = (one.data.to_hex() for one in signed)
+
+    post(network, "author_submitExtrinsic", [first])
+    assert post(network, "author_submitExtrinsic", [rival])["code"] == 1014
+    assert post(network, "author_pendingExtrinsics") == [first]
+
+
 def test_storage_is_reported_for_every_block(manual):
     key = bt.Subtensor(manual.url).substrate.create_storage_key("System", "Number").to_hex()
     with connect(manual.url) as socket:

@@ -43,7 +43,7 @@ def test_reads_show_the_state_of_the_chain(read, lively):
 
 
 def test_features_that_are_not_modelled_look_unused(read):
-    for name in ["leases", "crowdloans", "root_baskets", "root_basket_portfolio", "subnet_collateral"]:
+    for name in ["leases", "crowdloans", "root_basket_portfolio", "subnet_collateral"]:
         assert read(name) == [], name
     for name in ["lease", "crowdloan", "multisig", "associated_evm_key", "miner_collateral", "basket_position"]:
         assert read(name) is None, name

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import bittensor as bt
 import pytest
-from conftest import PATH
+from conftest import PATH, PINNED
 
 sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 package = import_module("taonet")
@@ -21,7 +21,7 @@ MINERS = [{"name": name, "command": False} for name in ("ann", "ben")]
 @pytest.fixture
 def net():
     with package.Taonet() as taonet:
-        yield taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "any", "miners": MINERS}]})
+        yield taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [{"name": "any", "miners": MINERS}]})
 
 
 def transfer(client, net, tao):

@@ -4,8 +4,6 @@ import asyncio
 import hashlib
 import os
 import subprocess
-import sys
-from pathlib import Path
 
 import bittensor as bt
 import pytest
@@ -87,21 +85,6 @@ def test_each_round_has_its_own_randomness(chain, localnet):
     assert len({pulse["randomness"] for pulse in pulses}) == 3
     for pulse in pulses:
         assert pulse["randomness"][2:] == hashlib.sha256(bytes.fromhex(pulse["signature"][2:])).hexdigest()
-
-
-def test_the_shim_and_the_node_warn_about_removed_storage(localnet):
-    script = f"""
-import warnings, bittensor, taonet_removed
-with bittensor.Subtensor("{localnet.url}") as client, warnings.catch_warnings(record=True) as caught:
-    for prefix in taonet_removed.REMOVED.values():
-        client.substrate.rpc_request("state_getKeysPaged", ["0x" + prefix, 1])
-    for warning in caught:
-        print(str(warning.message).removeprefix("this program reads "))
-"""
-    lines = localnet.run("taonet", "run", "--", sys.executable, "-c", script).splitlines()
-
-    assert len(lines) == 7 and lines[0] == "Swap.AlphaSqrtPrice, which mainnet has removed"
-    assert all(f"a client read {line}" in Path(localnet.record["nodes"][0]["log"]).read_text() for line in lines)
 
 
 def test_a_thousand_transactions_of_one_account_all_arrive(start):

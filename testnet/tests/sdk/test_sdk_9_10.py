@@ -1,6 +1,5 @@
 """What subnets use of the SDK, releases 9 and 10: the same calls, with a few names that differ."""
 
-import asyncio
 from types import SimpleNamespace
 
 import bittensor as bt
@@ -8,6 +7,7 @@ import pytest
 from async_substrate_interface.errors import SubstrateRequestException
 from bittensor.core.chain_data import SubnetIdentity
 from bittensor_wallet import Keypair, Wallet
+from conftest import PIN
 
 IS_9 = bt.__version__.startswith("9.")
 TAO = bt.Balance.from_tao
@@ -276,7 +276,7 @@ def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
 
 
 def test_a_subnet_of_unchanged_programs_earns(start):
-    network = start("--setup", "neurons/subnet.toml")
+    network = start("--setup", "neurons/subnet.toml", *PIN)
     subtensor = bt.Subtensor(network.url)
     # The validator has set weights. The first epoch makes its bonds, and the second surely pays for them.
     block = subtensor.get_next_epoch_start_block(1) + subtensor.tempo(1) + 1
@@ -292,7 +292,7 @@ def test_taonet_signs_with_the_file_of_a_wallet(here, localnet):
 
 
 def test_a_scenario_runs_them_and_signs_for_their_owners(localnet, tmp_path):
-    scenario = ["scenario", "run", "neurons/answers-pay.toml"]
+    scenario = ["scenario", "run", "neurons/answers-pay.toml", *PIN]
     localnet.run("env", f"TAONET_HOME={tmp_path}", "taonet", *scenario)
 
 
@@ -302,15 +302,27 @@ def test_up_says_what_to_do_without_internet(start):
         start("--nodes", "1", "--run", f"m1=python -c '{fail}'")
 
 
-def test_a_balance_is_read_under_495(start):
+def test_a_balance_is_read_under_495_unless_the_sdk_is_too_old(start):
     network = start("--preset", "localnet", "--nodes", "1", "--blocks", "manual", "--runtime", "495")
     alice = Keypair.create_from_uri("//Alice").ss58_address
     expected = network.taonet(f"wallet balance {alice}")["balance"]
+    script = f"""
+import asyncio, bittensor as bt
+async def read():
+    async with bt.AsyncSubtensor("{network.url}") as subtensor:
+        return await subtensor.get_balance("{alice}")
+for way in lambda: bt.Subtensor("{network.url}").get_balances("{alice}")["{alice}"], lambda: asyncio.run(read()):
+    try:
+        print(way().rao)
+    except Exception as error:
+        print(type(error).__name__, error)
+"""
+    lines = network.run("taonet", "run", "--", "python", "-c", script).splitlines()
 
-    async def read():
-        async with bt.AsyncSubtensor(network.url) as subtensor:
-            return await subtensor.get_balance(alice)
-
-    subtensor = bt.Subtensor(network.url)
-    balances = [subtensor.get_balance(alice), subtensor.get_balances(alice)[alice], asyncio.run(read())]
-    assert [balance.rao for balance in balances] == [expected] * 3 and expected > 0
+    if not IS_9:
+        assert lines == [str(expected)] * 2 and expected > 0
+        return
+    assert len(lines) == 2 and all(line.startswith("ShimError bittensor 9.") for line in lines), lines
+    assert "`runtime = 425`" in lines[0] and "`--runtime 425`" in lines[0]
+    # Without the shim, the SDK fails as it does on mainnet.
+    assert "Balance must be an int" in network.run("python", "-c", script)

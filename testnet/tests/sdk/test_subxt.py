@@ -9,16 +9,14 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import pytest
 from agcli import SyncClient
 from conftest import BOOK
 
 ALICE = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY"
 
 
-@pytest.mark.parametrize("runtime", ["425", "495"])
-def test_generated_code_reads_a_balance(start, runtime):
-    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "manual", "--runtime", runtime)
+def test_generated_code_reads_a_balance(start):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "manual", "--runtime", "425")
     expected = network.taonet(f"wallet balance {ALICE}")["balance"]
     assert SyncClient.connect(network.url).get_balance(ALICE).rao == expected > 0
 

@@ -18,6 +18,7 @@ from types import SimpleNamespace
 
 import bittensor as bt
 import pytest
+from conftest import PIN
 from websockets.sync.client import connect
 from websockets.sync.server import serve
 
@@ -110,7 +111,7 @@ def connected(url):
 def started():
     """Subnet 1 has commit-reveal on, and the key of this file has enough stake to make the consensus."""
     with Taonet() as taonet:
-        net = taonet.up(None, "--bare", "--nodes", "1", blocks="instant")
+        net = taonet.up(None, "--bare", "--nodes", "1", *PIN, blocks="instant")
         for command in [
             f"subnets register -u 1 -k //Bob -H {HOTKEY}",
             f"stake add -u 1 -k //Bob -H {HOTKEY} --amount 5000",

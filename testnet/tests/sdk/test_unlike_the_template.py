@@ -25,14 +25,12 @@ def folder(tmp_path, monkeypatch):
 def test_up_sees_the_miners_earn_and_warns_about_what_mainnet_would_do(folder):
     file = folder / "subnet.toml"
     file.write_text(file.read_text().replace('{ name = "owner", uid = 0, command = false },', ""))
-    program = folder / "validator.py"
-    program.write_text(program.read_text().replace("while", 'client.query(("Swap", "AlphaSqrtPrice"), [77])\nwhile'))
 
     command = ["taonet", "up", "--setup", file, "--until-epoch", "1"]
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     assert done.returncode == 0, done.stdout
-    for phrase in "incentive 0.0000, 0.7500", "judge gives weight to its own UID 0", "judge reads Swap.AlphaSqrtPrice":
+    for phrase in "incentive 0.0000, 0.7500", "judge gives weight to its own UID 0":
         assert phrase in " ".join(done.stdout.split())
 
 

@@ -35,7 +35,7 @@ use crate::{
     Error,
     call::{Call, MAX_TRANSACTION_BYTES},
     crypto::{AccountId, Hash, Signature},
-    ledger::accounts,
+    ledger::{accounts, added_params},
     old_rules,
     state::StateRead,
 };
@@ -50,8 +50,8 @@ pub use parity_scale_codec as codec;
 pub use scale_info;
 
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
-/// version, so the version must change whenever the metadata changes. A network whose extrinsics have the signed
-/// extension `CheckMetadataHash` has other metadata, and reports this number plus 100.
+/// version, so the version must change whenever the metadata changes. Each [`Edition`] derives a number of its own
+/// from this one, which therefore rises by two.
 pub const SPEC_VERSION: u32 = 13;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
@@ -68,6 +68,7 @@ const METADATA_HASHES: &[(u32, &str)] = &[
     (111, "0c83de43abe3353b23a10db8e72d709d44a91f8278c429fdfbdd5eacfe132dc8"),
     (112, "8c972a7dddd69514f49a4826c4e517b64081c7b401fafc3962bcc79bea52c7c2"),
     (113, "166f9b91322549aca75f7b2e60619cd7be6513e3e94ed24ac1d52936b59aaf77"),
+    (114, "ad184198007b6995855a399bcf57f490b3e6189aa38bc252b0c2ddf0715c8bee"),
 ];
 
 /// The version of the format that signatures cover.
@@ -105,19 +106,45 @@ impl Form {
     pub fn of(state: &dyn StateRead) -> Form {
         if old_rules::extrinsics::are_short(state) { Form::Short } else { Form::Public }
     }
-
-    /// The version of the metadata that describes this form.
-    pub const fn spec_version(self) -> u32 {
-        match self {
-            Form::Short => SPEC_VERSION,
-            Form::Public => PUBLIC_VERSIONS.start + SPEC_VERSION,
-        }
-    }
 }
 
-/// Whether the metadata of a network wraps the balances of an account in a type of their own.
-pub fn wraps_balances(state: &dyn StateRead) -> bool {
-    crate::ledger::added_params::network(state).wrapped_balances
+/// Which of taonet's metadata a network gives its clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Edition {
+    /// That of revision 1, with [`Form::Short`].
+    Short,
+    /// With the storage of runtime 425, and plain numbers for balances. Old SDKs need both.
+    OlderStorage,
+    /// Without the storage that mainnet has removed, and with mainnet's types for an account's balances.
+    NewerStorage,
+}
+
+impl Edition {
+    /// The edition of the network that has this state.
+    pub fn of(state: &dyn StateRead) -> Edition {
+        match Form::of(state) {
+            Form::Short => Edition::Short,
+            Form::Public if added_params::runtime(state).newer_storage => Edition::NewerStorage,
+            Form::Public => Edition::OlderStorage,
+        }
+    }
+
+    /// The form of extrinsics that it describes.
+    pub const fn form(self) -> Form {
+        match self {
+            Edition::Short => Form::Short,
+            Edition::OlderStorage | Edition::NewerStorage => Form::Public,
+        }
+    }
+
+    /// The version under which clients know it.
+    pub const fn spec_version(self) -> u32 {
+        match self {
+            Edition::Short => SPEC_VERSION,
+            Edition::OlderStorage => PUBLIC_VERSIONS.start + SPEC_VERSION,
+            Edition::NewerStorage => PUBLIC_VERSIONS.start + SPEC_VERSION + 1,
+        }
+    }
 }
 
 /// An extrinsic, together with the values that its signature covers but its bytes do not contain.

@@ -20,8 +20,18 @@ fn weights(chain: &MemoryChain, signer: &str, nonce: u64, uid: u16) -> Transacti
 }
 
 fn extrinsic(chain: &MemoryChain, signer: &str, nonce: u64, call: impl Encode) -> Transaction {
+    tipped_extrinsic(chain, signer, nonce, 0, call)
+}
+
+pub(super) fn tipped_extrinsic(
+    chain: &MemoryChain,
+    signer: &str,
+    nonce: u64,
+    tip: u64,
+    call: impl Encode,
+) -> Transaction {
     let (key, genesis) = (Keypair::from_uri(signer).expect("a URI"), chain.genesis());
-    let extensions = (0u8, Compact(nonce), Compact(0u64));
+    let extensions = (0u8, Compact(nonce), Compact(tip));
     let signed = (&call, extensions, SPEC_VERSION, TRANSACTION_VERSION, genesis, genesis).encode();
     let bytes =
         ([0x84u8, 0], key.account(), 0u8, key.sign_raw(&signed).0, extensions, &call).encode().encode();

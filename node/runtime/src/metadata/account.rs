@@ -1,10 +1,8 @@
-//! The types of `System.Account` on a network with `wrapped_balances`.
+//! The types of `System.Account` under runtime 495.
 //!
 //! Current subtensor wraps a balance in the type `TaoBalance`. Clients with generated code, such as subxt, compare
-//! types, so code that was generated from current metadata needs this wrapper. But code from older metadata, and SDK 9,
-//! fail on it. One metadata cannot serve both, so it is a setting, and plain numbers are the default.
-//!
-//! The encoded values are the same either way, so the setting does not change the spec version.
+//! types, so code that was generated from current metadata needs this wrapper. Code from older metadata, and SDK 9,
+//! fail on it, as they do on mainnet. The encoded values are the same either way.
 
 use crate::storage::types::ExtraFlags;
 use frame_metadata::v15::{PalletMetadata, StorageEntryType};

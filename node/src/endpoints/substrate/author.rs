@@ -29,7 +29,8 @@ use std::sync::Arc;
 use taonet_chain::{
     AccountId, Extrinsic, Hash, Transaction,
     admit::admit,
-    extrinsic::{self, Form, blake2_256, codec::Encode},
+    extrinsic::{self, Edition, Form, blake2_256, codec::Encode},
+    hooks,
     ledger::{accounts, params::is_corrected},
     params::revisions::Correction,
 };
@@ -122,7 +123,7 @@ impl Endpoint {
             let head_height = view.head()?.height;
             let birth = era.map_or(0, |era| era.birth(head_height));
             let birth_hash = blocks::hash(view, &endpoint.context, birth)?;
-            let spec_version = Form::of(view).spec_version() + endpoint.version_raise(head_height);
+            let spec_version = Edition::of(view).spec_version() + endpoint.version_raise(head_height);
 
             Ok(Extrinsic {
                 genesis: endpoint.context.genesis_hash,
@@ -221,7 +222,7 @@ impl Endpoint {
             let tag = |nonce: u64| (body.signer, u32::try_from(nonce).unwrap_or(u32::MAX)).encode();
             let is_ahead = body.nonce > accounts::nonce(at.state.state, &body.signer);
             let requires = if is_ahead { vec![tag(body.nonce - 1)] } else { Vec::new() };
-            let priority = body.tip.units();
+            let priority = if hooks::tip_counts(at.state.state, &transaction) { body.tip.units() } else { 0 };
             let longevity = body.valid_until.saturating_sub(at.height);
 
             // The fields of Substrate's `ValidTransaction`: priority, requires, provides, longevity and propagate.

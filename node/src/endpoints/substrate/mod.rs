@@ -28,7 +28,6 @@ mod pace;
 mod params;
 mod parents;
 mod reader;
-mod removed_storage;
 mod server;
 mod session;
 mod shield;

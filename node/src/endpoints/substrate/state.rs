@@ -15,7 +15,6 @@ use super::{
     errors, faults, hex_text,
     listings::Page,
     params::{Params, as_hash, as_number},
-    removed_storage,
 };
 use crate::{
     endpoints::json_rpc::{Answer, RpcError},
@@ -28,7 +27,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use taonet_chain::{
     Code, Hash,
     extrinsic::{
-        Form, blake2_256,
+        Edition, blake2_256,
         codec::{Decode, Encode},
     },
 };
@@ -322,10 +321,8 @@ impl Endpoint {
 /// The value of a key. `polkadot-api` tells metadata apart by the hash of `:code`, where Substrate stores the runtime's
 /// program. Here that key has what the metadata depends on: the version and the time between blocks.
 fn value(runtime: &dyn Runtime, at: &At<'_>, key: &[u8]) -> Option<Vec<u8>> {
-    removed_storage::note_read(key);
-
     if key == b":code" {
-        Some((Form::of(at.state.state).spec_version(), at.slot_ms).encode())
+        Some((Edition::of(at.state.state).spec_version(), at.slot_ms).encode())
     } else {
         at.value(runtime, key)
     }
@@ -340,7 +337,6 @@ fn list_keys(
     limit: usize,
 ) -> Answer<Vec<Vec<u8>>> {
     runtime.check_key(at, prefix)?;
-    removed_storage::note_read(prefix);
     Ok(runtime.keys(at, prefix, after, limit))
 }
 

@@ -239,9 +239,6 @@ pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
     let folder = network.neurons[index].folder();
     folder.finished().clear()?;
     folder.opened_wallet().clear()?;
-    // These files may be missing.
-    let _ = fs::remove_file(folder.outdated_sdk());
-    let _ = fs::remove_file(folder.removed_storage());
 
     let mut command = command(network, index)?;
     command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));

@@ -20,7 +20,6 @@
 pub(crate) mod block_barrier;
 pub(crate) mod neuron_facts;
 pub mod on_chain;
-pub(crate) mod outdated_sdk;
 pub mod program_warnings;
 pub mod readiness;
 pub mod refused_weights;

@@ -156,6 +156,11 @@ impl Localnet {
                 let Started { network, is_new, ports } = localnet::start(&Home::find(), choices).await?;
                 let ports = Vec::from_iter(ports.iter().map(u16::to_string)).join(", ");
                 output.note(format!("Substrate and Ethereum APIs (WebSocket, HTTP) on ports {ports}"));
+                if network.record.runtime().is_some_and(|runtime| runtime.newer_storage) {
+                    output.note(
+                        "SDKs before 10.3.0 are too old; they need --runtime 425 (`runtime = 425` in a file)",
+                    );
+                }
                 follow(&network.nodes[0], is_new, output).await
             };
 

@@ -5,7 +5,7 @@ use crate::{
     admit::admit,
     call::Field,
     calls::tests::draw::{CALLS, Rng},
-    extrinsic::{Form, SPEC_VERSION, TRANSACTION_VERSION, calls::RuntimeCall, types::Data},
+    extrinsic::{Edition, Form, SPEC_VERSION, TRANSACTION_VERSION, calls::RuntimeCall, types::Data},
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
     testing::{body, chain, dev_genesis, extrinsic, key},
@@ -16,7 +16,8 @@ use taonet_subnets::amount::{Alpha, Tao};
 
 fn received(chain: &MemoryChain, form: Form, bytes: Vec<u8>) -> Extrinsic {
     let genesis = chain.genesis();
-    Extrinsic { genesis, spec_version: form.spec_version(), birth: 0, birth_hash: genesis, bytes }
+    let edition = if form == Form::Short { Edition::Short } else { Edition::OlderStorage };
+    Extrinsic { genesis, spec_version: edition.spec_version(), birth: 0, birth_hash: genesis, bytes }
 }
 
 fn shown(chain: &MemoryChain, form: Form, call: Call) -> Extrinsic {
@@ -134,7 +135,8 @@ fn only_a_corrected_network_takes_the_public_form() {
     {
         let genesis = dev_genesis().with_revision(revision);
         let (mut chain, key) = (MemoryChain::new(&genesis).expect("a preset"), key("//Alice"));
-        let unsent = (Form::Public.spec_version(), TRANSACTION_VERSION, [chain.genesis(); 2], None::<u8>);
+        let unsent =
+            (Edition::OlderStorage.spec_version(), TRANSACTION_VERSION, [chain.genesis(); 2], None::<u8>);
         let with_mode = |mode: u8| {
             let extensions = [0, 0, 0, mode];
             let signature = key.sign_raw(&(EMPTY_REMARK, extensions, unsent).encode());

@@ -11,7 +11,7 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 19] = [
+const FILES: [(&str, &str); 18] = [
     ("taonet_stacks.py", include_str!("../../../shim/taonet_stacks.py")),
     ("taonet_patches.py", include_str!("../../../shim/taonet_patches.py")),
     ("taonet_websockets.py", include_str!("../../../shim/taonet_websockets.py")),
@@ -23,7 +23,6 @@ const FILES: [(&str, &str); 19] = [
     ("taonet_finality.py", include_str!("../../../shim/taonet_finality.py")),
     ("taonet_external_ip.py", include_str!("../../../shim/taonet_external_ip.py")),
     ("taonet_reverts.py", include_str!("../../../shim/taonet_reverts.py")),
-    ("taonet_removed.py", include_str!("../../../shim/taonet_removed.py")),
     ("taonet_shim.py", include_str!("../../../shim/taonet_shim.py")),
     ("taonet_tasks.py", include_str!("../../../shim/taonet_tasks.py")),
     ("taonet_failures.py", include_str!("../../../shim/taonet_failures.py")),

@@ -435,16 +435,6 @@ impl NeuronDir {
         self.0.join("started.json")
     }
 
-    /// The storage items that the program has read although mainnet has removed them, one on each line.
-    pub(crate) fn removed_storage(&self) -> PathBuf {
-        self.0.join("removed-storage")
-    }
-
-    /// The name of the program's SDK, if that is too old for mainnet.
-    pub(crate) fn outdated_sdk(&self) -> PathBuf {
-        self.0.join("outdated-sdk")
-    }
-
     /// `taonet kill` has ended the process.
     pub(crate) fn killed(&self) -> Marker {
         Marker(self.0.join("killed"))

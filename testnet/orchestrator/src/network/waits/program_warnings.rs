@@ -1,6 +1,5 @@
 //! Warns about programs that run without an error, but would not do the same on mainnet.
 
-use super::outdated_sdk;
 use crate::{
     network::{
         health::node_requests::in_time,
@@ -13,12 +12,12 @@ use std::{
     collections::BTreeSet,
     sync::{Mutex, PoisonError},
 };
-use taonet_node::{ApiError, Client, files};
+use taonet_node::{ApiError, Client};
 
 /// The warnings about what the programs have done so far. What no node answers is left out.
 pub async fn of(record: &NetworkRecord) -> Vec<String> {
     let programs = record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle());
-    let mut warnings = Vec::from_iter(programs.clone().filter_map(removed_storage));
+    let mut warnings = Vec::new();
 
     let Some(node) = record.nodes.iter().find(|node| node.is_running()) else { return warnings };
     for validator in programs.filter(|neuron| neuron.is_validator()) {
@@ -29,10 +28,10 @@ pub async fn of(record: &NetworkRecord) -> Vec<String> {
     warnings
 }
 
-/// Prints those warnings, and those about outdated SDKs and the shim, unless this command has printed them already.
+/// Prints those warnings, and the one about the shim, unless this command has printed them already.
 pub(crate) async fn print_new(record: &NetworkRecord, screen: &mut Screen) {
     print_once(missing_shim::warning(record), screen);
-    print_once([outdated_sdk::warnings(record), of(record).await].concat(), screen);
+    print_once(of(record).await, screen);
 }
 
 pub(super) fn print_once(warnings: impl IntoIterator<Item = String>, screen: &mut Screen) {
@@ -44,17 +43,6 @@ pub(super) fn print_once(warnings: impl IntoIterator<Item = String>, screen: &mu
             Screen::new(false).line(format!("warning: {warning}"));
         }
     }
-}
-
-/// The shim notes such reads (`taonet_removed.py`).
-fn removed_storage(neuron: &NeuronRecord) -> Option<String> {
-    let text = files::read_own(&neuron.folder().removed_storage()).ok().filter(|text| !text.is_empty())?;
-    let items = Vec::from_iter(BTreeSet::from_iter(text.lines())).join(", ");
-
-    Some(format!(
-        "{} reads {items:.300}, which mainnet has removed; upgrade the SDK, or stop relying on that data",
-        neuron.name
-    ))
 }
 
 async fn weight_for_itself(client: &Client, validator: &NeuronRecord) -> Result<Option<String>, ApiError> {

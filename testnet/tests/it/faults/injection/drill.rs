@@ -167,34 +167,3 @@ raise TypeError('a bug')
     let report = subnet.drill("dropped-rpc");
     assert!(text(&report["rows"][0], "sentence").contains("in the same way without the fault"), "{report:#}");
 }
-
-#[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_an_sdk_that_cannot_work_on_mainnet_gets_a_warning() {
-    let subnet = Subnet::new("import bittensor.core.subtensor\nwhile True: weigh(); time.sleep(1)");
-    subnet.write("bittensor/__init__.py", "");
-    subnet.write("bittensor/core/subtensor.py", "");
-
-    let install = |package: &str, version: &str| {
-        subnet.write(
-            &format!("{package}-0.dist-info/METADATA"),
-            &format!("Name: {package}\nVersion: {version}\n"),
-        );
-    };
-    let up = || {
-        let output = subnet.run("up -d --no-sync --sdk-port 0 --blocks manual");
-        assert!(output.status.success() && subnet.0.taonet(&["down"]).status.success(), "{output:?}");
-        said(&output)
-    };
-
-    install("bittensor", "10.3.0");
-    install("async_substrate_interface", "2.0.0");
-    assert!(!up().contains("cannot read a metagraph"));
-
-    install("async_substrate_interface", "1.6.4");
-    assert!(up().contains("warning: async-substrate-interface 1.6.4 (used by judge)"));
-
-    install("bittensor", "9.12.2");
-    let report = said(&subnet.interrupt_after("drill --only dropped-rpc", &["warning: bittensor 9.12.2"]));
-    assert!(report.contains("upgrade to bittensor 10.3.0"), "{report}");
-}
