@@ -42,12 +42,17 @@ def test_reads_show_the_state_of_the_chain(read, lively):
     assert read("subnet_hyperparameters")["tempo"] == 20 and "hello" in str(read("commitment"))
 
 
+def test_a_root_staker_has_a_part_of_a_basket(read):
+    assert len(read("root_baskets")) == 2 and len(read("root_basket_portfolio")) == 1
+    assert read("root_basket_owed").rao > 0 and read("basket_position")
+
+
 def test_features_that_are_not_modelled_look_unused(read):
-    for name in ["leases", "crowdloans", "root_basket_portfolio", "subnet_collateral"]:
+    for name in ["leases", "crowdloans", "subnet_collateral"]:
         assert read(name) == [], name
-    for name in ["lease", "crowdloan", "multisig", "associated_evm_key", "miner_collateral", "basket_position"]:
+    for name in ["lease", "crowdloan", "multisig", "associated_evm_key", "miner_collateral"]:
         assert read(name) is None, name
-    assert read("root_basket_owed") == bt.tao(0) and read("proxies")["proxies"] == []
+    assert read("proxies")["proxies"] == []
     policy = read("collateral_policy")
     assert (policy["lock_share"], policy["drain_ratio"]) == (0, 1)
 
