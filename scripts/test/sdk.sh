@@ -93,14 +93,14 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install sdk-9 bittensor==9.12.2 async-substrate-interface==1.6.4 bittensor-wallet==4.1.1 bt-decode==0.8.0 \
             scalecodec==1.2.12 websockets==17.4 pytest==8.3.5
         run sdk-9 test_sdk_9_10.py test_proxies.py test_in_a_test.py test_calls.py test_dumps.py test_own_process.py
-        run sdk-9 test_reverts.py
+        run sdk-9 test_reverts.py test_guard.py
         run sdk-9 test_faults.py -k "knows or old_states or next_call or runtime"
         run sdk-9 test_timelocks.py -k "_open or without or leaves" ;;
     10)
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
         run sdk-10 test_sdk_9_10.py test_wire.py test_subnet.py test_faults.py test_old_blocks.py
-        run sdk-10 test_timelocks.py
+        run sdk-10 test_timelocks.py test_guard.py
         run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py \
             test_own_process.py test_reverts.py test_scripts_10.py
         # These expect the fees, the root claims and the permissions of this runtime.
@@ -110,7 +110,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
-        run sdk-11 test_timelocks.py
+        run sdk-11 test_timelocks.py test_guard.py
         run sdk-11 test_old_blocks.py -k kept_epoch
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
             test_calls.py test_fork_check.py test_dumps.py test_own_process.py
@@ -135,7 +135,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install older turbobt==0.3.1 substrate-interface==1.8.1 bittensor==9.7.0 async-substrate-interface==1.2.0 \
             bittensor-wallet==4.0.1 bittensor-drand==1.0.1 bt-decode==0.6.0 scalecodec==1.2.11 websockets==14.2 \
             pytest==8.3.5
-        run older test_turbobt.py test_older_clients.py ;;
+        run older test_turbobt.py test_older_clients.py test_guard.py ;;
     subxt)
         install subxt agcli-bittensor==0.1.0 pytest==8.3.5
         # The tests have an empty home, in which cargo would find no toolchain.

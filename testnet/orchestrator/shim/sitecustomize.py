@@ -8,6 +8,7 @@ from importlib.machinery import PathFinder
 from importlib.util import module_from_spec
 
 import taonet_durations
+import taonet_settings
 import taonet_shim
 
 
@@ -39,4 +40,5 @@ if ports := os.environ.get("TAONET_SDK_PORTS"):
 
 taonet_durations.install(os.environ.get("TAONET_SDK_URL"), os.environ.get("TAONET_TIMELOCK_SLOT_MS"))
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
+taonet_settings.read()
 run_hidden()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
@@ -20,6 +21,12 @@ _IS_ASKING = ContextVar("taonet_is_asking", default=False)
 
 class ShimError(RuntimeError):
     """The shim refuses to do something."""
+
+
+def announced(message: str) -> ShimError:
+    """An error that is also printed, because programs and clients often swallow exceptions."""
+    print(message, file=sys.stderr)
+    return ShimError(message)
 
 
 class Chains:

@@ -92,6 +92,8 @@ def apply_patches(patches: Patches) -> None:
 
     for name, own in patches.items():
         _FINDER.patches.setdefault(name, []).extend(own)
-        if module := sys.modules.get(name):
+        # A test may have put a mock in the module's place, which has no spec.
+        module = sys.modules.get(name)
+        if module and getattr(module, "__spec__", None):
             for patch in own:
                 patch(module)

@@ -1,8 +1,8 @@
-"""Lets the official SDK and turbobt use timelocks on taonet, and work without internet.
+"""Lets the SDK and turbobt use timelocks on taonet without internet, and keeps them from other chains and real wallets.
 
-`install` is the entry point. `sitecustomize.py` calls it when a program starts, and the package `taonet` calls it in
-the test process through `installed`. Each job has a module with its own state and patches, and `patch_clients` connects
-them. `sitecustomize.py` adds the jobs that only a neuron's program needs.
+`install` is the entry point. `sitecustomize.py` calls it when a program starts, and `taonet_settings.py` calls it for
+the networks of a test through `installed`. Each job has a module with its own state and patches, and `patch_clients`
+connects them. `sitecustomize.py` adds the jobs that only a neuron's program needs.
 
 The jobs of this file start no thread. Each wrapper runs in the thread that called the patched function, which for the
 blocking client of SDK 11 is often the thread of its event loop.
@@ -18,7 +18,10 @@ from typing import Any
 import taonet_durations
 import taonet_external_ip
 import taonet_finality
+import taonet_local
+import taonet_other_chains
 import taonet_pacing
+import taonet_real_wallets
 import taonet_reverts
 import taonet_timelocks
 import taonet_versions
@@ -36,6 +39,7 @@ def patch_clients() -> None:
     guard = LeakGuard()
 
     def inspect(connection: Any, url: str, request: str) -> None:
+        taonet_other_chains.check_request(url, request)
         CHAINS.note_request(connection, url, request)
         guard.check(url, request)
         taonet_pacing.announce_extrinsics(request)
@@ -48,6 +52,9 @@ def patch_clients() -> None:
     apply_patches(taonet_reverts.PATCHES)
     apply_patches(taonet_external_ip.PATCHES)
     apply_patches(taonet_versions.PATCHES)
+    apply_patches(taonet_other_chains.PATCHES)
+    apply_patches(taonet_real_wallets.PATCHES)
+    apply_patches(taonet_local.PATCHES)
 
 
 def install(url: str | None) -> None:

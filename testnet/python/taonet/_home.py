@@ -39,7 +39,14 @@ exec 3<&0
 """
 
 # The variables of taonet that a network gets from the user's shell.
-PASSED_ON = ("TAONET_ENDPOINT_KEY", "TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT")
+PASSED_ON = (
+    "TAONET_ENDPOINT_KEY",
+    "TAONET_LOG",
+    "TAONET_MAX_SLEEP",
+    "TAONET_NEURON_TIMEOUT",
+    "TAONET_OTHER_CHAINS",
+    "TAONET_REAL_WALLETS",
+)
 
 # The descriptors of the pipes and the locks. A forked process must not keep them open.
 HELD: set[int] = set()

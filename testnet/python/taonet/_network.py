@@ -9,7 +9,7 @@ import os
 import re
 import warnings
 from collections.abc import Iterable, Mapping
-from contextlib import closing
+from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from importlib import import_module
 from pathlib import Path
@@ -30,6 +30,7 @@ from ._program import TaonetError, Wait
 from ._program_files import ProgramFiles
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
+from ._shim import NETWORKS
 from ._units import Amount, Duration, amount, seconds
 
 if TYPE_CHECKING:
@@ -97,6 +98,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self._saved: Saved | None = None
         # Whether the test has removed the network, so that nothing is left to check.
         self._is_down = False
+        # Closing it makes the shim forget this network.
+        self._shim = ExitStack()
         self._commands = Commands()
         # The variables of the last command. With the same ones, the next needs no new process.
         self._command_env = for_waiting(env, None, [])
@@ -111,7 +114,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def environment(self) -> dict[str, str]:
         """Environment variables for a program that the test starts. They select this network and load the shim."""
-        return {**self._env, **self.run("run")["environment"], **self._sdk_blocks.variables}
+        return {**self._env, **self.run("run")["environment"], **self._sdk_blocks.variables, NETWORKS: ""}
 
     def run(self, *words: object) -> Any:
         """Runs any `taonet` command on this network and returns its JSON result.
@@ -126,6 +129,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
         if "down" in map(str, words):
             self._is_down = record(self._env) is None
+        if self._is_down:
+            self._shim.close()
         if "pause" in map(str, words):
             # A paused node would keep the pipe's connection open, and never answer.
             self._pipe.close()

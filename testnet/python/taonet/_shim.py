@@ -1,30 +1,126 @@
-"""Gives the process of a test the shim, with which the official SDK's timelocks work on a local network."""
+"""Gives the process of a test, and its children, the shim. It guards the test, and makes the SDK's timelocks work.
+
+Rules:
+1. The guard is on while any `guarding` block is open. They may end in any order.
+2. The shim learns everything from variables, which its `taonet_settings.py` explains. So a child needs only the test's
+   environment, and knows the networks that ran when it started.
+"""
 
 from __future__ import annotations
 
+import json
 import os
 import sys
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+import threading
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager, suppress
+from functools import cache
 from importlib import import_module
+from pathlib import Path
+from types import ModuleType
+from typing import Any, NamedTuple
+
+OWN_HOSTS, REAL_WALLETS, NETWORKS = "TAONET_OWN_HOSTS", "TAONET_REAL_WALLETS", "TAONET_TEST_NETWORKS"
+
+# The wheel has a copy of the shim. A clone has only the original.
+_COPY = Path(__file__).with_name("shim")
+FOLDER = str(_COPY if _COPY.is_dir() else _COPY.parents[2] / "orchestrator/shim")
+
+# This is read before any test can give itself another home. Under `taonet run --neuron`, the home is not the user's.
+USERS_WALLETS = os.environ.get(REAL_WALLETS) or "\n".join(
+    os.path.abspath(os.path.expanduser(folder))
+    for folder in ("~/.bittensor", os.environ.get("BT_WALLET_PATH"))
+    if folder
+)
+
+# What a child of `multiprocessing` runs first. Its `sys.path` is replaced afterwards.
+IN_CHILD = "import sys; sys.path.append(folder); import taonet_settings; taonet_settings.change(variables)"
+
+
+class Running(NamedTuple):
+    """A network of the test. `shim` is the folder of the shim that its programs have."""
+
+    url: str
+    hosts: str
+    shim: str
+    slot_ms: str | None
+
+
+# One entry for each open `guarding` block, and the values that the variables had before the first.
+_blocks: list[Running | None] = []
+_original: dict[str, str | None] = {}
+_lock = threading.RLock()
 
 
 @contextmanager
-def shim_for(environment: Mapping[str, str]) -> Iterator[None]:
-    """Loads the shim that `taonet run` names. It is active, and can be imported, only inside the `with` block."""
-    # taonet writes the shim's files into the network's folder, and puts them first on the path of its programs.
-    folder = environment["PYTHONPATH"].split(os.pathsep)[0]
-    sys.path.append(folder)
-    watched = import_module("taonet_reverts").SHIMS
-    watched.append(folder)
+def guarding(network: Running | None = None) -> Iterator[None]:
+    """Keeps this process and its new children from other chains and real wallets."""
+    with _lock:
+        if not _blocks:
+            _begin()
+        _blocks.append(network)
+        _publish()
 
     try:
-        slot_ms = environment.get("TAONET_TIMELOCK_SLOT_MS")
-        import_module("taonet_durations").install(environment["TAONET_SDK_URL"], slot_ms)
-        with import_module("taonet_shim").installed(environment["TAONET_SDK_URL"]):
-            yield
+        yield
     finally:
-        watched.remove(folder)
-        # The test may have replaced the search path.
-        with suppress(ValueError):
-            sys.path.remove(folder)
+        with _lock:
+            _blocks.remove(network)
+            (_publish if _blocks else _end)()
+
+
+def shim_for(environment: Mapping[str, str]) -> AbstractContextManager[None]:
+    """Guards the test, and lets the SDK work with the network whose variables `taonet run` has printed."""
+    shim = environment["PYTHONPATH"].split(os.pathsep)[0]
+    slot_ms = environment.get("TAONET_TIMELOCK_SLOT_MS")
+    return guarding(Running(environment["TAONET_SDK_URL"], environment[OWN_HOSTS], shim, slot_ms))
+
+
+def _begin() -> None:
+    sys.path.append(FOLDER)
+    _original.update({name: os.environ.get(name) for name in (OWN_HOSTS, REAL_WALLETS, NETWORKS)})
+
+
+def _publish() -> None:
+    networks = [network for network in _blocks if network]
+    hosts = ["localhost", _original[OWN_HOSTS], *(network.hosts for network in networks)]
+    variables = {
+        OWN_HOSTS: ",".join(filter(None, hosts)),
+        REAL_WALLETS: USERS_WALLETS,
+        NETWORKS: json.dumps([network._asdict() for network in networks]) if networks else _original[NETWORKS],
+        "PYTHONPATH": os.pathsep.join([FOLDER, *_users_path()]),
+    }
+    _settings().change(variables)
+
+
+def _end() -> None:
+    # A test may have set `PYTHONPATH` itself, or replaced the search path.
+    _settings().change({**_original, "PYTHONPATH": os.pathsep.join(_users_path()) or None})
+    with suppress(ValueError):
+        sys.path.remove(FOLDER)
+
+
+def _users_path() -> list[str]:
+    path = os.environ.get("PYTHONPATH")
+    return [folder for folder in path.split(os.pathsep) if folder != FOLDER] if path else []
+
+
+class _Settings:
+    """Unpickling it gives a process the variables that this one has now."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        names = OWN_HOSTS, REAL_WALLETS, NETWORKS, "PYTHONPATH", "TAONET_OTHER_CHAINS", "TAONET_TEST_PIPES"
+        return exec, (IN_CHILD, {"folder": FOLDER, "variables": {name: os.environ.get(name) for name in names}})
+
+
+@cache
+def _settings() -> ModuleType:
+    """Loads the shim. That must happen only once, even if a test restores `sys.modules`."""
+
+    # A child of the fork server has the environment in which that server began, perhaps in another test.
+    def with_settings(real: Callable[[str], dict[str, object]]) -> Callable[[str], dict[str, object]]:
+        return lambda name: {**real(name), "taonet": _Settings()}
+
+    patches = import_module("taonet_patches")
+    patches.apply_patches({"multiprocessing.spawn": [patches.imported("get_preparation_data", with_settings)]})
+    return import_module("taonet_settings")

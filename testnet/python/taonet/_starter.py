@@ -31,7 +31,7 @@ from ._pipe import Pipe
 from ._program import call
 from ._program_files import reporting_changes
 from ._proxy import bypassing_proxy
-from ._shim import shim_for
+from ._shim import guarding, shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
 from ._warnings import advise
@@ -47,7 +47,8 @@ OF_GENESIS = re.compile(
 class Taonet(Auditor, Driller):
     """Starts networks, each with its own folder and ports. They stop when the test or the `with` block ends.
 
-    They also stop within seconds if this process is killed.
+    They also stop within seconds if this process is killed. Until then, this process
+    [reaches no other chain and opens no real wallet](own-programs.md#mainnet-and-your-wallets).
     """
 
     def __init__(self, folder: str | os.PathLike[str] = ".") -> None:
@@ -64,6 +65,7 @@ class Taonet(Auditor, Driller):
         self._cleanup = ExitStack()
 
     def __enter__(self) -> Taonet:
+        self._cleanup.enter_context(guarding())
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -108,6 +110,9 @@ class Taonet(Auditor, Driller):
             check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
             raise invalid("cannot apply `params` or `overrides` to the built-in network", "Pass a file or a dict.")
+
+        # A `Taonet` may be used without `with`.
+        self._cleanup.enter_context(guarding())
 
         # `own` is the environment of every process of this network. `pipe` is a helper process that answers queries,
         # and that also parses durations and network files before the network exists.
@@ -161,7 +166,7 @@ class Taonet(Auditor, Driller):
         # it.
         self._cleanup.enter_context(network._sdk_blocks.running())
         variables = network.run("run")["environment"]
-        self._cleanup.enter_context(shim_for(variables))
+        self._cleanup.enter_context(network._shim).enter_context(shim_for(variables))
         self._cleanup.enter_context(bypassing_proxy(variables))
 
         if is_saved:
@@ -182,6 +187,7 @@ class Taonet(Auditor, Driller):
     ) -> Sim:
         """Like `up`, but starts a `Sim`. `functions` replace the programs of the neurons with these names."""
         overrides = with_runtime(overrides, runtime)
+        self._cleanup.enter_context(guarding())
         sim = Sim(file, functions=functions, params=params, overrides=overrides, market=market, folder=self.folder)
         self._sims.append(self._cleanup.enter_context(sim))
         sim.may_crash(*listed(may_crash))

@@ -5,7 +5,8 @@ Rules:
 2. A test fails if one of its neurons has crashed, unless the test has said that it may.
 3. The report of a failed test has the last lines of every process.
 4. A long wait says what it waits for on the terminal, although pytest captures the output of a test.
-5. Every run of pytest loads this file, also in other projects. So only the fixtures may need pytest 7.
+5. A test that uses a fixture is guarded together with all its other fixtures, whichever comes first.
+6. Every run of pytest loads this file, also in other projects. So only the fixtures may need pytest 7.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ import pytest
 from ._awaited import SPEAKERS
 from ._network import Network
 from ._program import TaonetError
+from ._shim import guarding
 from ._starter import Taonet
 
 _HAS_STASH = hasattr(pytest, "StashKey")
@@ -78,6 +80,13 @@ def _taonet_revert(request: pytest.FixtureRequest) -> None:
 
 def networks(item: pytest.Item) -> list[Network]:
     return item.stash.get(SHARED, []) + item.stash.get(NETWORKS, []) if _HAS_STASH else []
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, None]:
+    uses_taonet = {"taonet", "taonet_module"}.intersection(getattr(item, "fixturenames", ()))
+    with guarding() if uses_taonet else nullcontext():
+        yield
 
 
 @pytest.hookimpl(trylast=True)

@@ -278,7 +278,7 @@ def python(net, *before, code, **variables):
 
 
 def test_without_the_shim_commits_are_refused_with_the_remedy(net):
-    given = {name: net.environment()[name] for name in ("PYTHONPATH", "TAONET_SDK_URL")}
+    given = {name: net.environment()[name] for name in ("PYTHONPATH", "TAONET_SDK_URL", "TAONET_OWN_HOSTS")}
     code = f"""
 # A test's shim ends with its network.
 with here.import_module("taonet._shim").shim_for({given!r}):

@@ -34,6 +34,7 @@ from typing import Any
 
 from .._description import Function, Market, Source, describe, invalid
 from .._pipe import Pipe
+from .._shim import guarding
 from .._units import Value
 from .design import Attack, Ballot, Design, Turn
 from .result import Audit, AuditRow, Comparison
@@ -102,7 +103,8 @@ class Auditor:
         costs = list(cost) if isinstance(cost, (list, tuple)) else listed(cost) * len(miners)
         design = Design(description, netuid, scoring, miners, costs, neurons, epochs, seed)
         named = None if only is None else listed(only)
-        return audit(design, Request(listed(attacks), named, listed(skip), budget, workers))
+        with guarding():
+            return audit(design, Request(listed(attacks), named, listed(skip), budget, workers))
 
 
 def listed(given: Any) -> list[Any]:

@@ -37,6 +37,7 @@ const VARIABLES: &str = "\
 | `TAONET_SDK_PORTS` | passed to a neuron: the network's shared SDK port, and the neuron's own |
 | `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
 | `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md) of Python programs, such as `1s` |
+| `TAONET_OTHER_CHAINS` | `1` lets Python code under test [reach other chains](own-programs.md) |
 | `TAONET_MAY_CRASH` | a comma-separated list of neurons that are allowed to exit |
 | `TAONET_NODE_HOSTS` | a comma-separated list of hosts; by default, a miner listens where they can reach it |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) that a miner sends to its model |
@@ -48,7 +49,7 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 14] = [
+const INTERNAL: [&str; 17] = [
     "TAONET_FAILURE_FILE",
     "TAONET_KEPT_LOGS",
     "TAONET_LOG_FILE",
@@ -57,8 +58,11 @@ const INTERNAL: [&str; 14] = [
     "TAONET_NETWORK_ID",
     "TAONET_NEURON_DIR",
     "TAONET_NEW_SESSION",
+    "TAONET_OWN_HOSTS",
     "TAONET_PRIVATE_HOME",
+    "TAONET_REAL_WALLETS",
     "TAONET_SUPERVISOR",
+    "TAONET_TEST_NETWORKS",
     "TAONET_TEST_PIPES",
     "TAONET_TIMELOCKS_IN_BLOCKS",
     "TAONET_TIMELOCK_SLOT_MS",

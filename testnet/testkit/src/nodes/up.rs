@@ -15,8 +15,8 @@ use std::{
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The user's variables that reach the network, because its errors recommend them.
-const PASSED_ON: [&str; 4] =
-    ["TAONET_ENDPOINT_KEY", "TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT"];
+const PASSED_ON: [&str; 5] =
+    ["TAONET_ENDPOINT_KEY", "TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT", "TAONET_OTHER_CHAINS"];
 
 /// It runs in the foreground, so the nodes end with it, also after Ctrl-C.
 pub(super) struct Up {

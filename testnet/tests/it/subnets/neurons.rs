@@ -276,7 +276,7 @@ fn a_run_in_which_nobody_earned_says_why() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_program_that_needs_the_shim_and_runs_without_it_gets_a_warning() {
+fn a_python_program_that_runs_without_the_shim_gets_a_warning() {
     const LIMIT: &str = "max_sleep = '1s'";
     crate::support::home::require_python();
 
@@ -284,7 +284,7 @@ fn a_program_that_needs_the_shim_and_runs_without_it_gets_a_warning() {
         (LIMIT, "sh replaces_path.sh", true),
         (LIMIT, "python3 -uE plain.py", true),
         ("", "env -u PYTHONPATH python3 with_sdk.py", true),
-        ("", "sh replaces_path.sh", false),
+        ("", "sh replaces_path.sh", true),
         (LIMIT, "PYTHONPATH=$PYTHONPATH:. python3 plain.py -E", false),
     ] {
         let user =

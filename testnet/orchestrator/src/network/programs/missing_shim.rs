@@ -1,44 +1,34 @@
-//! Finds the Python programs that need the shim, but run without it.
+//! Finds the Python programs that run without the shim.
 //!
 //! A script can replace `PYTHONPATH` as well as a command can, so this looks at the running processes. Only Linux shows
 //! them. Elsewhere, a program is noticed when the chain refuses its timelock, or when it fails (`sdk::remedy`).
 
-use super::{imports, shim};
+use super::shim;
 use crate::network::stored::record::{NetworkRecord, NeuronRecord};
 use std::{env, fs, path::Path};
 
 /// One warning for all such programs of a network.
 pub fn warning(record: &NetworkRecord) -> Option<String> {
-    let mut found = record.neurons.iter().filter_map(|neuron| Some((&neuron.name, loss(record, neuron)?)));
-    let (name, loss) = found.next()?;
+    let mut found = record.neurons.iter().filter(|neuron| lacks_shim(neuron));
+    let name = &found.next()?.name;
 
     let subject = match found.count() {
         0 => format!("{name} runs"),
         others => format!("{name} and {others} more run"),
     };
-    Some(format!("{subject} without taonet's shim, so {loss}. {}", shim::HOW_TO_LOAD))
+    Some(format!(
+        "{subject} without taonet's shim, so connections to mainnet are not refused, and neither commit-reveal nor \
+         `max_sleep` works. {}",
+        shim::HOW_TO_LOAD
+    ))
 }
 
-/// What does not work for this neuron, if it runs without the shim.
-fn loss(record: &NetworkRecord, neuron: &NeuronRecord) -> Option<&'static str> {
-    let command = neuron.program.as_ref()?;
-    let has_max_sleep = record.folder().max_sleep(neuron.netuid).exists();
-    if !has_max_sleep && neuron.sdk != Some(true) {
-        return None;
-    }
+fn lacks_shim(neuron: &NeuronRecord) -> bool {
+    let Some(process) = neuron.process.filter(|_| neuron.program.is_some()) else { return false };
 
     // A program that has the shim may start helpers without it.
-    let pythons = Vec::from_iter(neuron.process?.pids_of_program().into_iter().filter_map(loads_shim));
-    if pythons.is_empty() || pythons.contains(&true) {
-        return None;
-    }
-
-    if has_max_sleep {
-        return Some("`max_sleep` has no effect");
-    }
-    let uses_sdk =
-        imports::directly(command, &neuron.workdir) || imports::indirectly(command, &neuron.workdir);
-    uses_sdk.then_some("the SDK cannot use commit-reveal or detect that the chain was reverted")
+    let pythons = Vec::from_iter(process.pids_of_program().into_iter().filter_map(loads_shim));
+    !pythons.is_empty() && !pythons.contains(&true)
 }
 
 /// Whether a process loads the shim. `None` if it is no Python program.

@@ -20,6 +20,12 @@ pub fn variable() -> Option<String> {
     names.into_iter().flat_map(|name| [name.to_uppercase(), name]).find(|name| given(name).is_some())
 }
 
+/// The host of a node's endpoint, which always has a port.
+pub(super) fn host_of(url: &str) -> Option<&str> {
+    let (host, _port) = url.split_once("://")?.1.rsplit_once(':')?;
+    Some(host.trim_matches(['[', ']']))
+}
+
 /// The user's exceptions from the proxy, followed by the network's addresses. Without a proxy variable there are none,
 /// because on macOS they would make Python ignore the proxy of the system.
 pub fn environment(network: &NetworkRecord) -> Vec<(&'static str, OsString)> {
@@ -27,9 +33,8 @@ pub fn environment(network: &NetworkRecord) -> Vec<(&'static str, OsString)> {
         return Vec::new();
     }
 
-    let hosts =
-        network.nodes.iter().filter_map(|node| Some(node.rpc.split_once("://")?.1.rsplit_once(':')?.0));
-    let own = Vec::from_iter(LOCAL.into_iter().chain(hosts.map(|host| host.trim_matches(['[', ']']))));
+    let hosts = network.nodes.iter().filter_map(|node| host_of(&node.rpc));
+    let own = Vec::from_iter(LOCAL.into_iter().chain(hosts));
 
     // Each spelling keeps its own value, or else takes that of the other.
     let extended = |name| {

@@ -241,6 +241,7 @@ pub fn environment(network: &NetworkRecord, neuron: &NeuronRecord) -> Vec<(&'sta
         ("NETUID", neuron.netuid.to_string().into()),
     ]);
 
+    all.extend(shim::real_wallets());
     all.extend(own.sdk_ports(network).map(|ports| ("TAONET_SDK_PORTS", ports.into())));
     all.extend(neuron.axon_port.map(|port| ("BT_AXON_PORT", port.to_string().into())));
     all
