@@ -87,8 +87,9 @@ def test_governance_moves_the_bar(client, netuid, network):
     assert bar == pytest.approx(gate["bar"]) == max(subnet["before"] for subnet in gate["subnets"])
 
 
-def test_each_network_names_its_runtime(client, localnet):
+def test_each_network_names_its_runtime(client, start):
     assert client.query(("Taonet", "Runtime")) == 495
-    with bt.Subtensor(localnet.url) as older:
+    network = start("--preset", "localnet", "--runtime", "425", "--nodes", "1", "--blocks", "instant")
+    with bt.Subtensor(network.url) as older:
         assert older.query(("Taonet", "Runtime")) == 425
         assert error(older, change(1, [], []), ALICE) == "NeedsNewerRuntime"
