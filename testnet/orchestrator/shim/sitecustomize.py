@@ -32,6 +32,11 @@ if notes := os.environ.get("TAONET_FAILURE_FILE"):
     taonet_tasks.install(folder)
     taonet_sleeps.install(folder, os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
 
+if copy := os.environ.get("TAONET_PROJECT_COPY"):
+    import taonet_editable
+
+    taonet_editable.install(copy)
+
 # This is set for a neuron's program too, if the neuron has its own port at the node.
 if ports := os.environ.get("TAONET_SDK_PORTS"):
     import taonet_address

@@ -81,7 +81,7 @@ class NetworkWait(Wait):
         except TaonetError as error:
             known = {"awaited": f"an unknown reason ({error.sentence})"}
 
-        lines = [self._sentence(timeout, known["awaited"]), known.get("diagnosis"), known.get("logs")]
+        lines = [self._sentence(timeout, known["awaited"]), known.get("diagnosis")]
         remedy = f"{RAISE_TIMEOUT} Or: {known['remedy']}." if known.get("remedy") else RAISE_TIMEOUT
         return TaonetError("Timeout", "\n".join(filter(None, lines)), remedy)
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from ._description import locate
 from ._home import inherited, temporary_home
 from ._program import call
+from ._program_files import Paths, share_options
 from ._units import Duration, is_number
 
 __tracebackhide__ = True
@@ -73,11 +74,12 @@ class Driller:
         jobs: int | None = None,
         timeout: Duration | None = None,
         env: Mapping[str, str] | None = None,
+        share: Paths = (),
     ) -> Drill:
         """Tests a validator against faults. [Drill your validator](drill.md) explains the checks and the arguments.
 
         `timeout` also limits how long a program may take to start. `env` adds environment variables for the programs.
-        The logs of checks that did not pass are kept after the test.
+        `share` is as in `Taonet.up`. The logs of checks that did not pass are kept after the test.
         """
         words: list[object] = ["--json", "drill", "--setup", locate(self.folder, file)]
         for flag, rows in (("--only", only), ("--skip", skip)):
@@ -85,6 +87,7 @@ class Driller:
 
         timeout = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         words += [f"--{flag}={value}" for flag, value in (("jobs", jobs), ("timeout", timeout)) if value is not None]
+        words += share_options(self.folder, share)
         words += [] if validator is None else ["--", validator]
 
         variables = inherited(env)

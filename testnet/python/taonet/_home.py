@@ -70,7 +70,7 @@ def inherited(added: Mapping[str, str] | None) -> dict[str, str]:
     home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
     own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
 
-    # The programs get a home of their own, unless the test gives them one itself.
+    # A home that the test gives to the programs is shared with them.
     own["TAONET_PRIVATE_HOME"] = "0" if "HOME" in (added or {}) else "1"
 
     # `python3` in a command is the Python of this test, also if its environment is not activated.

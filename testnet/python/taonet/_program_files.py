@@ -7,10 +7,20 @@ import shutil
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
+from typing import Union
 
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._warnings import advise
+
+#: One path, or several.
+Paths = Union[str, "os.PathLike[str]", Iterable[Union[str, "os.PathLike[str]"]]]
+
+
+def share_options(folder: Path, share: Paths) -> list[str]:
+    """The options that share these paths. The program `taonet` expands `~`."""
+    paths = map(Path, [share] if isinstance(share, (str, os.PathLike)) else share)
+    return [f"--share={path if path.parts[:1] == ('~',) else folder / path}" for path in paths]
 
 
 class ProgramFiles:
@@ -52,7 +62,7 @@ class ProgramFiles:
 
 @contextmanager
 def reporting_changes(network: Path, env: Mapping[str, str]) -> Iterator[None]:
-    """At the end, stops the network's programs, and warns if they could change the user's files or have done so."""
+    """At the end, stops the network's programs, and warns if the user's project has changed."""
     owner = os.getpid()
     yield
     if os.getpid() != owner or not network.exists():

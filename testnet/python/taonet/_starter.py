@@ -29,7 +29,7 @@ from ._home import inherited, temporary_home
 from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
 from ._program import call
-from ._program_files import reporting_changes
+from ._program_files import Paths, reporting_changes, share_options
 from ._proxy import bypassing_proxy
 from ._shim import guarding, shim_for
 from ._sim import Sim
@@ -86,6 +86,7 @@ class Taonet(Auditor, Driller):
         timeout: Duration | None = None,
         sync: bool = False,
         max_sleep: Duration | None = None,
+        share: Paths = (),
     ) -> Network:
         """Starts a network from a file or a dict, or the built-in one, and waits until its programs are ready.
 
@@ -103,6 +104,7 @@ class Taonet(Auditor, Driller):
         `may_crash` names neurons that are allowed to crash, even during startup.
         With `sync`, nodes flush their writes to disk, as they must to survive a power cut.
         `max_sleep` limits each sleep of your Python programs to this duration.
+        `share` lists real files and folders that the programs may use. Relative paths start in `folder`.
         """
         overrides = with_market(overrides, market)
         is_saved = state is not None or any(str(option).partition("=")[0] == "--state" for option in options)
@@ -132,6 +134,7 @@ class Taonet(Auditor, Driller):
         words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
         words += [] if sync or "--no-sync" in options else ["--no-sync"]
         words += [] if state is None else ["--state", locate(self.folder, state)]
+        words += share_options(self.folder, share)
         folder = self.folder
         may_crash = listed(may_crash)
         limit = seconds(pipe, timeout)

@@ -74,7 +74,8 @@ use toml::Table;
 const MAX_LINE_BYTES: u64 = 64 << 20;
 
 /// The keys of a scenario that describe its network.
-const NETWORK_KEYS: [&str; 7] = ["seed", "runtime", "revision", "isolate", "network", "account", "subnet"];
+const NETWORK_KEYS: [&str; 8] =
+    ["seed", "runtime", "revision", "isolate", "share", "network", "account", "subnet"];
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -15,6 +15,19 @@ def pytest_runtest_logstart(nodeid):
 
 
 @pytest.fixture
+def taonet(taonet, tmp_path_factory):
+    """Programs get a copy of the project around `folder`, which would be the whole repository."""
+    taonet.folder = tmp_path_factory.mktemp("project")
+    return taonet
+
+
+@pytest.fixture(scope="module")
+def taonet_module(taonet_module, tmp_path_factory):
+    taonet_module.folder = tmp_path_factory.mktemp("project")
+    return taonet_module
+
+
+@pytest.fixture
 def subnet(tmp_path, monkeypatch):
     """A new subnet, whose folder is the current one."""
     monkeypatch.setenv("TAONET_HOME", str(tmp_path / "home"))

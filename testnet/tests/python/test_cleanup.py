@@ -32,7 +32,7 @@ def test_running(taonet):
     time.sleep(600)
 
 def test_starting(taonet):
-    taonet.up(network("touch ready; " + SLEEP))
+    taonet.up(network("touch ready; " + SLEEP), share=".")
 
 def test_simulating(taonet):
     neurons = {"validators": [{"name": "v", "stake": 10}], "miners": [{"name": "m", "count": 50}]}

@@ -40,7 +40,8 @@ def network(command=None, *, miner=False, subnet=None, **validators):
         "validators": [{"name": name, "stake": 10_000, "command": one} for name, one in validators.items()],
         "miners": [{"name": "one", "command": miner}],
     }
-    return {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons, **(subnet or {})}]}
+    subnet = {"name": "s", "tempo": 10, **neurons, **(subnet or {})}
+    return {"share": ["."], "network": {"authorities": 1}, "subnet": [subnet]}
 
 
 def eventually(condition):

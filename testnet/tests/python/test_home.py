@@ -1,4 +1,4 @@
-"""The programs of a test find the user's files, but change neither the real home nor what another test finds."""
+"""The programs of a test get an empty home, and change neither the real one nor what another test finds."""
 
 import os
 from pathlib import Path
@@ -46,23 +46,37 @@ def network(script, sdk=True):
 def run(folder, script, sdk=True, **options):
     """Runs a script as the miner of a new network, and returns what it has printed."""
     with Taonet(folder) as taonet:
-        taonet.up(network(f"({script}) > printed", sdk), **options)
-    return (folder / "printed").read_text()
+        net = taonet.up(network(f"({script}) > printed", sdk), **options)
+        return (net.folder("m") / "workdir/printed").read_text()
 
 
 @pytest.mark.parametrize("sdk", [True, False])
-def test_a_program_changes_only_its_networks_copy_of_the_home(home, tmp_path, sdk):
+def test_a_program_changes_only_its_own_home(home, tmp_path, sdk):
     before = contents(home)
-    script = f"cd; for file in {' '.join(FILES)}; do printf x >> $file; cat $file; echo; done; rm notes.txt"
+    script = f"cd; for file in {' '.join(FILES)}; do mkdir -p $(dirname $file); echo x >> $file; cat $file; done"
     for _ in range(2):
-        assert run(tmp_path, script, sdk).splitlines() == ["x"] + ["user x"] * 4
+        assert run(tmp_path, script, sdk).split() == ["x"] * 5
         assert contents(home) == before
 
 
-def test_the_variables_of_xdg_lead_to_the_copy(home, tmp_path, monkeypatch):
+def test_the_variables_of_xdg_lead_to_that_home(home, tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(home / ".config"))
-    assert run(tmp_path, "cd $XDG_CONFIG_HOME/x; printf x >> state; cat state") == "user x"
+    assert run(tmp_path, "mkdir -p $XDG_CONFIG_HOME/x; cd $XDG_CONFIG_HOME/x; printf x >> state; cat state") == "x"
     assert (home / ".config/x/state").read_text() == "user "
+
+
+def test_a_test_shares_files_of_the_home_and_of_its_folder(home, tmp_path):
+    write(tmp_path / "project/data/rows", "")
+    script = "printf x | tee -a data/rows ~/linked/state ~/notes.txt"
+    run(tmp_path / "project", script, share=["data", "~/linked"])
+    files = [tmp_path / "project/data/rows", home / "dotfiles/state", home / "notes.txt"]
+    assert [file.read_text() for file in files] == ["x", "user x", "user "]
+
+
+def test_without_isolation_a_test_uses_the_real_folder_and_home(home, tmp_path):
+    with Taonet(tmp_path) as taonet:
+        taonet.up({"isolate": False, **network("printf x | tee -a made ~/notes.txt")})
+    assert [(tmp_path / "made").read_text(), (home / "notes.txt").read_text()] == ["x", "user x"]
 
 
 def test_a_download_serves_later_tests_even_if_the_user_had_no_cache(home, tmp_path):
@@ -70,18 +84,7 @@ def test_a_download_serves_later_tests_even_if_the_user_had_no_cache(home, tmp_p
     assert [run(tmp_path, script).split() for _ in range(3)] == [[], ["model-0"], ["model-0", "model-1"]]
 
 
-def test_a_large_home_stays_readable_and_does_not_expose_small_folders(home, tmp_path):
-    for number in range(3000):
-        write(home / f".config/browser/{number % 50}/{number}", "page")
-    with open(home / "model.bin", "wb") as model:
-        model.truncate(1 << 30)
-
-    script = "cd; cat .config/browser/49/2999; test -L model.bin && printf x >> .local/share/x/deep/er/state"
-    assert run(tmp_path, script) == "page"
-    assert (home / FILES[3]).read_text() == "user "
-
-
-def test_a_command_of_run_gets_the_copy_too(home, taonet):
+def test_a_command_of_run_gets_an_empty_home_too(home, taonet):
     net = taonet.up(network("true"))
     before = contents(home)
     for neuron in ([], ["--neuron", "m"]):
@@ -106,7 +109,7 @@ def test_it(net, number):
     home = net.folder("m") / "home"
     for file in (home / "new.txt", home / ".config/x/state", home / ".bittensor/state", net.folder("m") / "sdk/state"):
         assert not file.exists() or "test" not in file.read_text()
-        file.parent.mkdir(exist_ok=True)
+        file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text("test")
 """
 

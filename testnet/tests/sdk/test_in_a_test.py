@@ -202,7 +202,8 @@ def test_a_sleeping_validator_is_followed_shared_between_tests_and_found_dead(tm
     judge = {"name": "judge", "stake": 10_000, "command": "python validator.py"}
     subnet = {"name": "s", "tempo": 10, "validators": [judge], "miners": [{"name": "one", "command": False}]}
     with Taonet(tmp_path) as taonet:
-        net = taonet.up(PINNED | {"network": {"authorities": 1}, "subnet": [subnet]}, max_sleep=0.5, timeout=180)
+        description = PINNED | {"network": {"authorities": 1}, "subnet": [subnet]}
+        net = taonet.up(description, max_sleep=0.5, timeout=180, share=".")
         net.timeout = 180
         # This is what the fixture `taonet_module` does before each test.
         for _ in range(2):

@@ -151,6 +151,12 @@ impl<'a> NewNetwork<'a> {
     }
 }
 
+impl Options {
+    fn files(&self) -> isolation::Request<'_> {
+        isolation::Request { setup: self.setup.as_ref(), folder: &self.folder, share: &self.share }
+    }
+}
+
 impl Drop for Running {
     fn drop(&mut self) {
         if self.lock.is_none() {
@@ -161,8 +167,6 @@ impl Drop for Running {
         if !self.record.stop().is_empty() {
             return;
         }
-
-        isolation::warn_of_changed_links(&self.record);
 
         if !self.keep_folder && !self.record.folder().kept().is_set() {
             match trash::discard_or_remove(&self.record.folder()) {
@@ -241,10 +245,8 @@ impl Running {
             let (mut network, _claims) = Box::pin(Running::start_nodes(new, screen)).await?;
             nodes_agree(screen);
 
-            // The neurons' environment depends on these steps, so they come first: their isolation, the limit
-            // on the programs' sleeps, and each program's own ports at the nodes. A scenario sends the market's
-            // sales itself.
-            isolation::create(&network.record, options.setup.as_ref(), new.is_drill)?;
+            // The neurons' environment depends on these steps, so they come first: the limit on the programs' sleeps,
+            // and each program's own ports at the nodes. A scenario sends the market's sales itself.
             sleeps::store(&network.record, options.setup.as_ref())?;
             if !options.held {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
@@ -317,6 +319,7 @@ impl Running {
         loop {
             let mut ports = Ports::default();
             let mut network = Running::plan(new, &mut ports, screen)?;
+            isolation::create(&network.record, new.options.files(), new.is_drill)?;
             let Err(error) = Box::pin(network.try_nodes(new, screen)).await else {
                 return Ok((network, ports));
             };

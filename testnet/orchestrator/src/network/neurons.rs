@@ -271,13 +271,10 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
             }
             let copies = network.folder().isolation();
             let workdir = isolation::workdir::of(&copies, &neuron.workdir)?;
+            command.envs((workdir != neuron.workdir).then(|| (shim::PROJECT_COPY, copies.workdir_root())));
             command.envs(isolation::common_home::environment(&copies));
             command.envs(isolation::workdir::environment(&copies, neuron));
-            // A home may also be left from an earlier program of this neuron.
-            if neuron.sdk == Some(true) || neuron.folder().undecided().is_set() || user_home::of(dir).is_dir()
-            {
-                user_home::prepare(network, neuron)?;
-            }
+            user_home::prepare(network, neuron)?;
             command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);
             command.envs(proxy::environment(network));
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program

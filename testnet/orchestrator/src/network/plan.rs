@@ -101,6 +101,8 @@ pub struct Options {
     /// The working directory for the custom programs in `setup`. The commands in `programs` start in the current
     /// folder.
     pub folder: PathBuf,
+    /// The real files and folders that isolated programs may use, beside those that `setup` lists.
+    pub share: Vec<PathBuf>,
     /// The preferred port for the official SDK. If it is taken or 0, any free port is used.
     pub sdk_port: u16,
     /// Whether a scenario controls the network. If so, nodes make blocks only on request, and the scenario itself
@@ -128,6 +130,7 @@ impl Default for Options {
             bare: false,
             programs: BTreeMap::new(),
             folder: ".".into(),
+            share: Vec::new(),
             sdk_port: sdk::PORT,
             held: false,
             detached: false,

@@ -67,8 +67,11 @@ use taonet_subnets::{
 pub struct NetworkSpec {
     /// The seed of all random choices in a simulation, such as the validators' questions; by default 0.
     pub seed: u64,
-    /// Whether your programs get an empty home and a copy of their folder; by default `false`.
+    /// Whether your programs get an empty home and a copy of your project; by default `true`.
     pub isolate: Option<bool>,
+    /// The real files and folders that isolated programs may read and change, such as `["data", "~/.netrc"]`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub share: Vec<String>,
     /// The nodes, their links, and the parameters of the chain.
     pub network: NetworkSettings,
     /// Additional funded accounts. Neurons and the development accounts such as Alice are funded without being listed
@@ -264,7 +267,7 @@ impl NetworkSpec {
 
     /// Whether programs get an empty home and a copy of their working folder.
     pub fn is_isolated(&self) -> bool {
-        self.isolate.unwrap_or(false)
+        self.isolate.unwrap_or(true)
     }
 
     /// Whether any neuron is a custom program. Only a network of processes can run programs.

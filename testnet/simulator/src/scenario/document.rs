@@ -24,6 +24,7 @@ pub struct Document {
 pub struct NetworkTables {
     pub(super) tables: Table,
     pub(super) isolate: Option<bool>,
+    pub(super) share: Vec<String>,
 }
 
 impl Document {
@@ -82,14 +83,21 @@ impl Document {
         self.syntax_error.is_none().then(|| self.canonical.as_ref().unwrap_or(&self.values).to_string())
     }
 
-    /// Comments out the key `setup`, and appends the tables. The scenario's lines keep their numbers.
-    pub(super) fn joined(&self, NetworkTables { tables, isolate }: NetworkTables) -> Document {
+    /// Comments out the key `setup`, and appends the tables. The scenario's lines keep their numbers, unless it
+    /// inherits both `isolate` and `share`.
+    pub(super) fn joined(&self, NetworkTables { tables, isolate, share }: NetworkTables) -> Document {
         let (before, after) = self.text.split_at(places::of(&self.text, "setup").key);
 
-        // Appended text cannot have a top-level key, so `isolate` takes the place of `setup`. The scenario's own wins.
+        // Appended text cannot have a top-level key, so these take the place of `setup`. The scenario's own win.
         let inherited = isolate.filter(|_| !self.values.contains_key("isolate"));
         let key = inherited.map(|isolate| format!("isolate = {isolate} ")).unwrap_or_default();
-        let mut joined = Document::parse(format!("{before}{key}# {after}\n{tables}"));
+        let share = if share.is_empty() || self.values.contains_key("share") {
+            String::new()
+        } else {
+            let line_break = if key.is_empty() { "" } else { "\n" };
+            format!("{line_break}share = {} ", toml::Value::from(share))
+        };
+        let mut joined = Document::parse(format!("{before}{key}{share}# {after}\n{tables}"));
 
         if let Some(isolate) = isolate {
             let mut values = joined.values.clone();

@@ -65,8 +65,11 @@ pub struct Scenario {
     /// The seed of all randomness.
     #[serde(default)]
     pub seed: u64,
-    /// Whether programs get an empty home and a copy of their folder.
+    /// Whether programs get an empty home and a copy of the project.
     pub isolate: Option<bool>,
+    /// The real files and folders that isolated programs may read and change.
+    #[serde(default)]
+    pub share: Vec<String>,
     /// The backend, unless the command line chooses another one. If a neuron is a custom program, the default is
     /// `processes`.
     #[serde(default)]
@@ -268,6 +271,7 @@ impl Scenario {
         NetworkSpec {
             seed: self.seed,
             isolate: self.isolate,
+            share: self.share.clone(),
             network: self.network.clone(),
             accounts,
             subnets,
@@ -276,9 +280,10 @@ impl Scenario {
 
     /// Replaces the network under test.
     pub fn set_setup(&mut self, setup: NetworkSpec) {
-        let NetworkSpec { seed, isolate, network, accounts, subnets } = setup;
+        let NetworkSpec { seed, isolate, share, network, accounts, subnets } = setup;
         self.seed = seed;
         self.isolate = isolate;
+        self.share = share;
         self.network = network;
         self.accounts = accounts;
         self.subnets = subnets;

@@ -128,14 +128,14 @@ impl Document {
     /// # Errors
     /// The first error in the file.
     pub fn network_tables(&self) -> Result<NetworkTables, HarnessError> {
-        let isolate = read_network(self)?.isolate;
+        let NetworkSpec { isolate, share, .. } = read_network(self)?;
 
         let mut tables = self.values().clone();
         runtime::move_to_network(&mut tables);
         tables.retain(|key, value| {
             NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty)
         });
-        Ok(NetworkTables { tables, isolate })
+        Ok(NetworkTables { tables, isolate, share })
     }
 
     /// This scenario, with the tables of the network file that it names under `setup`.

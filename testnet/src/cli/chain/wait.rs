@@ -31,7 +31,7 @@ use taonet_orchestrator::{
         blocks::time::next_epoch,
         programs::{
             crashes,
-            failure::{keep_logs, of_program},
+            failure::{after_timeout, of_program},
         },
         record::{NetworkRecord, NeuronRecord},
         waits::{
@@ -214,7 +214,7 @@ impl Wait {
             && keys::of_neuron().is_none()
         {
             let (diagnosis, _) = Awaited::of(record).await.diagnosis();
-            sentence = format!("{sentence}\n{diagnosis}\n  {}", keep_logs(record));
+            sentence = after_timeout(record, &format!("{sentence}\n{diagnosis}"));
         }
 
         ApiError::named(Code::LimitExceeded, ErrorName::Timeout, sentence, remedy).into()

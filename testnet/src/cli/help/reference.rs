@@ -49,7 +49,7 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 17] = [
+const INTERNAL: [&str; 18] = [
     "TAONET_FAILURE_FILE",
     "TAONET_KEPT_LOGS",
     "TAONET_LOG_FILE",
@@ -60,6 +60,7 @@ const INTERNAL: [&str; 17] = [
     "TAONET_NEW_SESSION",
     "TAONET_OWN_HOSTS",
     "TAONET_PRIVATE_HOME",
+    "TAONET_PROJECT_COPY",
     "TAONET_REAL_WALLETS",
     "TAONET_SUPERVISOR",
     "TAONET_TEST_NETWORKS",

@@ -24,7 +24,7 @@ use taonet_node::{ApiError, ErrorName, cli::Global, store::Syncs};
 use taonet_orchestrator::{
     network::{
         process::stop_all,
-        programs::{isolation, user_home},
+        programs::user_home,
         record::{Home, NetworkRecord},
         stored::{
             named_networks, syncs,
@@ -204,7 +204,6 @@ fn stop(record: &mut NetworkRecord) -> Result<Option<Arc<Turn>>, CliError> {
         left = record.stop();
     }
     if left.is_empty() {
-        isolation::warn_of_changed_links(record);
         return Ok(turn);
     }
 

@@ -25,7 +25,7 @@ use taonet_orchestrator::{
     network::plan::Options,
     screen::{Screen, program},
 };
-use taonet_simulator::harness::SubnetSpec;
+use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
 use taonet_subnets::{amount::Alpha, values};
 use tokio::sync::{mpsc, watch};
 
@@ -47,6 +47,10 @@ pub(crate) struct DrillCommand {
     /// The network file that defines the validator and miner commands
     #[arg(long, value_name = "FILE")]
     setup: PathBuf,
+    /// Let your programs read and change this real file or folder. They run in a copy of your project, with an empty
+    /// home. Repeat the option for more paths
+    #[arg(long, value_name = "PATH")]
+    share: Vec<PathBuf>,
     /// Run only these checks
     #[arg(long, value_name = "CHECKS", value_delimiter = ',')]
     only: Vec<Check>,
@@ -59,7 +63,8 @@ pub(crate) struct DrillCommand {
         hide_possible_values = true
     )]
     skip: Vec<Check>,
-    /// How many checks run at once, each with its own network [default: three per core]
+    /// How many checks run at once, each with its own network [default: three per core, or one if the
+    /// file has `isolate = false`]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
     /// Timeout for each step, on top of three times the validator's weight-setting interval
@@ -113,7 +118,10 @@ impl DrillCommand {
         let seconds = monitor.screen.seconds();
         let is_interrupted = monitor.signal.is_some();
 
-        let command = format!("{} drill --setup {} {name}", program(), quoted(&self.setup.to_string_lossy()));
+        let shared = self.share.iter().map(|path| format!(" --share {}", quoted(&path.to_string_lossy())));
+        let options =
+            format!("--setup {}{}", quoted(&self.setup.to_string_lossy()), String::from_iter(shared));
+        let command = format!("{} drill {options} {name}", program());
         let report = monitor.into_report(name);
         let code = if is_interrupted {
             EXIT_INTERRUPTED
@@ -145,7 +153,12 @@ impl DrillCommand {
         setup.network.authorities = 1;
 
         // Several networks run at once, so each takes any free port for the SDK.
-        let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
+        let options = Options {
+            folder: source.folder.clone(),
+            share: self.share.clone(),
+            sdk_port: 0,
+            ..Options::of(setup)
+        };
         let neurons = options.check_processes().and_then(|()| options.neurons());
         let neurons = neurons.map_err(|what| wrong(what, ""))?;
 
@@ -187,7 +200,9 @@ impl DrillCommand {
         monitor: &mut Monitor,
     ) -> Result<(), CliError> {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
-        let jobs = self.jobs.map_or(JOBS_PER_CORE * cores, NonZero::get);
+        // Programs that use the same real files would disturb each other.
+        let is_isolated = subject.options.setup.as_ref().is_none_or(NetworkSpec::is_isolated);
+        let jobs = self.jobs.map_or(if is_isolated { JOBS_PER_CORE * cores } else { 1 }, NonZero::get);
         let mut signals = Signals::listen()?;
 
         // The drill runs on its own thread and reports through a channel. The channel closes when the drill has

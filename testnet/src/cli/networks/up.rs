@@ -144,6 +144,10 @@ pub(crate) struct Up {
     /// the neuron's key. It also gets the official SDK's variables (BT_…) and a wallet with the neuron's keys
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
+    /// Let your programs read and change this real file or folder. They run in a copy of your project, with an empty
+    /// home. Repeat the option for more paths
+    #[arg(long, value_name = "PATH")]
+    share: Vec<PathBuf>,
     /// The options that were typed.
     #[arg(skip)]
     typed: Vec<String>,
@@ -436,6 +440,7 @@ impl Up {
                 .clone()
                 .or(source.as_ref().map(|source| source.folder.clone()))
                 .unwrap_or_else(|| ".".into()),
+            share: self.share.clone(),
             sdk_port: self.sdk_port,
             fork,
             archive: self.archive,

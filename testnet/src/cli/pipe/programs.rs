@@ -11,7 +11,7 @@ use taonet_orchestrator::network::{
     process::stop_all,
     programs::{
         crashes,
-        failure::keep_logs,
+        failure::after_timeout,
         isolation::{self, file_kinds::CACHE},
         missing_shim,
     },
@@ -64,7 +64,7 @@ impl Ask {
                     let awaited = Awaited::of(&record).await;
                     let (diagnosis, remedy) = awaited.diagnosis();
                     json!({
-                        "awaited": awaited.summary(), "diagnosis": diagnosis, "logs": keep_logs(&record),
+                        "awaited": awaited.summary(), "diagnosis": after_timeout(&record, &diagnosis).trim_start(),
                         "remedy": remedy.or(awaited.has_validator().then(|| IF_IT_SLEEPS.to_owned())),
                     })
                 }
@@ -77,8 +77,8 @@ impl Ask {
                     let programs = record.neurons.iter().filter(|neuron| isolation::runs_program(neuron));
                     // `taonet down` follows, and reports a process that does not end.
                     stop_all(&Vec::from_iter(programs.filter_map(|neuron| neuron.process)));
-                    let warnings = [isolation::link_warning(&record)?, isolation::change_warning(&record)?];
-                    warnings.into_iter().flatten().chain(program_warnings::of(&record).await).collect()
+                    let changes = isolation::change_warning(&record)?;
+                    changes.into_iter().chain(program_warnings::of(&record).await).collect()
                 }
             })
         });

@@ -10,7 +10,8 @@ use taonet_simulator::{
 /// Every key of a network file, with values that are not its default. A line with `?` is optional, `|` separates
 /// alternatives, and `#` stands for a random number.
 const KEYS: &str = r#"?seed = #
-?isolate = true
+?isolate = false
+?share = ['data', '~/a #']
 ?runtime = 495
 ?revision = 2|revision = 3
 [network]
@@ -101,7 +102,7 @@ fn any_description_is_written_and_read_again() {
         let file = random_file(percent);
         // The seed is not passed on: a scenario has its own, and real nodes need none.
         let mut setup = NetworkSpec { seed: 0, ..described(&file) };
-        assert_eq!(setup.is_isolated(), file.contains("isolate"));
+        assert_eq!(setup.is_isolated(), !file.contains("isolate"));
         assert_eq!(setup.network.consensus.is_some(), file.contains("consensus"));
         assert_eq!(setup.subnets[1].max_sleep.is_some(), file.contains("max_sleep"));
 

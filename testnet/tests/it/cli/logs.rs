@@ -13,7 +13,8 @@ pub(crate) fn network_file(home: &Home, miners: &[(&str, &str)]) -> String {
         format!("[[subnet.miners]]\nname = '{name}'\nwait = false\ncommand = {}\n", Value::from(*command))
     };
     let (file, miners) = (home.0.path().join("network.toml"), String::from_iter(miners.iter().map(miner)));
-    fs::write(&file, format!("network.authorities = 1\n[[subnet]]\nname = 's'\n{miners}")).expect("written");
+    fs::write(&file, format!("share = ['.']\nnetwork.authorities = 1\n[[subnet]]\nname = 's'\n{miners}"))
+        .expect("written");
     file.to_str().expect("a path").to_owned()
 }
 

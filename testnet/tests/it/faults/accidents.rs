@@ -192,7 +192,7 @@ fn exhaustive_an_interrupted_start_fails_and_a_killed_one_is_resumed_by_the_same
     let miner =
         "touch began; until [ -e go ]; do sleep 0.1; done; taonet axon commit -u 1 --data model --no-wait";
     let setup = format!(
-        "[network]\nauthorities = 1\n[[subnet]]\nname = 's'\n\
+        "share = ['.']\n[network]\nauthorities = 1\n[[subnet]]\nname = 's'\n\
          miners = [{{ name = 'm', command = '{miner}', sdk = false }}]"
     );
     fs::write(file("n.toml"), setup).expect("written");

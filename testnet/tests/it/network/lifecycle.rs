@@ -269,6 +269,7 @@ fn processes_of_a_killed_start_are_stopped() {
                exec tail -f /dev/null";
     let mut up = Command::new(TAONET);
     up.args(["up", "--detach", "--nodes", "1", "--run", own]).env("TAONET_HOME", home.0.path());
+    up.current_dir(home.0.path());
     let up = up.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
     assert_eq!(up.expect("taonet runs").signal(), Some(9));
     let path = home.0.path().canonicalize().expect("a path");

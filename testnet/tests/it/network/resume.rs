@@ -49,7 +49,7 @@ fn head(home: &Home) -> (u64, String) {
 fn network_file(home: &Home, command: &str) -> String {
     let file = home.0.path().join("subnet.toml");
     let description = format!(
-        "[network]\nauthorities = 1\n[[subnet]]\nname = \"lab\"\ntempo = 1000\n\
+        "share = ['.']\n[network]\nauthorities = 1\n[[subnet]]\nname = \"lab\"\ntempo = 1000\n\
          params = {{ max_allowed_uids = 4, immunity_period = 1, min_non_immune_uids = 1 }}\n\
          validators = [{{ name = \"judge\", stake = 1000 }}]\n\
          miners = [{{ name = \"plain\" }}, {{ name = \"own\", command = \"{command}\" }}]\n"

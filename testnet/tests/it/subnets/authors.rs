@@ -91,6 +91,7 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
     let run = format!("m1={own}");
     let mut up = Command::new(TAONET);
     up.args(["up", "--json", "--nodes", "2", "--run", &run]).env("TAONET_HOME", home.0.path());
+    up.current_dir(home.0.path());
     up.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut up = up.spawn().expect("taonet runs");
     let mut first = String::new();

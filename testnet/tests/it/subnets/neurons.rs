@@ -25,7 +25,9 @@ impl User {
         let user = User { networks: Home::new(), home, subnet };
         user.write(
             "subnet.toml",
-            &format!("[network]\n{network}\n[[subnet]]\nname = 'mine'\nnetuid = 120\n{neurons}"),
+            &format!(
+                "isolate = false\n[network]\n{network}\n[[subnet]]\nname = 'mine'\nnetuid = 120\n{neurons}"
+            ),
         );
         user
     }
@@ -227,7 +229,7 @@ fn a_stopped_network_has_no_link_and_no_file_of_a_program_is_lost() {
     user.json("ls");
     assert!(!has_links());
 
-    let saved = user.home.path().join(".taonet/saved.files/a-m-1/settings");
+    let saved = user.networks.0.path().join("saved.files/a-m-1/settings");
     assert!(talk("down a").contains(&*saved.to_string_lossy()) && !dir.exists());
     assert_eq!([own, saved].map(|file| fs::read_to_string(file).expect("it is there")), ["old", "new\n"]);
 }

@@ -29,7 +29,11 @@ fn succeed(command: &mut Command) -> String {
 /// The command that starts a network whose only neuron is the miner `one`, with this script.
 fn up(home: &Home, script: &str) -> Command {
     let miners = "miners = [{ name = \"one\", sdk = false, command = \"sh one.sh\" }]";
-    write(home, "subnet.toml", &format!("[network]\nauthorities = 1\n[[subnet]]\nname = \"s\"\n{miners}"));
+    write(
+        home,
+        "subnet.toml",
+        &format!("share = ['.']\n[network]\nauthorities = 1\n[[subnet]]\nname = \"s\"\n{miners}"),
+    );
     write(home, "one.sh", script);
     taonet(home, "up -d --setup subnet.toml --blocks instant --no-sync --sdk-port 0")
 }
@@ -299,7 +303,7 @@ fn a_drill_changes_no_file_of_the_user() {
     File::create(at("repo/subnet/model/huge")).and_then(|file| file.set_len(1 << 31)).expect("a file");
     let report = drill(&home, "work/repo/subnet", "true");
     assert!(
-        report.contains("model/huge would exceed the limit of 1 GiB") && report.contains("absolute paths"),
+        report.contains("would exceed the limit of 1 GiB") && report.contains(r#"share = ["model"]"#),
         "{report}"
     );
     let mut left = fs::read_dir(home.0.path()).expect("a folder").flatten();
@@ -312,7 +316,8 @@ fn a_drill_changes_no_file_in_the_users_home() {
     let state = user.path().join(".config/state");
     fs::create_dir(user.path().join(".config")).and_then(|()| fs::write(&state, "mine")).expect("written");
 
-    let command = "echo row >> ~/.config/state; cat ~/.config/state; touch ~/new; exit 1";
+    let command =
+        "mkdir ~/.config; echo row >> ~/.config/state; echo kept $(cat ~/.config/state); touch ~/new; exit 1";
     let validators =
         format!("validators = [{{ name = 'judge', stake = 10000, sdk = true, command = '{command}' }}]");
     let miners = "miners = [{ name = 'one', command = false }]";
@@ -321,7 +326,7 @@ fn a_drill_changes_no_file_in_the_users_home() {
 
     let mut drill = taonet(&home, "drill --only slow-rpc --setup subnet/subnet.toml");
     let output = drill.env("HOME", user.path()).output().expect("taonet runs");
-    assert!(String::from_utf8_lossy(&output.stdout).contains("minerow"), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("kept row"), "{output:?}");
     assert_eq!(fs::read_to_string(state).expect("a file"), "mine");
     assert_eq!(fs::read_dir(user.path()).expect("a folder").count(), 1);
 }

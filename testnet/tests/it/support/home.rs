@@ -43,6 +43,10 @@ impl Home {
     pub(crate) fn taonet(&self, words: &[&str]) -> Output {
         let mut command = Command::new(TAONET);
         command.args(words).env("TAONET_HOME", self.0.path()).stdin(Stdio::null());
+        // These programs get a copy of the current project, which would be the whole repository.
+        if words.iter().any(|word| word.starts_with("--run") && !word.starts_with("--runtime")) {
+            command.current_dir(self.0.path());
+        }
         command.output().expect("taonet runs")
     }
 

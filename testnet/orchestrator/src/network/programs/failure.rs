@@ -14,7 +14,7 @@
 
 use super::{
     failed_tasks,
-    isolation::workdir,
+    isolation::{common_home, runs_program, workdir},
     refused_calls::{self, Refusal},
     sdk, traceback, wallet, watchdog,
     wrapper::ENDED,
@@ -37,9 +37,9 @@ const KEPT_IN: &str = "the logs are kept in";
 /// The variable with another folder for them. The Python package sets it, because its networks have temporary homes.
 const KEPT_VARIABLE: &str = "TAONET_KEPT_LOGS";
 
-/// Tools such as Poetry find a project's environment by the project's path.
-const RAN_IN_COPY: &str = "it ran in a copy of your project, with its own home folder; if it cannot find a package, \
-    activate its environment before you run taonet";
+/// Ends the failure of an isolated program, which may have missed one of the user's files.
+const RAN_IN_COPY: &str = "\n  programs run in a copy of your project, with an empty home; to give them a real file or \
+    folder,\n  add `share = [\"PATH\"]` at the top of the network file, or pass --share PATH";
 
 /// How many lines from the end of a log are searched.
 const SEARCHED_LINES: usize = 5_000;
@@ -107,11 +107,22 @@ pub fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis 
     let mut diagnosis = with_remedy(neuron, failure(&neuron.name, text));
 
     // This is no part of the remedy, which some commands replace.
-    let ran_in_copy = workdir::of(&isolation, &neuron.workdir).is_ok_and(|folder| folder != neuron.workdir);
-    if ran_in_copy && diagnosis.blames_program && (trouble.is_some() || !neuron.is_running()) {
-        diagnosis.error.sentence += &format!("\n  {RAN_IN_COPY}");
+    if runs_in_copy(neuron) && !neuron.is_killed() {
+        diagnosis.error.sentence += RAN_IN_COPY;
     }
     diagnosis
+}
+
+fn runs_in_copy(neuron: &NeuronRecord) -> bool {
+    let isolation = neuron.folder().network().isolation();
+    let is_copied = workdir::of(&isolation, &neuron.workdir).is_ok_and(|folder| folder != neuron.workdir);
+    runs_program(neuron) && (is_copied || common_home::of(&isolation).is_some())
+}
+
+/// Ends the diagnosis of a timeout: keeps the logs, and says once where programs run.
+pub fn after_timeout(record: &NetworkRecord, diagnosis: &str) -> String {
+    let ending = if record.neurons.iter().any(runs_in_copy) { RAN_IN_COPY } else { "" };
+    format!("{}\n  {}{ending}", diagnosis.replace(RAN_IN_COPY, ""), keep_logs(record))
 }
 
 /// The last lines of a program's log.
@@ -184,7 +195,8 @@ pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
 pub fn with_kept_logs(record: &NetworkRecord, mut error: ApiError) -> ApiError {
     // After an opened wallet the start is tried again, so those logs are not worth keeping.
     if !error.is(ErrorName::OpenedWallet) && !error.sentence.contains(KEPT_IN) {
-        error.sentence += &format!("\n  {}", keep_logs(record));
+        let end = error.sentence.strip_suffix(RAN_IN_COPY).unwrap_or(&error.sentence).len();
+        error.sentence.insert_str(end, &format!("\n  {}", keep_logs(record)));
     }
     error
 }

@@ -34,6 +34,7 @@ const FILES: &[(&str, &str)] = &[
     ("taonet_tasks.py", include_str!("../../../shim/taonet_tasks.py")),
     ("taonet_failures.py", include_str!("../../../shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../shim/taonet_sleeps.py")),
+    ("taonet_editable.py", include_str!("../../../shim/taonet_editable.py")),
     ("taonet_address.py", include_str!("../../../shim/taonet_address.py")),
     ("taonet_versions.py", include_str!("../../../shim/taonet_versions.py")),
     ("sitecustomize.py", include_str!("../../../shim/sitecustomize.py")),
@@ -46,6 +47,9 @@ pub const URL: &str = "TAONET_SDK_URL";
 const OWN_HOSTS: &str = "TAONET_OWN_HOSTS";
 const REAL_WALLETS: &str = "TAONET_REAL_WALLETS";
 const TEST_NETWORKS: &str = "TAONET_TEST_NETWORKS";
+
+/// The variable with the root of the copy in which a program runs (`taonet_editable.py`).
+pub(crate) const PROJECT_COPY: &str = "TAONET_PROJECT_COPY";
 
 /// The advice for a program that runs without the shim.
 pub(super) const HOW_TO_LOAD: &str = "Python loads the shim from PYTHONPATH; add to that variable instead of replacing \

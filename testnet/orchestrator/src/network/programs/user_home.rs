@@ -1,4 +1,4 @@
-//! The `HOME` of a custom program: the user's own, but with another `.bittensor`.
+//! The `HOME` of a custom program: the network's or the user's, but always with another `.bittensor`.
 //!
 //! `prepare` runs before a program starts, and the wrapper calls `hand_over` when it has ended. A killed wrapper cannot
 //! do that, so stopping a network calls `unlink`, and `stored/folders.rs` calls `rescue_below` before it deletes a
@@ -11,15 +11,18 @@
 //! 3. What the program has created directly in its home moves to the user's home when the program ends, unless that
 //!    name is taken there.
 //! 4. The links are removed when the program ends or the network stops, because a copy of the folder may follow them.
-//! 5. What is still in the home when its folder is removed moves to [`HomeDir::saved_files`], with a warning.
+//! 5. What is still in the home when its folder is removed moves to the folder of saved files, with a warning.
 //! 6. If the network has a home of its own ([`common_home`]), the links lead there. Rules 3 and 5 do not apply then:
 //!    what the program has created stays in its home, and `isolation/saved_work.rs` looks after it.
 
-use super::isolation::{common_home, file_kinds::CACHE};
+use super::isolation::{
+    common_home,
+    file_kinds::{CACHE, OF_SDK},
+};
 use crate::{
     network::stored::{
-        layout::{HomeDir, NetworkDir, NeuronDir},
-        record::{NetworkRecord, NeuronRecord},
+        layout::{NetworkDir, NeuronDir},
+        record::{Home, NetworkRecord, NeuronRecord},
     },
     screen::wrapping::print_even_if_quiet,
 };
@@ -31,8 +34,6 @@ use std::{
 };
 use taonet_chain::text::printable;
 use taonet_node::files::check_own_folder;
-
-const OF_SDK: &str = ".bittensor";
 
 /// The folder that the program of the neuron in `dir` gets as its `HOME`.
 pub(crate) fn of(dir: &Path) -> PathBuf {
@@ -81,6 +82,7 @@ pub fn prepare(record: &NetworkRecord, neuron: &NeuronRecord) -> io::Result<Path
     for entry in fs::read_dir(&users_home).into_iter().flatten().flatten() {
         link(&entry.path(), &home.join(entry.file_name()))?;
     }
+    common_home::warn_of_hidden(&record.folder().isolation(), &home);
     Ok(home)
 }
 
@@ -190,7 +192,7 @@ pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Creates `NETWORK-NEURON-1` in [`HomeDir::saved_files`], or the folder with the next free number.
+/// Creates `NETWORK-NEURON-1` in the folder of saved files, or the folder with the next free number.
 pub(super) fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
     let network = neuron.parent().unwrap_or(neuron);
     let [id, name] = [network, neuron].map(|dir| dir.file_name().unwrap_or_default().display());
@@ -203,9 +205,7 @@ pub(super) fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder).map(|()| folder)
     };
 
-    // The folder of the networks may be a temporary one, and the user's home may be read-only.
-    let in_home = env::home_dir().and_then(|users_home| {
-        create(HomeDir::at(users_home.join(HomeDir::DEFAULT_NAME)).saved_files()).ok()
-    });
-    in_home.map_or_else(|| create(NetworkDir::at(network).home().saved_files()), Ok)
+    // The network may lie in the trash or in a temporary folder, and the user's home may be read-only.
+    create(Home::find().folder().saved_files())
+        .or_else(|_| create(NetworkDir::at(network).home().saved_files()))
 }

@@ -109,7 +109,7 @@ pub async fn command(
         neuron.axon_port = Some(port);
     }
 
-    if neuron.program.is_some() && options.setup.as_ref().is_some_and(NetworkSpec::is_isolated) {
+    if neuron.program.is_some() && options.setup.as_ref().is_some_and(|setup| setup.isolate == Some(true)) {
         hosts.screen.line("`isolate` has no effect on `taonet start`: the program uses your own files");
     }
 

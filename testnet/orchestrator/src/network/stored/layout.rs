@@ -556,19 +556,9 @@ impl IsolationDir {
         self.0.join("home")
     }
 
-    /// It lies in the home, so that it is saved and restored with the files.
-    pub(crate) fn home_is_complete(&self) -> Marker {
-        Marker(self.home().join(".taonet-copy"))
-    }
-
-    /// The user's files that were too large to copy.
+    /// What releases up to 0.10.0 have linked because it was too large to copy. It stays shared.
     pub(crate) fn large_files(&self) -> PathBuf {
         self.0.join("large-files.json")
-    }
-
-    /// An empty repository, with which Git reads the `.gitignore` of a project that has none.
-    pub(crate) fn empty_repository(&self) -> PathBuf {
-        self.0.join("empty.git")
     }
 
     /// The copy of the working folders, with its manifest.

@@ -187,8 +187,8 @@ impl NetworkRecord {
 }
 
 impl Running {
-    /// Starts a kept network again. Of the options, only the programs apply (`setup`, `folder`, `programs`), with
-    /// `detached` and `binary`. If the network was running already, it outlives the returned value.
+    /// Starts a kept network again. Of the options, only the programs apply (`setup`, `folder`, `programs`,
+    /// `share`), with `detached` and `binary`. If the network was running already, it outlives the returned value.
     ///
     /// # Errors
     /// Fails if a node or neuron does not start.
@@ -202,7 +202,7 @@ impl Running {
         record.binary.clone_from(&options.binary);
         let turn = record.take_turn("starting the network").await?;
 
-        isolation::check_unchanged(&record, options.setup.as_ref())?;
+        isolation::resume(&record, options.files())?;
         let mut ports = Ports::default();
         record.prepare(options, sdk_port, &mut ports, screen)?;
         if !record.is_running() && !record.folder().kept().is_set() {

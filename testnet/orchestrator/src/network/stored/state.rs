@@ -454,6 +454,7 @@ impl Running {
             .and_then(|record| Running::own(record, options, false));
         let mut network = made.inspect_err(|_| drop(ownership::remove_network(&dir)))?;
         drop(lock);
+        network::programs::isolation::create(&network.record, options.files(), false)?;
 
         network::title(&network.record, screen);
         screen.done("state", format!("block {height}, saved by taonet {}", writer.escape_debug()));
@@ -465,7 +466,6 @@ impl Running {
             let turn = network.record.take_turn("starting the network").await?;
             network.start_ended_nodes(&turn, screen).await?;
             drop(turn);
-            network::programs::isolation::create(&network.record, options.setup.as_ref(), false)?;
             network::programs::sleeps::store(&network.record, options.setup.as_ref())?;
             network::blocks::sales::start(&network.record, options.setup.as_ref())?;
             network.start_ended_neurons(true, screen).await

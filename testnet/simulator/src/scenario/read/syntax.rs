@@ -41,7 +41,8 @@ fn misplaced_key<'m>(text: &str, at: usize, message: &'m str) -> Option<&'m str>
     let key = message.strip_prefix("unknown field `")?.split('`').next()?;
     let is_below_header = text.get(..at)?.lines().any(|line| line.trim_start().starts_with('['));
 
-    (is_below_header && ["runtime", "revision", "seed", "schema", "isolate"].contains(&key)).then_some(key)
+    (is_below_header && ["runtime", "revision", "seed", "schema", "isolate", "share"].contains(&key))
+        .then_some(key)
 }
 
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.

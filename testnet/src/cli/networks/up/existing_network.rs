@@ -297,6 +297,7 @@ impl Up {
         let options = plan::Options {
             setup: source.as_ref().map(Source::setup).transpose()?,
             folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
+            share: self.share.clone(),
             sdk_port: self.sdk_port,
             archive: self.archive,
             bare: self.bare,

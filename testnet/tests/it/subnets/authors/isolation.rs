@@ -1,6 +1,7 @@
-//! `isolate = true` under `taonet up`. The suite `python` tests it in pytest.
+//! The programs' copy of the project and their empty home, under `taonet up`. The suite `python` tests them in pytest.
 
 mod saved_work;
+mod share;
 
 use crate::support::home::{Home, TAONET, said};
 use std::{
@@ -38,7 +39,7 @@ impl User {
     fn new() -> User {
         let user = User { networks: Home::new(), home: tempfile::tempdir().expect("a folder") };
         fs::create_dir_all(user.original("data")).expect("a folder");
-        user.write("subnet.toml", &format!("isolate = true{NETWORK}"));
+        user.write("subnet.toml", NETWORK);
         user.write("miner.sh", MINER);
         user.write("version", "1");
         user.write("data/old", "");
@@ -130,23 +131,23 @@ fn a_kept_network_stays_isolated_and_its_copy_starts_with_the_users_files() {
     user.run(&format!("{UP} copy"));
     assert_eq!(user.read("copy/m/workdir/scores"), "1");
 
-    user.write("subnet.toml", NETWORK);
+    user.write("subnet.toml", &format!("isolate = false{NETWORK}"));
     let refused = said(&user.try_run(&format!("{UP} lab")));
     assert!(refused.contains("lab was created with `isolate = true`"), "{refused}");
 }
 
 #[test]
 fn the_key_reaches_a_scenario_and_leaves_the_genesis_alone() {
-    let file = format!("isolate = true # a comment{NETWORK}");
+    let file = format!("isolate = false # a comment\nshare = ['data']{NETWORK}");
     let head = "schema = 1\nname = 's'\ntime.until.epochs = 1\n";
     let tables = Document::new(&file).network_tables().expect("valid");
     let scenario = Document::new(&format!("{head}setup = 'file'\n")).with_network(tables).expect("valid");
 
-    let plain = read_setup(&format!("isolate = false{NETWORK}")).expect("valid");
-    assert!(!plain.is_isolated());
+    let plain = read_setup(NETWORK).expect("valid");
+    assert!(plain.is_isolated());
     for text in [format!("{head}{file}"), scenario.text().to_owned(), file] {
         let setup = read_setup(&text).expect(&text);
-        assert!(setup.is_isolated(), "{text}");
+        assert!(!setup.is_isolated() && setup.share == ["data"], "{text}");
         assert_eq!(setup.genesis().expect("valid").hash(), plain.genesis().expect("valid").hash());
     }
 }
@@ -157,29 +158,11 @@ fn a_wrong_key_gets_a_hint() {
         (format!("isolate = 'maybe'{NETWORK}"), "true or false"),
         (format!("isolated = true{NETWORK}"), "did you mean `isolate`?"),
         (format!("{NETWORK}isolate = true"), "move it above the first table"),
+        (format!("{NETWORK}share = ['data']"), "move it above the first table"),
     ] {
         let error = read_setup(&text).expect_err(&text).to_string();
         assert!(error.contains(hint), "{error}");
     }
-}
-
-#[test]
-#[ignore = "exhaustive, because it needs Git: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_a_drill_names_its_links_before_the_programs_start_and_keeps_nothing() {
-    let user = User::new();
-    let judge = "validators = [{ name = 'v', stake = 10000, sdk = false, command = 'true' }]";
-    user.write("subnet.toml", &format!("isolate = true{NETWORK}{judge}"));
-    user.write(".gitignore", "*.pt");
-    fs::File::create(user.original("old.pt")).and_then(|file| file.set_len(2 << 30)).expect("a file");
-
-    // The miner records what the user had been told when it started.
-    let told = user.home.path().join("told");
-    user.write("miner.sh", &format!("touch new.pt; cp {0} {0}.early; exit 1", told.display()));
-    let stderr = fs::File::create(&told).expect("a file");
-    user.command("drill --only slow-rpc --setup subnet.toml").stderr(stderr).output().expect("taonet runs");
-
-    assert!(fs::read_to_string(told.with_extension("early")).expect("the miner has run").contains("old.pt"));
-    assert!(!user.stored("networks.trash").exists());
 }
 
 #[test]
@@ -191,6 +174,6 @@ fn a_program_that_fails_is_told_that_it_ran_in_a_copy() {
         user.write("subnet.toml", &format!("isolate = {isolate}{NETWORK}"));
         let error = said(&user.try_run(&format!("{UP} lab")));
         assert!(error.contains("exit status: 3"), "{error}");
-        assert_eq!(error.contains("it ran in a copy"), isolate, "{error}");
+        assert_eq!(error.contains("programs run in a copy of your project"), isolate, "{error}");
     }
 }

@@ -126,7 +126,7 @@ fn network_file(program: &Path) -> String {
     });
 
     format!(
-        "runtime = 495\nnetwork.authorities = 1\n\
+        "share = ['.']\nruntime = 495\nnetwork.authorities = 1\n\
          [[subnet]]\nname = 'storage'\ntempo = {TEMPO}\ntimeout_ms = 60000\nparams.commit_reveal_enabled = true\n\
          validators = [{{ name = 'judge', stake = 5000, {} }}]\nminers = [{}]",
         command("validator"),

@@ -1,47 +1,41 @@
 //! The folder that takes the place of the user's home for all programs of a network.
 //!
-//! It always links to the user's caches and tools, so a model is downloaded only once. If the user has no `.cache` yet,
-//! the one that the programs have filled becomes the user's.
+//! It links to what is shared, and to the user's caches and tools, so a model is downloaded only once. If the user has
+//! no `.cache` yet, the one that the programs have filled becomes the user's.
 
 use super::{
-    file_kinds::{CACHE, GUARDED_BY_SYSTEM, RealPaths, TOOLS, is_installed, users_home},
-    settings::{HomeKind, Settings},
+    file_kinds::{CACHE, TOOLS, is_guarded_by_system, is_installed, users_home},
+    settings::Settings,
+    share::Share,
 };
-use crate::network::stored::layout::IsolationDir;
-use std::{env, fs, io, os::unix::fs::symlink, path::PathBuf};
+use crate::{network::stored::layout::IsolationDir, screen::wrapping::print_even_if_quiet};
+use std::{
+    env, fs, io,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+};
+use taonet_chain::text::printable;
 
 /// The variables that tell a program where to write instead of `HOME`, each with its default.
 const XDG_VARIABLES: [(&str, &str); 3] =
     [("XDG_CONFIG_HOME", ".config"), ("XDG_DATA_HOME", ".local/share"), ("XDG_STATE_HOME", ".local/state")];
 
-/// Which home the network has. `isolation::prepare` reports unreadable settings before any program starts.
-fn kind(dir: &IsolationDir) -> HomeKind {
-    match Settings::read(dir) {
-        Ok(Some(settings)) if settings.belong_to(dir) => settings.home,
-        _ => HomeKind::Shared,
-    }
+/// What an isolated network shares. `isolation::prepare` reports unreadable settings before any program starts.
+fn share_of(dir: &IsolationDir) -> Option<Share> {
+    Settings::read(dir).ok()?.filter(|settings| settings.belong_to(dir)).map(|settings| settings.share)
 }
 
 /// The folder; `None` if the programs use the user's home.
 pub(crate) fn of(dir: &IsolationDir) -> Option<PathBuf> {
-    (kind(dir) != HomeKind::Shared).then(|| dir.home())
+    share_of(dir)?.home.is_none().then(|| dir.home())
 }
 
 /// The variables that send a program to the folder.
 pub fn environment(dir: &IsolationDir) -> Vec<(&'static str, PathBuf)> {
     let Some(home) = of(dir) else { return Vec::new() };
 
-    let redirected = |(name, default): (&'static str, &str)| {
-        let folder = PathBuf::from(env::var_os(name)?);
-        if kind(dir) == HomeKind::Empty {
-            return Some((name, home.join(default)));
-        }
-
-        // A copy has only what lies in the user's home.
-        let below_home = folder.strip_prefix(env::home_dir()?).ok()?;
-        Some((name, home.join(below_home)))
-    };
-    XDG_VARIABLES.into_iter().filter_map(redirected).chain([("HOME", home.clone())]).collect()
+    let set = XDG_VARIABLES.into_iter().filter(|(name, _)| env::var_os(name).is_some());
+    set.map(|(name, default)| (name, home.join(default))).chain([("HOME", home.clone())]).collect()
 }
 
 /// The `.cache` that the programs have filled, if it is not a link to the user's own.
@@ -52,26 +46,63 @@ pub(crate) fn new_cache(dir: &IsolationDir) -> Option<PathBuf> {
 }
 
 /// Creates the empty home, or adds the links that it lacks.
-pub(super) fn link_tools(dir: &IsolationDir) -> io::Result<()> {
+pub(super) fn link(dir: &IsolationDir, share: &Share) -> io::Result<()> {
     fs::create_dir_all(dir.home())?;
-    let Some(users_home) = users_home() else { return Ok(()) };
 
-    // An environment such as `~/miniconda3` can have any name.
-    let mut names = Vec::from_iter(TOOLS.iter().map(PathBuf::from));
-    let guarded = RealPaths::of(GUARDED_BY_SYSTEM);
-    for entry in fs::read_dir(&users_home).into_iter().flatten().flatten() {
-        if entry.path().canonicalize().is_ok_and(|real| !guarded.contain(&real) && is_installed(&real)) {
-            names.push(entry.file_name().into());
-        }
-    }
-
-    for name in names {
-        let original = users_home.join(&name);
-        let link = dir.home().join(&name);
+    for (name, original) in share.in_home.iter().cloned().chain(tools()) {
+        let link = dir.home().join(name);
         if original.exists() && link.symlink_metadata().is_err() {
             fs::create_dir_all(link.with_file_name(""))?;
             symlink(original, link)?;
         }
     }
     Ok(())
+}
+
+/// The name and the path of each cache and tool that the user's home may have.
+fn tools() -> Vec<(PathBuf, PathBuf)> {
+    let Some(users_home) = users_home() else { return Vec::new() };
+
+    // An environment such as `~/miniconda3` can have any name.
+    let mut names = Vec::from_iter(TOOLS.iter().map(PathBuf::from));
+    for entry in fs::read_dir(&users_home).into_iter().flatten().flatten() {
+        if entry.path().canonicalize().is_ok_and(|real| !is_guarded_by_system(&real) && is_installed(&real)) {
+            names.push(entry.file_name().into());
+        }
+    }
+    names.into_iter().map(|name| (name.clone(), users_home.join(name))).collect()
+}
+
+/// Removes the links to what is shared, with the folders that only held them.
+pub(super) fn unlink_shared(dir: &IsolationDir, share: &Share) -> io::Result<()> {
+    let home = dir.home();
+    for (name, original) in &share.in_home {
+        // Whatever lies behind another link is the user's.
+        let folders = name.ancestors().skip(1).filter(|folder| !folder.as_os_str().is_empty());
+        let folders = Vec::from_iter(folders.map(|folder| home.join(folder)));
+        let is_ours = fs::read_link(home.join(name)).is_ok_and(|target| target == *original);
+        if is_ours && !folders.iter().any(|folder| folder.is_symlink()) {
+            fs::remove_file(home.join(name))?;
+            for folder in folders {
+                // This fails if the folder has other entries.
+                let _ = fs::remove_dir(folder);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Warns of each shared file that a neuron's home does not lead to, because something else has its name there.
+pub(crate) fn warn_of_hidden(dir: &IsolationDir, home: &Path) {
+    for (name, original) in share_of(dir).unwrap_or_default().in_home {
+        if original.exists() && !home.join(&name).canonicalize().is_ok_and(|real| real == original) {
+            let own = home.join(name.iter().next().unwrap_or_default());
+            print_even_if_quiet(&printable(&format!(
+                "warning: ~/{} is not shared, because the program already has a {} of its own. Move that away, \
+                 and restart the program.",
+                name.display(),
+                own.canonicalize().unwrap_or(own).display()
+            )));
+        }
+    }
 }

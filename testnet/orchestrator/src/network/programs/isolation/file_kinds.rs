@@ -1,12 +1,14 @@
 //! Which of the user's files are caches or tools. None of these is copied.
 
-use crate::network::stored::layout::HomeDir;
 use std::{
     env,
     path::{Path, PathBuf},
 };
 
 pub const CACHE: &str = ".cache";
+
+/// The SDK's folder in a home, which has the wallets.
+pub(crate) const OF_SDK: &str = ".bittensor";
 
 /// Where Python keeps compiled code. It rewrites these folders whenever it runs.
 pub(super) const BYTECODE: &str = "__pycache__";
@@ -39,11 +41,8 @@ pub(super) const TOOLS: &[&str] = &[
     "go/pkg",
 ];
 
-/// The user's wallets and networks.
-pub(super) const WALLETS_AND_NETWORKS: &[&str] = &[".bittensor", HomeDir::DEFAULT_NAME];
-
 /// macOS asks the user for permission when a program looks into these folders of the home.
-pub(super) const GUARDED_BY_SYSTEM: &[&str] = if cfg!(target_os = "macos") {
+const GUARDED_BY_SYSTEM: &[&str] = if cfg!(target_os = "macos") {
     &["Desktop", "Documents", "Downloads", "Library", "Movies", "Music", "Pictures"]
 } else {
     &[]
@@ -61,30 +60,19 @@ pub(super) fn project_around(folder: &Path) -> &Path {
     above.find(|path| path.join(".git").exists()).unwrap_or(folder)
 }
 
-/// Some entries of the user's home by their real paths, so that they are recognized behind any link.
-pub(super) struct RealPaths(pub(super) Vec<PathBuf>);
-
-impl RealPaths {
-    pub(super) fn of(names: &[&str]) -> RealPaths {
-        let home = users_home();
-        RealPaths(names.iter().filter_map(|name| home.as_ref()?.join(name).canonicalize().ok()).collect())
-    }
-
-    /// Whether a real path is one of these, or lies in one.
-    pub(super) fn contain(&self, real: &Path) -> bool {
-        self.0.iter().any(|path| real.starts_with(path))
-    }
+/// The real path of the user's `~/.bittensor`.
+pub(super) fn users_wallets() -> Option<PathBuf> {
+    users_home()?.join(OF_SDK).canonicalize().ok()
 }
 
-/// Whether a folder holds devices and sockets, or is the temporary folder itself.
-pub(super) fn is_of_system(folder: &Path) -> bool {
-    folder == env::temp_dir()
-        || folder == Path::new("/dev")
-        || ["/proc", "/run/user", "/sys"].iter().any(|system| folder.starts_with(system))
+/// Whether a real path lies in a folder that macOS guards.
+pub(super) fn is_guarded_by_system(real: &Path) -> bool {
+    GUARDED_BY_SYSTEM.iter().any(|name| users_home().is_some_and(|home| real.starts_with(home.join(name))))
 }
 
 /// Whether a folder is an environment of Python or Node.js, or declares itself a cache, as Cargo's `target` does.
 pub(super) fn is_installed(folder: &Path) -> bool {
-    folder.ends_with("node_modules")
-        || ["pyvenv.cfg", "conda-meta", "CACHEDIR.TAG"].iter().any(|mark| folder.join(mark).exists())
+    // Cargo leaves no tag in a folder that existed already.
+    let marks = ["pyvenv.cfg", "conda-meta", "CACHEDIR.TAG", ".rustc_info.json"];
+    folder.ends_with("node_modules") || marks.iter().any(|mark| folder.join(mark).exists())
 }

@@ -129,7 +129,8 @@ fn keeps_work(dir: &IsolationDir) -> bool {
     if dir.path().is_symlink() || dir.workdir().is_symlink() {
         return false;
     }
-    Settings::read(dir).map_or(true, |settings| settings.is_some_and(|own| own.is_isolated && !own.is_test))
+    let has_run_programs = dir.home().exists() || dir.workdir().exists();
+    has_run_programs && Settings::read(dir).map_or(true, |settings| settings.is_some_and(|own| !own.is_test))
 }
 
 fn saved_in_workdir(dir: &IsolationDir) -> Vec<PathBuf> {

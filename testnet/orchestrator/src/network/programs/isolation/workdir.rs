@@ -7,17 +7,19 @@
 //!
 //! Rules:
 //! 1. The copy has the working folder, the Git repository around it, and what a command reaches through `..`.
-//! 2. No link leads out of the copy: what a link points to is copied too. The exceptions are installed packages and
-//!    caches ([`is_installed`]), and what is neither a file nor a folder.
-//! 3. If that exceeds the limits, the large files that Git ignores become links too. If it still does, it is refused
-//!    before anything is copied.
+//! 2. No link leads out of the copy: what a link points to is copied too. The exceptions are what the user shares,
+//!    installed packages and caches ([`is_installed`]), and what is neither a file nor a folder. The user's wallets and
+//!    networks are left out, and so are the hidden folders that lie directly in the home.
+//! 3. If that exceeds the [`size_limit`], Git's history is left out. If it still does, the copy is refused before
+//!    anything is copied.
 //! 4. An update applies the user's edits, and keeps what the programs have saved. If both have changed a file, the
 //!    programs' version stays, with a warning.
 
 use super::{
-    file_kinds::{BYTECODE, is_installed, project_around},
-    ignored,
-    settings::{Settings, WorkdirKind, read_json},
+    file_kinds::{BYTECODE, is_installed, project_around, users_home, users_wallets},
+    settings::{Settings, read_json},
+    share::Share,
+    size_limit::{self, MAX_SEARCHED, Size},
     stamp::{Copied, Manifest, Stamp, copy_file},
 };
 use crate::{
@@ -42,9 +44,8 @@ use std::{
 use taonet_chain::text::printable;
 use taonet_node::{ApiError, files};
 
-/// The limits of one copy.
-const MAX_FILES: usize = 50_000;
-const MAX_BYTES: u64 = 1 << 30;
+/// Where Git keeps the history. Without their contents, `git rev-parse HEAD` still works.
+const HISTORY: [&str; 3] = [".git/modules", ".git/objects", ".git/lfs"];
 
 /// The words with which a command asks uv for packages that the user's environment may lack.
 const UV_INSTALLS: &[&str] = &[
@@ -71,6 +72,10 @@ enum Entry {
 }
 
 impl Entry {
+    fn bytes(&self) -> u64 {
+        if let Entry::File(Stamp::File { bytes, .. }) = self { *bytes } else { 0 }
+    }
+
     fn stamp(&self) -> Stamp {
         match self {
             Entry::Folder => Stamp::Folder,
@@ -84,13 +89,18 @@ impl Entry {
 #[derive(Default)]
 struct Plan {
     entries: BTreeMap<PathBuf, Entry>,
-    /// The entries that are links because of their size.
-    large: Vec<PathBuf>,
+    size: Size,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum History {
+    Copied,
+    LeftOut,
 }
 
 /// The folder in which a program with this working folder starts.
 pub(crate) fn of(dir: &IsolationDir, workdir: &Path) -> io::Result<PathBuf> {
-    let is_copied = Settings::read(dir)?.is_some_and(|settings| settings.workdir == WorkdirKind::Copy);
+    let is_copied = Settings::read(dir)?.is_some_and(|settings| !settings.share.covers_workdir(workdir));
     Ok(if is_copied { place_of(dir, workdir) } else { workdir.into() })
 }
 
@@ -136,13 +146,23 @@ fn relative_target(link: &Path, path: &Path) -> PathBuf {
     [Component::CurDir].into_iter().chain(up).chain(path.components().skip(common)).collect()
 }
 
-/// Makes the copy for these programs of a network, or brings it up to date. Returns what was too large to copy.
-pub(super) fn update(record: &NetworkRecord, programs: &[&NeuronRecord]) -> Result<Vec<PathBuf>, ApiError> {
+/// Makes the copy for these programs of a network, or brings it up to date.
+pub(super) fn update(
+    record: &NetworkRecord,
+    programs: &[&NeuronRecord],
+    share: &Share,
+) -> Result<(), ApiError> {
     let dir = record.folder().isolation();
-    let plan = plan(record, programs, &BTreeSet::new()).or_else(|_| {
-        let roots = programs.iter().flat_map(|neuron| roots_of(neuron)).collect();
-        plan(record, programs, &ignored::too_large(&dir, &roots))
-    })?;
+    let isolated =
+        Vec::from_iter(programs.iter().copied().filter(|neuron| !share.covers_workdir(&neuron.workdir)));
+
+    let mut plan = Plan::new(record, &isolated, share, History::Copied);
+    if !plan.size.fits() {
+        plan = Plan::new(record, &isolated, share, History::LeftOut);
+    }
+    if let Some(first) = isolated.first().filter(|_| !plan.size.fits()) {
+        return Err(size_limit::too_large(&first.workdir, plan.size, plan.parts(&first.workdir, &isolated)));
+    }
 
     let file = dir.workdir_manifest();
     let mut manifest: Manifest = read_json(&file).map_err(failed(&file))?;
@@ -155,11 +175,19 @@ pub(super) fn update(record: &NetworkRecord, programs: &[&NeuronRecord]) -> Resu
 
     for neuron in programs {
         let link = neuron.folder().workdir_link();
+        let target = if share.covers_workdir(&neuron.workdir) {
+            neuron.workdir.clone()
+        } else {
+            relative_target(&link, &place_of(&dir, &neuron.workdir))
+        };
+        if fs::read_link(&link).is_ok_and(|old| old != target) {
+            fs::remove_file(&link).map_err(unwritable)?;
+        }
         if link.symlink_metadata().is_err() {
-            symlink(relative_target(&link, &place_of(&dir, &neuron.workdir)), link).map_err(unwritable)?;
+            symlink(target, link).map_err(unwritable)?;
         }
     }
-    Ok(plan.large)
+    Ok(())
 }
 
 fn apply(
@@ -223,6 +251,11 @@ fn create(original: &Path, entry: &Entry, place: &Path) -> io::Result<()> {
 
 /// Removes an entry, unless it is a folder in which a program has saved something.
 fn remove(place: &Path, stamp: &Stamp) -> io::Result<()> {
+    let bytecode = place.join(BYTECODE);
+    if *stamp == Stamp::Folder && Stamp::of(&bytecode) == Some(Stamp::Folder) {
+        fs::remove_dir_all(bytecode)?;
+    }
+
     let removed = if *stamp == Stamp::Folder { fs::remove_dir(place) } else { fs::remove_file(place) };
     match removed {
         Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => Ok(()),
@@ -263,79 +296,103 @@ fn reached_through_parent(folder: &Path, word: &str) -> Option<PathBuf> {
     Some(child.unwrap_or_else(|| parent.into()))
 }
 
-fn plan(
-    record: &NetworkRecord,
-    programs: &[&NeuronRecord],
-    large: &BTreeSet<PathBuf>,
-) -> Result<Plan, ApiError> {
-    let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
+/// Recognizes the real paths of the user's networks and wallets, which no copy has.
+fn private_paths(record: &NetworkRecord) -> impl Fn(&Path) -> bool {
     let networks = record.dir.parent();
-    let is_of_taonet = |path: &Path| {
-        Some(path) == networks || (path.parent() == networks && NetworkDir::at(path).record().exists())
-    };
+    let trash = record.folder().home().trash();
+    let wallets = users_wallets();
 
-    let mut plan = Plan::default();
-    let mut total: u64 = 0;
-    let mut linked = BTreeSet::new();
-    let mut waiting = Vec::from_iter(programs.iter().flat_map(|neuron| roots_of(neuron)));
-
-    while let Some(path) = waiting.pop() {
-        let is_workdir = workdirs.contains(path.as_path());
-        if plan.entries.contains_key(&path)
-            || path.ends_with(BYTECODE)
-            || (is_of_taonet(&path) && !is_workdir)
-        {
-            continue;
-        }
-
-        // What cannot be read, like a link to nothing, is of no use to the programs either.
-        let Ok(real) = path.canonicalize() else { continue };
-        let Some(stamp) = Stamp::of(&path) else { continue };
-
-        let entry = match stamp {
-            _ if real != path => {
-                waiting.push(real.clone());
-                Entry::Link(relative_target(&path, &real))
-            }
-            _ if large.contains(&path) => {
-                plan.large.push(path.clone());
-                Entry::Link(real)
-            }
-            Stamp::File { bytes, .. } if path.is_file() => {
-                total = total.saturating_add(bytes);
-                Entry::File(stamp)
-            }
-            Stamp::Folder if is_workdir || !is_installed(&path) => {
-                waiting.extend(fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
-                Entry::Folder
-            }
-            // A link above a working folder would start its program in the original.
-            _ if workdirs.iter().any(|workdir| workdir.starts_with(&path)) => Entry::Folder,
-            _ => Entry::Link(real),
-        };
-
-        if total > MAX_BYTES || plan.entries.len() >= MAX_FILES + plan.large.len() {
-            return Err(too_large(&path));
-        }
-        if matches!(entry, Entry::Link(_)) {
-            linked.insert(path.clone());
-        }
-        plan.entries.insert(path, entry);
+    move |path| {
+        let is_network = path.parent() == networks && NetworkDir::at(path).record().exists();
+        let is_wallet = wallets.as_ref().is_some_and(|wallets| path.starts_with(wallets));
+        Some(path) == networks || path == trash || is_network || is_wallet
     }
-
-    // What lies behind a link is reached through it.
-    plan.entries.retain(|path, _| !path.ancestors().skip(1).any(|above| linked.contains(above)));
-    Ok(plan)
 }
 
-fn too_large(path: &Path) -> ApiError {
-    let sentence = format!(
-        "the project is too large to copy for isolated programs: adding {} would exceed the limit of \
-         {} GiB or {MAX_FILES} files",
-        path.display(),
-        MAX_BYTES >> 30
-    );
-    let remedy = "List models and data sets in .gitignore, so that they are linked instead; this needs Git. Or keep \
-                  them outside the project, and give the programs their absolute paths.";
-    ApiError::invalid(sentence, remedy)
+/// The entries of a folder. If it is the user's `home`, its hidden folders have settings and are no part of a project.
+fn contents(folder: &Path, home: Option<&Path>) -> Vec<PathBuf> {
+    let mut entries = Vec::from_iter(fs::read_dir(folder).into_iter().flatten().flatten());
+    if Some(folder) == home {
+        let is_hidden = |entry: &fs::DirEntry| entry.file_name().as_encoded_bytes().starts_with(b".");
+        entries.retain(|entry| !is_hidden(entry) || !entry.path().is_dir() || is_installed(&entry.path()));
+    }
+    entries.iter().map(fs::DirEntry::path).collect()
+}
+
+impl Plan {
+    fn new(record: &NetworkRecord, programs: &[&NeuronRecord], share: &Share, history: History) -> Plan {
+        let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
+        let is_private = private_paths(record);
+        let home = users_home();
+
+        let mut plan = Plan::default();
+        let mut linked = BTreeSet::new();
+        let mut waiting = Vec::from_iter(share.real.iter().cloned());
+        waiting.extend(BTreeSet::from_iter(programs.iter().flat_map(|neuron| roots_of(neuron))));
+
+        while plan.entries.len() < MAX_SEARCHED
+            && let Some(path) = waiting.pop()
+        {
+            let is_workdir = workdirs.contains(path.as_path());
+            let is_left_out = is_private(&path) && !is_workdir;
+            if plan.entries.contains_key(&path) || path.ends_with(BYTECODE) || is_left_out {
+                continue;
+            }
+
+            // What cannot be read, like a link to nothing, is of no use to the programs either.
+            let Ok(real) = path.canonicalize() else { continue };
+            let Some(stamp) = Stamp::of(&path) else { continue };
+
+            let entry = match stamp {
+                _ if real != path => {
+                    waiting.push(real.clone());
+                    Entry::Link(relative_target(&path, &real))
+                }
+                _ if share.covers(&path) => Entry::Link(real),
+                Stamp::File { .. } if path.is_file() => Entry::File(stamp),
+                Stamp::Folder
+                    if history == History::LeftOut && HISTORY.iter().any(|name| path.ends_with(name)) =>
+                {
+                    Entry::Folder
+                }
+                Stamp::Folder if is_workdir || !is_installed(&path) => {
+                    waiting.extend(contents(&path, home.as_deref()));
+                    Entry::Folder
+                }
+                // A link above a working folder would start its program in the original.
+                _ if workdirs.iter().any(|workdir| workdir.starts_with(&path)) => Entry::Folder,
+                _ => Entry::Link(real),
+            };
+
+            if matches!(entry, Entry::Link(_)) {
+                linked.insert(path.clone());
+            }
+            plan.entries.insert(path, entry);
+        }
+
+        // What lies behind a link is reached through it. An unfinished search must stay too large.
+        if waiting.is_empty() {
+            plan.entries.retain(|path, _| !path.ancestors().skip(1).any(|above| linked.contains(above)));
+        }
+        for entry in plan.entries.values() {
+            plan.size.add_file(entry.bytes());
+        }
+        plan
+    }
+
+    /// Divides the copy into the largest files and folders that hold no working folder, by their paths from `base`.
+    fn parts(&self, base: &Path, programs: &[&NeuronRecord]) -> BTreeMap<PathBuf, Size> {
+        let workdirs = BTreeSet::from_iter(programs.iter().map(|neuron| neuron.workdir.as_path()));
+        let is_part = |path: &&Path| {
+            self.entries.contains_key(*path) && !workdirs.iter().any(|workdir| workdir.starts_with(path))
+        };
+
+        let mut parts = BTreeMap::<PathBuf, Size>::new();
+        for (path, entry) in &self.entries {
+            let Some(part) = path.ancestors().take_while(is_part).last() else { continue };
+            let name = relative_target(&base.join("link"), part).components().skip(1).collect();
+            parts.entry(name).or_default().add_file(entry.bytes());
+        }
+        parts
+    }
 }

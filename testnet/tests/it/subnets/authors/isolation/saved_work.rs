@@ -19,10 +19,10 @@ fn saved(output: &Output, file: &str) -> Vec<String> {
 }
 
 #[test]
-fn down_keeps_the_files_in_the_project_and_in_both_kinds_of_home() {
+fn down_keeps_the_files_in_the_project_and_in_the_home() {
     for network in [NETWORK.to_owned(), NETWORK.replace("sdk = true", "sdk = false")] {
         let user = User::new();
-        user.write("subnet.toml", &format!("isolate = true{network}"));
+        user.write("subnet.toml", &network);
         user.write("scores", "0");
         user.run(&format!("{UP_UNNAMED} -d"));
         assert_eq!(saved(&user.try_run("down"), "scores"), ["01", "1"]);
@@ -62,6 +62,7 @@ fn a_failed_start_keeps_the_files_but_not_mere_caches() {
 fn a_removed_neuron_leaves_its_files() {
     let user = User::with_network();
     assert_eq!(saved(&user.try_run("net remove m -y"), "scores"), ["1"]);
+    assert!(user.stored("saved.files/lab-m-1/scores").exists() && !user.home.path().join(".taonet").exists());
     assert_eq!(saved(&user.try_run("down"), "scores"), ["1"]);
 }
 
@@ -122,26 +123,4 @@ fn the_files_stay_if_the_trash_cannot_be_used() {
     fs::write(user.stored("networks.trash"), "").expect("written");
     user.write("miner.sh", "printf half > model.pt; exit 1");
     assert_eq!(saved(&user.try_run(UP_UNNAMED), "model.pt"), ["half"]);
-}
-
-#[test]
-#[ignore = "exhaustive, because it needs Git: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_a_linked_checkpoint_is_named_at_each_start_and_once_it_has_changed() {
-    let user = User::new();
-    user.write(".gitignore", "*.pt");
-    for name in ["base.pt", "last.pt"] {
-        fs::File::create(user.original(name)).and_then(|file| file.set_len(2 << 30)).expect("a sparse file");
-    }
-    user.run(&format!("{UP} lab"));
-    assert!(!user.run("down --keep lab").contains("files changed"));
-
-    user.write("miner.sh", &format!("printf new > last.pt{MINER}"));
-    assert!(user.run("up -d --no-sync --name lab").contains("too large to copy"));
-
-    let said = user.run("down lab --quiet");
-    assert!(
-        said.contains("files changed") && said.contains("last.pt") && !said.contains("base.pt"),
-        "{said}"
-    );
-    assert!(said.contains("The files saved by the programs"), "{said}");
 }

@@ -1,0 +1,52 @@
+"""Makes a program that runs in a copy of its project import the project's modules from that copy.
+
+An editable install (`pip install -e`, uv, Poetry) leads to the original. A module that saves files beside its source
+would then change the user's project.
+
+`sitecustomize.py` calls `install`. The copy of `/a/b` is `ROOT/a/b` (see `programs/isolation/workdir.rs`).
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from functools import cache
+from importlib.machinery import PathFinder
+from importlib.util import spec_from_file_location
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from importlib.machinery import ModuleSpec
+    from types import ModuleType
+
+
+@cache
+def copy_of(root: str, folder: str) -> str | None:
+    """The copy of a folder. An environment or a shared folder has none, because the copy only links to it."""
+    copy = root + os.path.realpath(folder)
+    return copy if os.path.isdir(copy) and not os.path.samefile(copy, folder) else None
+
+
+class Finder:
+    """Asks the finders after it, and replaces a file that they find with its copy."""
+
+    def __init__(self, root: str) -> None:
+        self.root = root
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        later = (finder for finder in sys.meta_path[sys.meta_path.index(self) + 1 :] if hasattr(finder, "find_spec"))
+        spec = next(filter(None, (finder.find_spec(name, path, target) for finder in later)), None)
+        if not (spec and spec.has_location and spec.origin):
+            return spec
+
+        folder, file = os.path.split(spec.origin)
+        copy = copy_of(self.root, folder)
+        if copy and os.path.isfile(os.path.join(copy, file)):
+            return spec_from_file_location(name, os.path.join(copy, file)) or spec
+        return spec
+
+
+def install(root: str) -> None:
+    # Editable installs add a folder to `sys.path`, or a finder after the one that searches it.
+    sys.meta_path.insert(sys.meta_path.index(PathFinder), Finder(root))
