@@ -91,10 +91,11 @@ pub struct Rules {
 /// When a validator lets its committed weights be revealed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RevealTiming {
-    /// Just before the epoch that ends the reveal period, so that they count in that epoch.
+    /// Just before the epoch that ends the reveal period, so that they count in that epoch. Networks that 0.10.0 and
+    /// earlier created have this timing by default.
     #[default]
     BeforeEpoch,
-    /// Just after that epoch, so that they first count in the next one.
+    /// Just after that epoch, so that they first count in the next one. New networks have this timing.
     Sdk,
 }
 

@@ -17,7 +17,7 @@ def test_the_better_model_earns_more(taonet: Taonet):
 
 def test_the_audit_has_no_finding(taonet: Taonet):
     miners = [overlap.forward, embedding.forward]
-    audit = taonet.audit("subnet.toml", scoring=Scoring, miners=miners, cost=0.00001, market=True, neurons=24)
+    audit = taonet.audit("subnet.toml", scoring=Scoring, miners=miners, cost=0.00001, neurons=24)
     audit.report("audit.html")
     audit.show()
     assert not audit.findings

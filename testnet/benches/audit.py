@@ -43,7 +43,7 @@ def audit(design: dict[str, Any], tempo: int, **arguments: Any) -> Audit:
 def times() -> None:
     for what, tempo, more in [("its rows", 20, {"budget": 0}), ("its rows", 360, {"budget": 0}), ("all", 20, {})]:
         started = time.perf_counter()
-        assert not audit(gamed.sound(), tempo, neurons=64, market=True, **more).findings
+        assert not audit(gamed.sound(), tempo, neurons=64, **more).findings
         seconds, search = time.perf_counter() - started, "" if more else ", with the default search"
         print(f"| audit of 64 neurons in a market, tempo {tempo}: {what}{search} | | {seconds:.1f} s |", flush=True)
 

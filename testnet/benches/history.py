@@ -32,7 +32,7 @@ EVENTS = SYSTEM + "80d41e5e16056765bc8461851072c9d7"
 # Reading ends after this long, so that a slow release can be measured too.
 PATIENCE_SECONDS = 10
 # The network whose age the case `age` measures.
-AGED = "--name", "day", "--nodes", 1, "--dtao", "--runtime", "latest"
+AGED = "--name", "day", "--nodes", 1, "--dtao"
 
 
 def row(what: str, value: float, unit: str) -> None:

@@ -29,7 +29,7 @@ use crate::{
         issuance, params, subnets,
     },
     old_rules,
-    params::{Param, names, runtimes::Runtime},
+    params::{Param, ParamId, names, revisions::Revision, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -61,7 +61,7 @@ impl Runtime {
         subnets: impl IntoIterator<Item = &'a mut ParamTexts>,
     ) {
         network.retain(|name, _| name != KEY && self.has_name(name));
-        // The first runtime is the default. Naming it would change the genesis hash.
+        // Stored chains of the first runtime do not name it, and naming it would change their hash.
         if self != Runtime::FIRST {
             network.insert(KEY.to_owned(), self.number.into());
         }
@@ -95,6 +95,22 @@ impl Genesis {
     pub fn with_runtime(mut self, runtime: &Runtime) -> Genesis {
         let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
         runtime.replace_in(&mut self.params, subnets.chain([&mut self.new_subnet, &mut self.root.params]));
+        self
+    }
+
+    /// The genesis as a new network stores it. It names its runtime and its revision even if they are the first ones.
+    /// Committed weights count when the official SDK's do, unless it sets another timing.
+    #[must_use]
+    pub fn for_new_network(mut self) -> Genesis {
+        // Each entry but the last says what its absence means.
+        let entries = [
+            (KEY, ParamText::from(Runtime::FIRST.number)),
+            (REVISION.key, Revision::FIRST.into()),
+            (ParamId::sdk_reveal_timing.name(), true.into()),
+        ];
+        for (key, value) in entries {
+            self.params.entry(key.to_owned()).or_insert(value);
+        }
         self
     }
 

@@ -215,7 +215,7 @@ impl Runtime {
     /// All runtimes, from the oldest to the newest.
     pub const ALL: &[Runtime] = &[R425, R495];
 
-    /// The runtime of a network that names none.
+    /// The runtime of a genesis that names none.
     pub const FIRST: &Runtime = &Runtime::ALL[0];
 
     /// The newest runtime.

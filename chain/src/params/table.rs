@@ -480,7 +480,7 @@ params! {
     1_106 restrict_dev bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether to limit development calls to governance, and disable time controls, reverts and fault injection.";
     1_107 sdk_reveal_timing bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
-        "Whether weights committed by taonet take effect one epoch later, as they do with the official SDK.";
+        "Whether taonet's committed weights count when the SDK's do, not an epoch earlier. On in new networks.";
 }
 
 impl NetworkParams {

@@ -25,10 +25,13 @@ from ._hotkeys import CANNOT_PAY, names_receiver, payer_in, plain_name, receiver
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
-from ._units import Amount, Duration, Value, amount, from_chain, seconds, to_chain
+from ._units import Amount, Duration, Value, amount, from_chain, is_number, seconds, to_chain
 from ._warnings import advise, warn_user
 
 __tracebackhide__ = True
+
+# A new validator buys this many times its `stake`, so that a rising price does not leave it below a threshold.
+STAKE_MARGIN = 1.001
 
 T = TypeVar("T")
 
@@ -184,7 +187,8 @@ class AnyNetwork(ABC):
         self,
         name: str,
         *,
-        tao: Amount,
+        stake: float | None = None,
+        tao: Amount | None = None,
         command: str | Literal[False] | None = None,
         function: Function | None = None,
         policy: str = "honest",
@@ -192,11 +196,35 @@ class AnyNetwork(ABC):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        """Registers a validator, which stakes newly minted `tao` to itself. The next epoch gives it a permit.
+        """Registers a validator, which buys its stake with newly minted TAO. The next epoch gives it a permit.
+
+        Pass either `stake`, the alpha that it buys, or the `tao` that it spends. Because the price moves, it buys
+        0.1 % more than `stake`.
 
         Without a `command`, a `function` or a `policy`, it runs the code of the subnet's first validator. With
         `command=False` and no function, nothing runs, and the test sets its weights.
         """
+
+    def _buy_own_stake(self, name: str, tao: Amount, netuid: int) -> None:
+        self.fund(name, tao)
+        self.add_stake(name, name, tao, netuid)
+
+    def _tao_to_stake(self, stake: float | None, tao: Amount | None, netuid: int) -> Amount:
+        """The TAO that a new validator spends: `tao`, or what `stake` costs now."""
+        if stake is None and tao is not None:
+            return tao
+        if stake is None or tao is not None:
+            raise invalid("a validator needs either `stake` or `tao`", "Pass one, as in stake=1000, which is alpha.")
+
+        pool = self.subnet(netuid)
+        if not is_number(stake) or not 0 < (alpha := float(stake) * STAKE_MARGIN) < pool.pool_alpha:
+            remedy = f"Pass a positive number below the pool's {pool.pool_alpha:,.0f} α, or use a larger pool."
+            raise invalid(f"cannot buy a stake of {stake!r:.80} α", remedy)
+
+        # The price of a weighted pool is the ratio of its reserves times that of its weights.
+        exponent = pool.price * pool.pool_alpha / pool.pool_tao
+        cost = pool.pool_tao * (math.pow(1 - alpha / pool.pool_alpha, -exponent) - 1)
+        return cost / (1 - float(self.params(netuid)["fee_rate"]))
 
     @abstractmethod
     def remove(self, *names: str) -> None:

@@ -252,7 +252,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self,
         name: str,
         *,
-        tao: Amount,
+        stake: float | None = None,
+        tao: Amount | None = None,
         command: str | Literal[False] | None = None,
         function: Function | None = None,
         policy: str = "honest",
@@ -261,15 +262,20 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self._netuid(netuid)
+        cost = self._tao_to_stake(stake, tao, netuid)
         if command is None and function is None and policy == "honest":
             validators = (one for one in self._neurons.values() if one.get("role") == "validator")
             judges = (one for one in validators if one["netuid"] == netuid)
             command, sdk = next(((one["program"], one["sdk"]) for one in judges if one["program"]), (None, sdk))
-        options = ["--validator", "--stake", amount(tao), *self._program(name, command, function, sdk)]
+        at_once = cost if stake is None else 0
+        options = ["--validator", "--stake", amount(at_once), *self._program(name, command, function, sdk)]
         options += self._owner_options(name, None)
         # As in a network file, a validator that runs nothing follows no policy.
         policy = "honest" if command is False else policy
         hotkey = self._add(name, netuid, options + ["--policy", policy] * (policy != "honest"), timeout)
+        if stake is not None:
+            # The registration has moved the price.
+            self._buy_own_stake(name, self._tao_to_stake(stake, None, netuid), netuid)
         return self.metagraph(netuid)[hotkey]
 
     def replace(

@@ -337,7 +337,8 @@ class Sim(AnyNetwork):
         self,
         name: str,
         *,
-        tao: Amount,
+        stake: float | None = None,
+        tao: Amount | None = None,
         command: str | Literal[False] | None = None,
         function: Function | None = None,
         policy: str = "honest",
@@ -350,13 +351,15 @@ class Sim(AnyNetwork):
         if command and not function:
             raise invalid(f"{name} needs a function, because a Sim cannot run programs", "Pass function=....")
 
+        # Bad arguments must fail before the registration, and the price is that after it.
+        self._tao_to_stake(stake, tao, netuid)
         if command == "" and function is None:
             self._add_idle(name, None, netuid)
         else:
             self._join(name, None, netuid)
             self._enlist(name, netuid, function, policy)
-        self.fund(name, tao)
-        self.add_stake(name, name, tao, netuid)
+
+        self._buy_own_stake(name, self._tao_to_stake(stake, tao, netuid), netuid)
         return self.metagraph(netuid)[self._hotkey(name)]
 
     def may_crash(self, *names: str) -> None:

@@ -2,7 +2,10 @@
 //!
 //! Three more spellings are serde aliases on their types; `aliases` lists them.
 
-use crate::harness::{MarketSpec, NetworkSpec, SubnetSpec, spec::Share};
+use crate::harness::{
+    MarketSpec, NetworkSpec, SubnetSpec,
+    spec::{Market, Share},
+};
 use std::fmt::Display;
 use taonet_chain::{
     ConsensusMode,
@@ -136,11 +139,11 @@ fn move_market(subnet: &mut SubnetSpec) {
     let [share @ Some(_), miners_sell @ Some(_), validators_sell @ Some(_)] = shares[..] else { return };
 
     let market = MarketSpec { share, miners_sell, validators_sell, ..MarketSpec::default() };
-    if market.has_valid_share() && subnet.market.is_none() {
+    if market.has_valid_share() && subnet.market.spec().is_none() {
         let (tao, alpha) = subnet.reserves();
         subnet.tao = Some(tao);
         subnet.alpha = Some(alpha);
-        subnet.market = Some(market);
+        subnet.market = Market::On(market);
         subnet.params.remove("market");
     }
 }

@@ -26,6 +26,6 @@ def test_a_miner_that_stops_loses_its_rewards(sim: Sim):
 
 
 def test_the_audit_has_no_finding(taonet: Taonet):
-    audit = taonet.audit("subnet.toml", scoring=Scoring, miners=[lazy, forward], cost=0.00001, market=True, neurons=24)
+    audit = taonet.audit("subnet.toml", scoring=Scoring, miners=[lazy, forward], cost=0.00001, neurons=24)
     audit.report("audit.html")
     assert not audit.findings, str(audit)

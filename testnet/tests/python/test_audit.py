@@ -124,6 +124,15 @@ def test_a_burn_share_halves_the_pay_in_a_market_with_commit_reveal(audit):
     assert 0 < pay(1) == pytest.approx(pay(0) / 2, rel=0.01)
 
 
+def test_a_market_is_the_default_unless_the_file_has_its_own_pool(audit):
+    def pay(subnet, **changes):
+        return audit({"subnet": [{"name": "s", "tempo": 10} | subnet]}, attacks=[honest], **changes)["honest"].earned
+
+    alone = pay({}, market=False)
+    assert pay({}) == pay({}, market=True) < alone / 50
+    assert pay({"market": False}) == pay({"tao": 5000}) == alone
+
+
 def test_miners_may_be_async_and_have_state(audit):
     class Keeper:
         def __init__(self, size=8):

@@ -47,7 +47,9 @@ def test_a_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name, tempo):
 
 @pytest.mark.parametrize(("case", "name"), MORE_CASES)
 def test_a_later_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name):
-    before, after = (taonet.audit(network(), **case(is_fixed), only=name, neurons=16) for is_fixed in (False, True))
+    # In a market, the registration fees of the clones leave their gain unclear.
+    changes = {"only": name, "neurons": 16, "market": case is not gamed_more.cloned_leader}
+    before, after = (taonet.audit(network(), **case(is_fixed), **changes) for is_fixed in (False, True))
     assert before[name] in before.findings and before[name].advice, str(before)
     assert not after.findings, str(after)
 

@@ -190,7 +190,7 @@ def test_a_card_leads_with_an_attack_that_gains_and_offers_that_one(tmp_path):
 
 def test_what_a_card_offers_for_an_own_attack_plays_it_again(audit):
     design = planted.six_of_eight() | {"attacks": Attack("mine", ["is silent after question 6"])}
-    result = audit(design, only="mine")
+    result = audit(design, only="mine", market=False)
     assert "for a test: only='mine'" in str(result) and "does not understand your questions" in str(result)
 
 

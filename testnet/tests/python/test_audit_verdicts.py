@@ -75,9 +75,8 @@ def test_an_attack_must_beat_a_cheaper_honest_miner_and_staying_out(row):
         return {one.uid: gamed.accuracy(one) ** 0.5 for one in miners}
 
     def verdict(cost):
-        return row(
-            gamed.design(roots, cost=cost), Attack("lazy", ["is silent on 50% of the questions"]), epochs=8
-        ).verdict
+        lazy = Attack("lazy", ["is silent on 50% of the questions"])
+        return row(gamed.design(roots, cost=cost), lazy, epochs=8, market=False).verdict
 
     assert [verdict(cost) for cost in (0.035, [0, 0.035, 0.035], 1)] == ["found", "not found", "not found"]
 
@@ -223,7 +222,7 @@ def test_scores_that_never_settle_clear_nothing(row, name):
     assert one.verdict == "unclear" and "too short to rule this out" in one.detail
 
 
-@pytest.mark.parametrize("params", [{}, {"commit_reveal_enabled": True, "sdk_reveal_timing": True}])
+@pytest.mark.parametrize("params", [{}, {"commit_reveal_enabled": True}])
 def test_noise_of_the_twin_does_not_hide_that_an_attacker_earns_nothing(taonet, params):
     """With late weights, a newcomer is paid once for the last owner of its UID. That is no gain of the attack."""
     only = ["is silent", "guesses", "invents answers", "negates its numbers"]

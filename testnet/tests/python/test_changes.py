@@ -59,6 +59,15 @@ def fragile(net, folder):
     (folder / "crash").unlink(missing_ok=True)
 
 
+def test_a_new_validator_buys_its_stake_in_alpha(net):
+    for wrong in [{}, {"stake": 1, "tao": 1}, {"stake": 10**9}, {"stake": -1}, {"stake": "much"}]:
+        with pytest.raises(TaonetError, match="stake"):
+            net.add_validator("buyer", command=False, **wrong)
+
+    net.add_validator("buyer", stake=1000, command=False)
+    assert 1000 <= net.stake("buyer") < 1002
+
+
 def test_a_test_adds_and_removes_neurons_with_their_programs(net):
     late = net.add_miner("late", coldkey="mallory", **SMART)
     assert (late.uid, late.name) == (3, "late") and late.axon

@@ -99,7 +99,7 @@ def describe(dice, has_market):
         subnets[0]["market"] = {"share": 0.2}
 
     params = {"pending_childkey_cooldown": 5, "all_precompiles": True}
-    params |= dice.choice([{}, {"sdk_reveal_timing": True}])
+    params |= dice.choice([{}, {"sdk_reveal_timing": False}])
     return {"runtime": dice.choice([425, 495]), "network": {"authorities": 1, "params": params}, "subnet": subnets}
 
 

@@ -129,4 +129,4 @@ def test_what_a_dump_has_from_another_release_is_ignored_with_a_note(taonet, cap
 )
 def test_a_dump_that_cannot_hold_is_refused(taonet, change, says):
     with pytest.raises(TaonetError, match=says):
-        taonet.sim(PLAIN, params=NEW | change)
+        taonet.sim(PLAIN, params=NEW | change, runtime=425)

@@ -159,8 +159,17 @@ def test_a_market_counts_the_other_subnets_of_the_file(taonet, runtime):
 
 
 def test_a_started_subnet_gets_tao_under_the_preset_mainnet(taonet):
-    old, new = (taonet.sim(network(), overrides={"network.preset": "mainnet", "revision": one}) for one in (1, 2))
+    changes = ({"network.preset": "mainnet", "revision": one} for one in (1, 2))
+    old, new = (taonet.sim(network(), overrides=one, market=False, runtime=425) for one in changes)
     assert old.subnet().pool_tao == 5000 < new.subnet().pool_tao and "no new TAO" in old.subnet().note
+
+
+def test_the_preset_mainnet_gives_a_market_and_the_owner_at_uid_0(taonet):
+    file = {"network": {"preset": "mainnet", "authorities": 1}, "subnet": [{"name": "s", "miners": [{"name": "m"}]}]}
+    for net in (taonet.sim(file), taonet.up(file)):
+        net.blocks(1)
+        assert net.subnet().share == pytest.approx(0.0021, rel=0.01)
+        assert [neuron.name.removesuffix(".hot") for neuron in net.metagraph()] == ["owner", "m"]
 
 
 def test_an_impossible_market_is_refused(taonet):

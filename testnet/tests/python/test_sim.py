@@ -172,7 +172,8 @@ def test_the_runtime_of_a_file_can_be_changed(taonet, subnet, runtime):
 
 
 def test_a_sim_refuses_a_swap_to_a_coldkey_that_cannot_take_over(taonet):
-    sim = taonet.sim({"subnet": [{"name": "s"}]})
+    # Newer runtimes merge the two accounts.
+    sim = taonet.sim({"subnet": [{"name": "s"}]}, runtime=425)
     sim.send("tx", "announce-coldkey-swap", "//fresh", "--key", "//Eve")
     with pytest.raises(TaonetError, match="Eve cannot take over from Dave"):
         sim.send("tx", "announce-coldkey-swap", "//Eve", "--key", "//Dave")

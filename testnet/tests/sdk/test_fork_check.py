@@ -31,6 +31,8 @@ miners = [{{ name = "poor" }}, {{ name = "good" }}, {{ name = "fair" }}]
 """
 WHOLE = 2**64 - 1
 FULL = "max_allowed_uids = 5, min_allowed_uids = 1, immunity_period = 0, min_non_immune_uids = 0"
+# With this, a commit is revealed in an epoch's own block.
+EARLY = "sdk_reveal_timing = false"
 
 
 @pytest.fixture
@@ -227,7 +229,7 @@ def incentives(source):
     ],
 )
 def test_weights_that_the_epochs_block_reveals_are_replayed(started, runtime, subnet, mechanism, meanwhile):
-    source = started(runtime, subnet=subnet)
+    source = started(runtime, EARLY, subnet=subnet)
     source.taonet("dev set-param 1 commit_reveal_enabled true")
     source.taonet(f"weights set 1 --uids 2,3,4 --weights 9,1,1 -k large --mechanism {mechanism}")
     if meanwhile:
@@ -240,7 +242,7 @@ def test_weights_that_the_epochs_block_reveals_are_replayed(started, runtime, su
 
 
 def test_commits_are_read_with_the_types_of_the_public_network(started):
-    source = started()
+    source = started(network=EARLY)
     source.taonet("dev set-param 1 commit_reveal_enabled true")
     source.taonet("weights commit -u 1 --uids 2,3,4 --weights 1,1,1 -k small")
     source.taonet("weights set 1 --uids 2,3,4 --weights 9,1,1 -k large")
@@ -280,7 +282,7 @@ def test_an_open_commit_hides_a_newcomer_in_the_fork_too(started, kind):
 
 
 def test_revealed_weights_that_a_registration_has_erased_are_named(started):
-    source = started(425, subnet=FULL)
+    source = started(425, EARLY, subnet=FULL)
     source.taonet("dev set-param 1 commit_reveal_enabled true")
     source.taonet("weights set 1 --uids 0,2,3,4 --weights 1,2,9,8 -k large")
     in_the_epochs_block(source, "subnets register -u 1 -k eve -H //new")

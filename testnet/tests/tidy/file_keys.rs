@@ -19,9 +19,14 @@ fn table(code: &str, name: &str) -> String {
     };
     let mut table = "| key | meaning |\n|---|---|\n".to_owned();
     let (mut doc, mut renamed) = (String::new(), None);
-    for line in definition.lines().map(str::trim).take_while(|line| *line != "}") {
+    let mut lines = definition.lines().map(str::trim).take_while(|line| *line != "}");
+    while let Some(line) = lines.next() {
         if let Some(sentence) = line.strip_prefix("///") {
             doc += sentence;
+        } else if line == "#[serde(skip)]" {
+            // No file has this field.
+            lines.next();
+            doc.clear();
         } else if line.starts_with("#[") {
             renamed = line.split_once("rename = \"").and_then(|(_, rest)| rest.split('"').next()).or(renamed);
         } else {

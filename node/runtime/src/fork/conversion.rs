@@ -78,7 +78,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
 
     record.notes = source.notes.borrow().iter().map(|note| note.sentence.clone()).collect();
     genesis.set_fork(&record);
-    Ok(genesis.with_revision(Revision::LATEST))
+    Ok(genesis.with_revision(Revision::LATEST).for_new_network())
 }
 
 /// The subnets of the source, without root.

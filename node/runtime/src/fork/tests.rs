@@ -127,7 +127,8 @@ fn newest(consensus: &str) -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions::default())
         .with_newest_revision()
         .with_runtime(Runtime::LATEST)
-        .with_live_settings();
+        .with_live_settings()
+        .for_new_network();
     genesis.params.insert("emission_bar_rank".to_owned(), 1.into());
     let mut second = genesis.subnets[0].clone();
     (second.netuid, second.tao) = (2, Tao::whole(9_000));

@@ -525,10 +525,6 @@ fn announce(record: &NetworkRecord, options: &Options, screen: &mut Screen) {
 
     screen.done("chain", format!("{accounts} accounts, {subnet}, {neurons} neurons{of_them}"));
     if let Some(Runtime { number, month, .. }) = record.runtime() {
-        let newer = match Runtime::LATEST.number {
-            latest if latest > *number => format!("; to use {latest}, add --runtime latest"),
-            _ => String::new(),
-        };
-        screen.done("runtime", format!("{number} ({month}){newer}"));
+        screen.done("runtime", format!("{number} ({month})"));
     }
 }

@@ -291,9 +291,9 @@ pub(super) fn make(
     options.check_programs(&neurons).and_then(|()| limits::check_folders(&neurons)).map_err(invalid)?;
 
     let mut genesis = genesis(id, options, &neurons)?;
-    // A fork and a description bring their own revision.
+    // A fork and a description bring their own runtime and revision.
     if options.fork.is_none() && options.setup.is_none() {
-        genesis = genesis.with_revision(Revision::LATEST);
+        genesis = genesis.with_runtime(Runtime::LATEST).with_revision(Revision::LATEST);
     }
     if let Some(runtime) = runtime {
         genesis = genesis.with_runtime(runtime);
@@ -316,7 +316,7 @@ pub(super) fn make(
 /// Writes the folder of a network with this genesis. Also returns the lock of [`Home::create_locked`].
 pub(super) fn make_with(
     home: &Home,
-    mut genesis: Genesis,
+    genesis: Genesis,
     neurons: Vec<NeuronRecord>,
     options: &Options,
     syncs: Syncs,
@@ -325,7 +325,7 @@ pub(super) fn make_with(
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
 
-    add_new_settings(&mut genesis);
+    let genesis = with_new_settings(genesis);
 
     let (dir, lock) = home.create_locked(id)?;
     let fill_folder = || {
@@ -347,10 +347,11 @@ pub(super) fn make_with(
 
 /// Adds the settings of new networks. They are not part of `genesis`, because a network on several computers finds its
 /// chain by the genesis hash.
-pub(super) fn add_new_settings(genesis: &mut Genesis) {
+pub(super) fn with_new_settings(mut genesis: Genesis) -> Genesis {
     for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
         genesis.params.entry(setting.to_owned()).or_insert(true.into());
     }
+    genesis.for_new_network()
 }
 
 /// Reserves the ports, and writes the genesis and the folders of all nodes and neurons into `dir`.

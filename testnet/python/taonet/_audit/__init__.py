@@ -86,7 +86,7 @@ class Auditor:
         """
         # At the top, these imports would slow down the start of every miner.
         from .steps import Request, audit
-        from .world import audited
+        from .world import audited, fits_market
 
         if not isinstance(miners, (list, tuple)) or len(miners) < 2:
             raise invalid("the audit needs a list of two or more honest miners", "List them from worst to best.")
@@ -97,8 +97,11 @@ class Auditor:
 
         with closing(Pipe()) as pipe:
             description, _ = describe(pipe, self.folder, file, params or {}, overrides or {})
+        subnet = audited(description, netuid)
         if market is not None:
-            audited(description, netuid)["market"] = market
+            subnet["market"] = market
+        elif len(description["subnet"]) == 1 and fits_market(subnet):
+            subnet.setdefault("market", True)
 
         costs = list(cost) if isinstance(cost, (list, tuple)) else listed(cost) * len(miners)
         design = Design(description, netuid, scoring, miners, costs, neurons, epochs, seed)

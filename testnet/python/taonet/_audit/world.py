@@ -140,6 +140,16 @@ def audited(description: dict[str, Any], netuid: int | None) -> dict[str, Any]:
     return chosen
 
 
+def is_on(value: Any) -> bool:
+    """Whether a description has `true` here, in any of its spellings."""
+    return str(value).strip().lower() in ("true", "on", "yes", "1")
+
+
+def fits_market(subnet: Mapping[str, Any]) -> bool:
+    """Whether a subnet is started and has no pool of its own."""
+    return is_on(subnet.get("started", True)) and subnet.keys().isdisjoint(("tao", "alpha", "shares_per_unit"))
+
+
 def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str], list[str]]:
     """Fills a subnet with the audit's miners. Returns the names of the validators and of those miners.
 
@@ -165,7 +175,7 @@ def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str
         validators.append({"name": CHALLENGER, "stake": round(STAKE * share)})
 
     market = subnet.get("market")
-    if isinstance(market, dict) or str(market).strip().lower() in ("true", "on", "yes", "1"):
+    if isinstance(market, dict) or is_on(market):
         # Miners and validators do not sell during a run, so that an attacker and its control sell at the same price.
         subnet["market"] = (market if isinstance(market, dict) else {}) | {"miners_sell": "0%", "validators_sell": "0%"}
 

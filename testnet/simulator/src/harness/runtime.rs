@@ -22,7 +22,8 @@ impl NetworkSettings {
 impl NetworkSpec {
     /// The runtime whose rules the network follows.
     pub fn runtime(&self) -> &'static Runtime {
-        Runtime::of_params(&self.network.chain_params())
+        let params = self.network.chain_params();
+        if params.contains_key(KEY) { Runtime::of_params(&params) } else { self.network.defaults.runtime() }
     }
 
     /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
@@ -31,28 +32,9 @@ impl NetworkSpec {
         let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
         runtime.replace_in(&mut self.network.params, subnets.chain([&mut self.network.new_subnet]));
 
-        // `replace_in` leaves the first runtime unnamed, and the preset's would then apply.
-        if self.network.preset.runtime().is_some() {
-            self.network.params.insert(KEY.to_owned(), runtime.number.into());
-        }
+        // `replace_in` leaves the first runtime unnamed, and the default would then apply.
+        self.network.params.insert(KEY.to_owned(), runtime.number.into());
         self
-    }
-
-    /// This network under each revision that a stored chain of it can have, newest first.
-    pub fn under_each_revision(&self) -> Vec<NetworkSpec> {
-        let under = |revision: Revision| {
-            let mut spec = self.clone();
-            spec.network.params.insert(REVISION.key.to_owned(), revision.into());
-            spec
-        };
-
-        // A chain that was started under `latest` keeps the revision of that time.
-        let is_number = |text: &ParamText| text.0.parse::<u16>().is_ok();
-        if self.network.params.get(REVISION.key).is_some_and(is_number) {
-            vec![self.clone()]
-        } else {
-            Revision::all().map(under).collect()
-        }
     }
 
     /// The revision that the description names, or else the newest.
@@ -61,10 +43,11 @@ impl NetworkSpec {
         if REVISION.is_in(params) { REVISION.read(params, "params") } else { Ok(Revision::LATEST) }
     }
 
-    /// Writes the runtime in `genesis` as its number. The first runtime is the default, and is left out. An invalid
+    /// Writes the runtime in `genesis` as its number. The first runtime is left out, as in stored chains. An invalid
     /// name stays, so that building the genesis reports it. The preset `mainnet` also gets the runtime's live settings.
     pub(super) fn under_runtime(&self, mut genesis: Genesis) -> Genesis {
-        if let Some(Ok(runtime)) = genesis.params.get(KEY).map(|text| Runtime::parse(&text.0)) {
+        let named = genesis.params.get(KEY).map(|text| Runtime::parse(&text.0));
+        if let Ok(runtime) = named.unwrap_or(Ok(self.network.defaults.runtime())) {
             genesis.params.remove(KEY);
             if runtime != Runtime::FIRST {
                 genesis.params.insert(KEY.to_owned(), runtime.number.into());
@@ -76,7 +59,7 @@ impl NetworkSpec {
 }
 
 impl Builder {
-    /// Sets the runtime whose rules the network follows: a number such as 495, or `"latest"`. The default is 425.
+    /// Sets the runtime whose rules the network follows: a number such as 425, or `"latest"`, which is the default.
     pub fn runtime(mut self, runtime: impl fmt::Display) -> Builder {
         self.setup.network.params.insert(KEY.to_owned(), ParamText::from(runtime));
         self
@@ -107,13 +90,13 @@ mod tests {
 
     #[test]
     fn a_file_names_its_runtime_in_any_of_three_tables() {
-        let expected = genesis("").with_runtime(Runtime::LATEST);
-        assert_ne!(expected.hash(), genesis("").hash());
+        let expected = genesis("");
+        assert_eq!(expected.runtime(), Runtime::LATEST);
         for table in ["", "[network]\n", "[network.params]\n"] {
             for name in ["495", "\"495\"", "\"latest\""] {
                 assert_eq!(genesis(&format!("{table}runtime = {name}\n")), expected);
             }
-            assert_eq!(genesis(&format!("{table}runtime = 425\n")), genesis(""));
+            assert_eq!(genesis(&format!("{table}runtime = 425\n")).params[KEY], 425.into());
         }
         assert_eq!(genesis("runtime = 495\n[network]\nruntime = 495\n"), expected);
     }
@@ -123,7 +106,7 @@ mod tests {
         assert_eq!(REVISION.read(&genesis("").params, ""), Ok(Revision::LATEST));
         for table in ["", "[network]\n", "[network.params]\n"] {
             let text = format!("{table}revision = 1\n");
-            assert!(!REVISION.is_in(&genesis(&text).params));
+            assert_eq!(genesis(&text).params[REVISION.key], 1.into());
             assert_eq!(through_scenario(&text).genesis(), Ok(genesis(&text)));
         }
     }
@@ -133,10 +116,10 @@ mod tests {
         for table in ["", "[network]\n", "[network.params]\n"] {
             let text = format!("{table}revision = \"latest\"\n");
             assert_eq!(genesis(&text), genesis(""));
-            let stored = read_setup(&text).expect(&text).under_each_revision();
-            assert_eq!(stored, read_setup("").expect("valid").under_each_revision());
+            let stored = read_setup(&text).expect(&text).readings();
+            assert_eq!(stored, read_setup("").expect("valid").readings());
         }
-        let file = format!("revision = \"latest\"\n{}", genesis("revision = 1").to_toml());
+        let file = genesis("revision = 1").to_toml().replace("revision = \"1\"", "revision = \"latest\"");
         let error = Genesis::from_toml(&file).expect_err("a genesis must not change").to_string();
         assert!(error.contains(&format!("by number; the latest is {}", Revision::LATEST)), "{error}");
     }
@@ -148,7 +131,7 @@ mod tests {
             ("seed = 1\nrevision = 999\n", 2, "Update taonet"),
             ("[network]\n\nruntime = true\n", 3, "there is no runtime `true`"),
             ("\nruntime = 425\n[network]\nruntime = 495\n", 2, "two different runtimes"),
-            ("[network.params]\n\nemission_bar_rank = 2\n", 3, "needs a newer runtime than 425"),
+            ("[network.params]\nruntime = 425\nemission_bar_rank = 2\n", 3, "needs a newer runtime than 425"),
         ];
         for (text, line, says) in table {
             let (found, _, sentence) = read_setup(text).expect_err(text).in_file();
@@ -158,7 +141,7 @@ mod tests {
 
     #[test]
     fn a_scenario_takes_the_runtime_of_its_network_file() {
-        assert_eq!(through_scenario(&format!("runtime = 495\n{SUBNET}")).runtime().number, 495);
+        assert_eq!(through_scenario(&format!("runtime = 425\n{SUBNET}")).runtime().number, 425);
     }
 
     #[test]
@@ -170,16 +153,18 @@ mod tests {
 
     #[test]
     fn the_preset_mainnet_has_the_settings_of_its_runtime() {
-        let start = |builder: Builder| builder.subnet(SubnetSpec::named("s")).build().expect("it builds");
+        let start = |builder: Builder| {
+            builder.subnet(SubnetSpec::named("s").pool(5_000, 4_000)).build().expect("it builds")
+        };
         let settings = |builder: Builder| {
             let sim = start(builder.param("tx_rate_limit", 7));
             let (network, added) = (params::network(sim.state()), added_params::network(sim.state()));
             (added.runtime, network.subnet_limit, added.emission_bar_rank, network.tx_rate_limit)
         };
         let mainnet = || Sim::builder().preset(Preset::Mainnet);
-        assert_eq!(settings(mainnet()), (425, 128, 32, 7));
-        assert_eq!(settings(mainnet().runtime("latest")), (495, 160, 48, 7));
-        assert_eq!(settings(Sim::builder().runtime(495)), (495, 128, 32, 7));
+        assert_eq!(settings(mainnet().runtime(425)), (425, 128, 32, 7));
+        assert_eq!(settings(mainnet()), (495, 160, 48, 7));
+        assert_eq!(settings(Sim::builder()), (495, 128, 32, 7));
         let maturity = |builder: Builder| params::network(start(builder.runtime(495)).state()).maturity_rate;
         assert_eq!([mainnet(), mainnet().param("revision", 1)].map(maturity), [311_622, 934_866]);
         let error = Sim::builder().runtime(500).build().map(drop).expect_err("no such runtime");
@@ -190,6 +175,7 @@ mod tests {
     fn an_older_runtime_leaves_out_the_parameters_that_it_lacks() {
         let newer =
             read_setup(&format!("runtime = 495\n{SUBNET}params.split_owner = \"10%\"\n")).expect("valid");
-        assert_eq!(newer.with_runtime(Runtime::FIRST), read_setup(SUBNET).expect("valid"));
+        let older = read_setup(&format!("runtime = 425\n{SUBNET}")).expect("valid");
+        assert_eq!(newer.with_runtime(Runtime::FIRST), older);
     }
 }

@@ -12,24 +12,27 @@
 //!
 //! The first part of this file has the data types and their builders. `NetworkSpec::unchecked_genesis` then derives the
 //! genesis. The submodules add more methods to the same types: `choices` assigns netuids and UIDs (`numbered`,
-//! `by_uid`), `market` adds competing subnets, and `limits` checks sizes. A `Refusal` is an error together with the key
-//! of the file that caused it.
+//! `by_uid`), `market` adds competing subnets, `mainnet` has what that preset adds to a subnet, and `limits` checks
+//! sizes. A `Refusal` is an error together with the key of the file that caused it.
 //!
 //! Each table of a network file is one struct here, and the book shows the doc comments of its fields. `forms` says how
 //! their values are written. Transactions are signed for the hash of the genesis, and a stored network is recognized by
-//! it, so the genesis of an existing description must not change.
+//! it, so a description must still be able to give the genesis that it gave in earlier releases (`defaults`).
 
 mod choices;
+mod defaults;
 mod forms;
 pub(crate) mod limits;
+mod mainnet;
 mod market;
 mod presets;
 mod refusal;
 mod roster;
 
+pub use defaults::Defaults;
 pub(crate) use forms::as_text;
 pub use forms::{Count, is_like_path};
-pub use market::{MarketSpec, Share};
+pub use market::{Market, MarketSpec, Share};
 pub use presets::{Preset, SDK_SLOT_MS, SDK_TEMPO};
 pub(crate) use refusal::Refusal;
 pub(crate) use roster::Roster;
@@ -106,6 +109,9 @@ pub struct NetworkSettings {
     /// How authorities are chosen: `authority` (appointed by governance; the default) or `stake` (elected at the end of
     /// every era). With `stake`, `n0` starts with 10,000 TAO on root, and each further node with 1,000 more.
     pub consensus: Option<ConsensusMode>,
+    /// What the omitted keys mean. No file can set this.
+    #[serde(skip)]
+    pub defaults: Defaults,
 }
 
 /// An account with money.
@@ -158,9 +164,10 @@ pub struct SubnetSpec {
     /// The alpha in its pool; by default 4,000.
     #[serde(default, with = "optional_text")]
     pub alpha: Option<Alpha>,
-    /// `true` or a table places it among other subnets, so that it gets only a small share of the new TAO.
-    #[serde(default, deserialize_with = "market::read")]
-    pub market: Option<MarketSpec>,
+    /// `true` or a table places it among other subnets, so that it gets only a small share of the new TAO. By default,
+    /// only the preset `mainnet` does that.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub market: Market,
     /// The number of shares for each base unit of a validator's stake; by default 1. A higher value simulates share
     /// inflation caused by rounding. The moving price and the price of a registration then start at their minimum.
     pub shares_per_unit: Option<u64>,
@@ -255,6 +262,7 @@ impl Default for NetworkSettings {
             new_subnet: ParamTexts::new(),
             link: Link::default(),
             consensus: None,
+            defaults: Defaults::Current,
         }
     }
 }
@@ -356,7 +364,7 @@ impl SubnetSpec {
             owner: default_owner(),
             tao: None,
             alpha: None,
-            market: None,
+            market: Market::Unset,
             shares_per_unit: None,
             started: default_started(),
             params: ParamTexts::new(),
@@ -388,7 +396,7 @@ impl SubnetSpec {
 
     /// The TAO and the alpha with which the pool starts.
     pub fn reserves(&self) -> (Tao, Alpha) {
-        match &self.market {
+        match self.market.spec() {
             Some(market) => market.reserves(self),
             None => (self.tao.unwrap_or(Tao::whole(5_000)), self.alpha.unwrap_or(Alpha::whole(4_000))),
         }
@@ -523,12 +531,20 @@ impl NetworkSpec {
     /// # Errors
     /// The description is invalid.
     pub fn genesis(&self) -> Result<Genesis, HarnessError> {
+        self.with_additions().genesis_without_additions()
+    }
+
+    /// The genesis without the market and the owner's neuron that the preset `mainnet` adds. Forks and exports use it.
+    ///
+    /// # Errors
+    /// The description is invalid.
+    pub fn genesis_without_additions(&self) -> Result<Genesis, HarnessError> {
         let genesis = self.unchecked_genesis().map_err(|refusal| *refusal.error)?;
         genesis.build()?;
         Ok(genesis)
     }
 
-    /// The genesis, which the chain may still refuse.
+    /// The genesis without additions, which the chain may still refuse.
     pub(crate) fn unchecked_genesis(&self) -> Result<Genesis, Refusal> {
         if !(1..=128).contains(&self.network.authorities) {
             return Err(HarnessError::Authorities(self.network.authorities).into());
@@ -574,7 +590,11 @@ impl NetworkSpec {
         genesis.accounts = self.balances(&genesis)?;
         self.enable_emission(&mut genesis)?;
         self.add_market(&mut genesis)?;
-        Ok(genesis)
+
+        Ok(match self.network.defaults {
+            Defaults::Current => genesis.for_new_network(),
+            Defaults::Old => genesis,
+        })
     }
 
     /// Applies `consensus`. Elected authorities get the same root stakes as in the development preset.

@@ -4,7 +4,10 @@
 //! `0.50`, and the hash of a genesis covers their spelling. For the same reason a description is deserialized from the
 //! text (`read/syntax.rs`), where an error also finds its line.
 
-use crate::old_files::{self, Renamed};
+use crate::{
+    harness::spec::Defaults,
+    old_files::{self, Renamed},
+};
 use taonet_chain::{genesis::dumps, text::places};
 use toml::Table;
 
@@ -18,6 +21,8 @@ pub struct Document {
     renamed: Vec<Renamed>,
     /// What [`Document::canonical`] prints in place of `values`.
     canonical: Option<Table>,
+    /// The defaults with which its network is read.
+    pub(super) defaults: Defaults,
 }
 
 /// What a scenario takes from the network file that it names.
@@ -45,7 +50,14 @@ impl Document {
             Ok(values) => (values, None),
             Err(error) => (Table::new(), Some(error)),
         };
-        Document { text, values, syntax_error, renamed: Vec::new(), canonical: None }
+        Document {
+            text,
+            values,
+            syntax_error,
+            renamed: Vec::new(),
+            canonical: None,
+            defaults: Defaults::Current,
+        }
     }
 
     /// The text, with the file's comments.

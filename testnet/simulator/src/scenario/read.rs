@@ -39,7 +39,7 @@ use super::{
     runtime,
 };
 use crate::{
-    harness::{HarnessError, NetworkSpec, SubnetSpec},
+    harness::{HarnessError, NetworkSpec, SubnetSpec, spec::Defaults},
     old_files,
     sim::Link,
 };
@@ -123,6 +123,22 @@ impl Document {
         Ok(setup)
     }
 
+    /// Like [`Document::setup`], for a chain that may exist already. It also accepts a file that is valid only with the
+    /// old defaults, so some of the [readings](NetworkSpec::readings) of the result may have no genesis.
+    ///
+    /// # Errors
+    /// Those of [`Document::setup`], if the old defaults do not help.
+    pub fn setup_of_any_age(&self) -> Result<NetworkSpec, HarnessError> {
+        self.setup().or_else(|error| {
+            let mut old = self.clone();
+            old.defaults = Defaults::Old;
+
+            let mut setup = old.setup().or(Err(error))?;
+            setup.network.defaults = Defaults::Current;
+            Ok(setup)
+        })
+    }
+
     /// Checks a network file, and returns what a scenario takes from it.
     ///
     /// # Errors
@@ -184,6 +200,7 @@ fn read_network(file: &Document) -> Result<NetworkSpec, HarnessError> {
 
 /// Reads what serde cannot in a description, and checks its runtime.
 fn completed(file: &Document, mut setup: NetworkSpec) -> Result<NetworkSpec, HarnessError> {
+    setup.network.defaults = file.defaults;
     old_files::move_settings(&mut setup)
         .map_err(|(path, sentence)| HarnessError::at_value(file.text(), &path, sentence))?;
     respell_methods(&mut setup.subnets);

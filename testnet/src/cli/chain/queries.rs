@@ -512,8 +512,7 @@ async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
 
     let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
     let Some(all) = session.read_at(Some(height), read).await? else {
-        let remedy =
-            "`taonet root claims` shows root dividends. Baskets require `taonet up --runtime latest`.";
+        let remedy = "`taonet root claims` shows root dividends. Baskets require runtime 495.";
         return Err(ApiError::not_found("this network's runtime does not support root baskets", remedy));
     };
 

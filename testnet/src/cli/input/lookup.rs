@@ -288,7 +288,16 @@ impl Source {
 
     /// The network that the file describes, for a network of processes.
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
-        let setup = self.document.setup().map_err(|error| self.invalid(&error))?;
+        self.linted(self.document.setup())
+    }
+
+    /// The same for a chain that may exist already, and so may have the old defaults.
+    pub(crate) fn setup_of_any_age(&self) -> Result<NetworkSpec, CliError> {
+        self.linted(self.document.setup_of_any_age())
+    }
+
+    fn linted(&self, setup: Result<NetworkSpec, HarnessError>) -> Result<NetworkSpec, CliError> {
+        let setup = setup.map_err(|error| self.invalid(&error))?;
         lints::check_folders(&self.document).map_err(|clash| self.invalid(&clash))?;
         for clash in lints::clashes(&self.document) {
             remark(&format!("{}: {clash}", self.name));
@@ -310,7 +319,7 @@ pub(crate) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
 /// Reads a network file, and returns its options and its text.
 pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
     let source = Source::read(file)?;
-    let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
+    let options = hosts::options(source.setup_of_any_age()?, workdir.unwrap_or(source.folder));
     let wrong = |what| CliError::usage(format!("{}: {what}", file.display()), "");
     Ok((options.map_err(wrong)?, source.document.text().to_owned()))
 }

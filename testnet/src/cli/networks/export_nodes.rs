@@ -27,8 +27,6 @@ use taonet_subnets::values;
 
 /// The network file of a user who names none.
 const DEFAULT_NETWORK: &str = r#"
-runtime = 495
-
 [[subnet]]
 name = "tour"
 validators = [{ name = "judge", stake = "5000" }]

@@ -48,7 +48,7 @@ pub(crate) struct Localnet {
     #[arg(long, default_value_t = Options::default().sdk_port)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
     port: u16,
-    /// The Bittensor runtime whose rules apply: a version number, or `latest` [default: 425]
+    /// The Bittensor runtime whose rules apply: a version number, or `latest` [default: latest]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
     /// Exit immediately; accepted for compatibility with subtensor-localnet

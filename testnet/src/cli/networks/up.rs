@@ -70,8 +70,8 @@ pub(crate) struct Up {
     /// The genesis to start from
     #[arg(long, value_parser = preset::parser(), default_value = Preset::Dev.name())]
     preset: Preset,
-    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: set by --preset
-    /// demo, the file or the fork, otherwise 425]
+    /// The Bittensor runtime whose rules apply: a version number, such as 425, or `latest` [default: set by the file or
+    /// the fork, otherwise latest]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
     /// The built-in subnets to start [default: text,hear,see]. With --bare, or if --run names only `tour`
@@ -417,10 +417,13 @@ impl Up {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
         let source = self.source()?;
-        let mut setup = source.as_ref().map(Source::setup).transpose()?;
-        if let Some(runtime) = self.runtime {
-            setup = setup.map(|setup| setup.with_runtime(runtime));
-        }
+        let setup = match (&source, self.runtime) {
+            (None, _) => None,
+            (Some(source), None) => Some(source.setup()?),
+            // The file need not be valid under the default runtime.
+            (Some(source), Some(runtime)) => Some(source.setup_of_any_age()?.with_runtime(runtime)),
+        };
+        let setup = setup.map(|setup| self.with_preset(setup));
 
         let default = if self.preset == Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);
@@ -431,7 +434,8 @@ impl Up {
         };
 
         let mut options = plan::Options {
-            preset: self.preset,
+            // A description has its own preset.
+            preset: if setup.is_some() { Preset::Dev } else { self.preset },
             subnets: self.subnets(),
             nodes,
             setup,

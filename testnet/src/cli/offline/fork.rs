@@ -319,7 +319,7 @@ pub(crate) fn announce(fork: &Fork, setup: &NetworkSpec, screen: &mut Screen) {
     let places = fork.places(setup).unwrap_or_default();
     let places: Vec<String> = places.iter().map(|(name, uid)| format!("{name} is UID {uid}")).collect();
 
-    let subnets = setup.genesis().map(|genesis| genesis.subnets).unwrap_or_default();
+    let subnets = setup.genesis_without_additions().map(|genesis| genesis.subnets).unwrap_or_default();
     let of_subnet = subnets.iter().take(setup.subnets.len()).flat_map(|subnet| &subnet.params);
     let of_network = setup.network.chain_params();
     let params = of_network.iter().chain(of_subnet);

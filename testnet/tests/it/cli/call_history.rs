@@ -61,7 +61,11 @@ fn a_commit_has_its_reveal_and_explain_names_a_refusal_until_it_is_corrected() {
         if version == 7 {
             run(&home, "dev set-param 1 weights_version_key 8");
         }
-        run(&home, if version == 9 { "dev mine 1" } else { "dev warp --epochs 1" });
+        run(&home, "dev warp --epochs 1");
+        if version != 9 {
+            // A commit is revealed three blocks after the epoch.
+            run(&home, "dev mine 3");
+        }
     }
     let answer = run(&home, "calls judge");
     let results = ["failed_at_reveal IncorrectWeightVersionKey", "revealed", "committed"];

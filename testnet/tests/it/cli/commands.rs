@@ -24,8 +24,12 @@ struct User {
 
 impl User {
     fn begin() -> User {
+        User::under("latest")
+    }
+
+    fn under(runtime: &str) -> User {
         let home = Home::new();
-        let network = home.up(&["--bare"]);
+        let network = home.up(&["--bare", "--runtime", runtime]);
         let rpc = text(&nodes(&network)[0], "rpc").to_owned();
         User { home, rpc }
     }
@@ -90,7 +94,8 @@ fn stake_is_moved_and_locked() {
 
 #[test]
 fn a_validator_lowers_its_take_lends_stake_and_claims_dividends() {
-    let user = User::begin();
+    // Only this runtime has claim types.
+    let user = User::under("425");
     let val_a = |user: &User| user.succeeds("query hotkey //val-a --netuid 1");
     user.succeeds("root set-take -k //Alice -H //val-a --take 9%");
     assert_eq!(val_a(&user)["take"], 5_898);

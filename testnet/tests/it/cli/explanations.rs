@@ -237,7 +237,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
 #[test]
 fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     let net = Net::new();
-    net.run("dev fund //pat 1000; dev set-param num_root_claims 0");
+    net.run("dev fund //pat 1000");
     let small = net.says(
         "stake add -u 1 -k pat -H val-a --amount 10 --dry-run",
         &["//pat bought 7.9", "α for 10.0000 τ"],
@@ -261,8 +261,8 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     );
     net.says("explain price --sell 10", &["8 you get"]);
 
-    // Turning off registration stops the subnet's emission, so the price does not change before the sale.
-    net.set("registration_allowed false");
+    // Without emission, the price does not change before the sale.
+    net.set("emission_enabled false");
     net.run("stake remove -u 1 -k pat -H val-b --all");
     let before = &net.json("explain stake pat")["subnets"][0];
     assert_eq!(net.json("stake list pat")[0]["proceeds"], before["sale"]);
@@ -292,7 +292,11 @@ fn prices_are_shown_before_and_after_and_explain_the_balance() {
             number(done, "fee") + number(&paid.expect(command)["fields"], "amount")
         );
     }
-    net.says(
+}
+
+#[test]
+fn the_author_of_a_block_gets_its_own_fee_back_under_runtime_425() {
+    Net::with(&["--runtime", "425"]).says(
         "wallet transfer -k //Bob --to m5 --amount 1",
         &["//Bob sent 1.0000 τ to m5", "got the fee back"],
     );
@@ -401,12 +405,28 @@ fn exhaustive_a_purchase_and_its_epochs_are_explained_after_the_blocks_around_th
 }
 
 #[test]
+fn the_chain_sells_root_dividends_under_runtime_425() {
+    let net = Net::with(&["--runtime", "425"]);
+    net.run("dev warp --epochs 4");
+    let drift = net.json("explain price");
+    assert!(drift["root_dividends"].as_i64().is_some_and(|tao| tao < 0), "{drift}");
+    net.says("explain price", &["for the stakers on root", "if nobody buys"]);
+}
+
+#[test]
 fn an_old_state_is_kept_only_at_an_epoch() {
     let net = Net::new();
     net.run("dev warp --blocks 1100");
     net.says("history --epochs 99", &[" 1 20 ", "55 1100"]);
     net.refuses("subnets show --block 7", &["no longer kept", "--archive"]);
     net.says("query block", &[" GMT"]);
+    net.says("query events --from 20 --to 39", &["EpochRan", "BasketDeposited"]);
+}
+
+#[test]
+fn only_automatic_claims_that_pay_are_listed_under_runtime_425() {
+    let net = Net::with(&["--runtime", "425"]);
+    net.run("dev warp --blocks 40");
     let events = net.says("query events --from 20 --to 39", &["RootClaimed //Alice got 0."]);
     assert!(!events.contains("got 0.0000 τ"), "{events}");
 }
@@ -528,13 +548,13 @@ fn a_learner_is_told_what_a_healthy_network_does() {
     let paid: u64 = paid.iter().filter_map(|one| one["amount"].as_u64()).sum();
     assert!(text.starts_with(&format!("val-b earned dividends of {:.4} α", paid as f64 / 1e9)), "{text}");
 
-    // No account trades, so only the chain moves the price: it buys with new TAO, and sells root dividends.
+    // No account trades, so only the chain moves the price: it buys with new TAO. Root dividends stay alpha.
     let drift = net.json("explain price");
     let traded =
         drift["chain_buys"].as_i64().zip(drift["root_dividends"].as_i64()).map(|(buys, root)| buys + root);
     assert_eq!(drift["prices"][1].as_f64() > drift["prices"][0].as_f64(), traded > Some(0), "{drift}");
-    assert!(drift["root_dividends"].as_i64() < Some(0) && drift["accounts"] == 0, "{drift}");
-    net.says("explain price", &["accounts traded nothing", "for the stakers on root", "if nobody buys"]);
+    assert!(drift["root_dividends"] == 0 && drift["accounts"] == 0, "{drift}");
+    net.says("explain price", &["accounts traded nothing", "for the stakers on root"]);
     net.run("stake add -u 1 -H val-b -k //Bob --amount 200");
     net.says("explain price", &["rose by", "accounts bought 199.8"]);
 

@@ -51,10 +51,10 @@ fn a_kept_network_keeps_its_revision_and_a_new_one_has_the_newest() {
 }
 
 #[test]
-fn a_network_without_a_runtime_has_the_first_and_names_the_newest() {
+fn the_first_runtime_can_still_be_chosen() {
     let home = Home::new();
     assert_says(&printed(&home, "up --runtime 430"), "the runtimes are 425, 495");
-    assert_says(&printed(&home, QUIET), "to use 495, add --runtime latest");
+    json(&home, &format!("{QUIET} --runtime 425"));
     assert_eq!(number(&json(&home, "status"), "runtime"), 425);
     assert_eq!(json(&home, "explain emission")["gate"], Value::Null);
     assert_says(&printed(&home, "subnets split 1"), "18.00 %");
@@ -64,7 +64,7 @@ fn a_network_without_a_runtime_has_the_first_and_names_the_newest() {
 #[test]
 fn an_owner_sets_a_split_and_explain_shows_it() {
     let home = Home::new();
-    assert_eq!(number(&json(&home, &format!("{QUIET} --runtime latest")), "runtime"), 495);
+    assert_eq!(number(&json(&home, QUIET), "runtime"), 495);
     assert_says(&printed(&home, "status"), "runtime 495");
     json(&home, "subnets set-split 1 --burn 10% --owner 10% -k //Alice");
     json(&home, "weights set -k //val-a -u 1 --uids 3,4 --weights 1,3");
@@ -94,6 +94,7 @@ fn a_new_scenario_names_the_newest_runtime_and_holds() {
         reports[0]["report"]["root"].clone()
     };
     let older = root("--json scenario run mine.toml --runtime 425");
-    assert_eq!(older, root("--json scenario run first-epoch"));
-    assert_ne!(older, root("--json scenario run mine.toml"));
+    let newer = root("--json scenario run mine.toml");
+    assert_eq!(newer, root("--json scenario run first-epoch"));
+    assert_ne!(newer, older);
 }

@@ -468,23 +468,6 @@ fn exhaustive_the_lesson_on_gaming_has_its_numbers() {
     Reader::exact().reads("docs/book/lesson-gaming.md");
 }
 
-/// The bundled scenarios keep the runtime with which they were released.
-#[test]
-#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_the_lesson_on_gaming_has_the_same_numbers_under_the_demos_runtime() {
-    let reader = Reader::exact();
-    let page = reader.open("docs/book/lesson-gaming.md");
-    let page =
-        page.replace(" --set ", " --runtime 495 --set ").replace(" --broken\n", " --runtime 495 --broken\n");
-
-    let mut runs = steps(&page);
-    runs.retain(|step| step.lines[0].contains("--runtime"));
-    assert_eq!(runs.len(), 4);
-    for step in &runs {
-        reader.takes(step);
-    }
-}
-
 #[test]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_the_page_on_scenarios_has_its_numbers() {

@@ -7,7 +7,7 @@ use crate::support::home::{Home, said};
 use serde_json::Value;
 use std::{fs, path::Path};
 
-fn replace_key(file: &Path, key: &str, value: &str) {
+pub(super) fn replace_key(file: &Path, key: &str, value: &str) {
     let mut stored: Value = serde_json::from_slice(&fs::read(file).expect("a stored file")).expect("JSON");
     *stored.get_mut(key).expect(key) = value.into();
     fs::write(file, stored.to_string()).expect("written");

@@ -28,7 +28,13 @@ use crate::network::{
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, fs, io, path::Path, process::ExitCode, thread, time::Duration};
 use taonet_chain::{AccountId, Call, Code, SigningKey};
-use taonet_node::{ApiError, Client, client::BlockingClient, config::parse_secret, files, proto::Production};
+use taonet_node::{
+    ApiError, Client,
+    client::BlockingClient,
+    config::{load_genesis, parse_secret},
+    files,
+    proto::Production,
+};
 use taonet_simulator::{
     explain::payout::Payout,
     harness::{NetworkSpec, sellers::Sellers},
@@ -147,7 +153,11 @@ fn failed(error: io::Error) -> ApiError {
 pub(crate) fn start(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
     let folder = record.folder().market();
     if !folder.sellers().exists() {
-        let Some(sellers) = setup.and_then(NetworkSpec::sellers) else { return Ok(()) };
+        // A genesis can be large, so it is read only if there may be sellers.
+        let Some(setup) = setup.filter(|setup| setup.sellers().is_some()) else { return Ok(()) };
+        let genesis = load_genesis(&record.folder().genesis())?;
+        let Some(sellers) = setup.sellers_on(&genesis) else { return Ok(()) };
+
         fs::create_dir_all(folder.path())
             .and_then(|()| Saved { sellers, counted: None, under_way: None }.write(&folder))
             .map_err(failed)?;

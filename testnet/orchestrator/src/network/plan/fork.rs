@@ -33,6 +33,7 @@ use taonet_simulator::{
     harness::{
         NetworkSpec, SubnetSpec,
         keys::{self, KeyName},
+        spec::Market,
     },
 };
 use taonet_subnets::amount::Tao;
@@ -172,7 +173,7 @@ impl Fork {
         let places = setup.map_or(Ok(Vec::new()), |setup| self.places(setup))?;
         let mut accounts = Vec::new();
         if let Some(setup) = setup {
-            let described = setup.genesis().map_err(|error| error.to_string())?;
+            let described = setup.genesis_without_additions().map_err(|error| error.to_string())?;
             if described.consensus == ConsensusMode::Stake {
                 return Err(
                     "a fork cannot start with elected authorities; remove `consensus` from the file".into()
@@ -260,7 +261,7 @@ fn can_validate(neuron: &GenesisNeuron) -> bool {
 /// The subnet of a network file, if it has one. Fails if it has several, or a simulated market.
 fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
     match setup.subnets.len() {
-        1 if setup.subnets[0].market.is_some() => {
+        1 if matches!(setup.subnets[0].market, Market::On(_)) => {
             Err("a fork uses the real subnet's market; remove `market`".to_owned())
         }
         0 | 1 => Ok(setup.subnets.first()),

@@ -23,7 +23,7 @@ pub mod newcomer;
 
 use super::{P2P_PORT, RPC_PORT};
 use crate::network::{
-    plan::{add_new_settings, invalid},
+    plan::{invalid, with_new_settings},
     stored::record::NeuronRecord,
 };
 use keyring::{Keyring, new_key};
@@ -142,8 +142,7 @@ pub fn max_missed_slots(slot_ms: u64) -> u64 {
 
 /// The genesis of a description, still with its public keys.
 fn genesis(setup: &NetworkSpec) -> io::Result<Genesis> {
-    let mut genesis = setup.genesis().map_err(invalid)?;
-    add_new_settings(&mut genesis);
+    let mut genesis = with_new_settings(setup.genesis_without_additions().map_err(invalid)?);
 
     let slot_ms = setup.network.slot_ms.unwrap_or(Timing::MAINNET.slot_ms);
     genesis.timing = timing(slot_ms);

@@ -1,9 +1,9 @@
 //! Starts one node or neuron of a network that runs on several computers.
 //!
 //! `taonet start --hosts` calls `command`, and runs the command that it returns. Each computer builds the same
-//! `NetworkRecord` in memory (`record`), and writes only the folder of its own node or neuron. `node_command` prepares
-//! a node. It writes the *never signed* marker, which lets a node without a database vote, only if `is_new` finds that
-//! the chain is new.
+//! `NetworkRecord` in memory (`write_record`), and writes only the folder of its own node or neuron. `prepare_node`
+//! writes the *never signed* marker, which lets a node without a database vote, only if `ask_others` finds that the
+//! chain is new.
 //!
 //! Rules:
 //! 1. The genesis and all keys are derived from the network file. The computers need to share only this file.
@@ -17,8 +17,9 @@
 //!    genesis to every peer that connects. A host with another genesis has not answered yet, so a changed file can be
 //!    rolled out host by host.
 //! 5. A miner listens on the local IP address that its computer uses to connect to the nodes.
-//! 6. If the file names no revision, it is that of the chain which this computer has stored, or else which another
-//!    host is running, or else the newest.
+//! 6. A file has several [readings](NetworkSpec::readings). It means the chain which this computer has stored, or else
+//!    which another host is running, or else a new one with today's defaults. A node that is still waiting changes
+//!    to the chain of a host that starts later.
 
 mod others;
 
@@ -34,7 +35,7 @@ use crate::{
         stored::{
             folders::clear_neuron_folder,
             layout::{NetworkDir, NodeDir},
-            record::{Home, NetworkRecord, NodeRecord, SCHEMA},
+            record::{Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
         },
     },
     screen::Screen,
@@ -91,9 +92,34 @@ pub async fn command(
     screen: &mut Screen,
 ) -> io::Result<Command> {
     let hosts = &mut Hosts::new(hosts, screen);
-    let mut record = record(home, options, hosts, access).await?;
-    if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
-        return node_command(home, &record, node, hosts, access).await;
+    if hosts.names.len() != usize::from(options.node_count()) {
+        let nodes = options.node_count();
+        let hosts = hosts.names.len();
+        return Err(invalid(format!(
+            "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
+        )));
+    }
+
+    // Under a reading that refuses the file, no chain can exist.
+    let neurons = options.neurons().map_err(invalid)?;
+    let readings = options.setup.as_ref().map(NetworkSpec::readings).unwrap_or_default();
+    let all =
+        Vec::from_iter(readings.into_iter().filter_map(|setup| genesis(options, Some(setup), &neurons).ok()));
+    let first_choice = match existing(home, hosts, access, &all).await {
+        Some(genesis) => genesis,
+        None => &genesis(options, options.setup.clone(), &neurons)?,
+    };
+
+    let mut record = write_record(home, options, hosts.names, first_choice, &neurons)?;
+    while let Some(node) = record.nodes.iter().position(|node| node.name == name) {
+        match prepare_node(home, &record, node, hosts, access, &all).await? {
+            Some(other) => record = write_record(home, options, hosts.names, other, &neurons)?,
+            None => {
+                let mut command = taonet(&record)?;
+                command.arg("node").arg("--dir").arg(&record.nodes[node].dir);
+                return Ok(command);
+            }
+        }
     }
 
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
@@ -155,48 +181,46 @@ fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
     home.folders().filter(is_of_hosts).filter_map(|dir| started(dir.join(name))).max().map(|(_, dir)| dir)
 }
 
-/// The first of `all` whose chain is stored here, or else the one that a host is running.
+/// The genesis of one reading of the network file.
+fn genesis(options: &Options, setup: Option<NetworkSpec>, neurons: &[NeuronRecord]) -> io::Result<Genesis> {
+    let seed = setup.as_ref().map_or(0, |setup| setup.seed);
+    plan::genesis(&format!("lab-{seed}"), &Options { setup, ..options.clone() }, neurons)
+}
+
+/// The first of `all` of which a node has run here, or else the one that a host is running, or else the first that has
+/// a folder here. A folder alone proves little: a node writes it before it has heard from the others.
 async fn existing<'a>(
     home: &Home,
     hosts: &mut Hosts<'_>,
     access: &Access,
     all: &'a [Genesis],
 ) -> Option<&'a Genesis> {
-    if let Some(stored) = all.iter().find(|genesis| home.path().join(folder_of(genesis)).exists()) {
+    let dir_of = |genesis: &Genesis| home.path().join(folder_of(genesis));
+    let has_run = |genesis: &&Genesis| {
+        (0..hosts.names.len()).any(|index| has_started(&dir_of(genesis).join(format!("n{index}"))))
+    };
+    if let Some(stored) = all.iter().find(has_run) {
         return Some(stored);
     }
 
     let running = hosts.running(access).await;
-    all.iter().find(|genesis| running.iter().any(|facts| facts.genesis == genesis.hash()))
+    let is_running = |genesis: &&Genesis| running.iter().any(|facts| facts.genesis == genesis.hash());
+    all.iter().find(is_running).or_else(|| all.iter().find(|genesis| dir_of(genesis).exists()))
+}
+
+/// Whether the node in this folder has been started. Its key is written only once it is clear whether its chain is new.
+fn has_started(dir: &Path) -> bool {
+    NodeDir::at(dir).key().exists() || last_signed_in(dir).is_some()
 }
 
 /// Writes the genesis, and returns the record of the network.
-async fn record(
+fn write_record(
     home: &Home,
     options: &Options,
-    hosts: &mut Hosts<'_>,
-    access: &Access,
+    hosts: &[String],
+    genesis: &Genesis,
+    neurons: &[NeuronRecord],
 ) -> io::Result<NetworkRecord> {
-    if hosts.names.len() != usize::from(options.node_count()) {
-        let nodes = options.node_count();
-        let hosts = hosts.names.len();
-        return Err(invalid(format!(
-            "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
-        )));
-    }
-
-    let neurons = options.neurons().map_err(invalid)?;
-    let seed = options.setup.as_ref().map_or(0, |setup| setup.seed);
-    let genesis_of =
-        |setup| plan::genesis(&format!("lab-{seed}"), &Options { setup, ..options.clone() }, &neurons);
-    let newest = genesis_of(options.setup.clone())?;
-
-    // If the file names no revision, a chain may already exist under an older one. Continue that chain. (Under a
-    // revision that refuses the file, none can exist.)
-    let all = options.setup.as_ref().map(NetworkSpec::under_each_revision).unwrap_or_default();
-    let all = Vec::from_iter(all.into_iter().filter_map(|setup| genesis_of(Some(setup)).ok()));
-    let genesis = existing(home, hosts, access, &all).await.unwrap_or(&newest);
-
     let id = folder_of(genesis);
     let dir = folder(home, &id)?;
     // Several nodes and neurons may start on this computer at the same time.
@@ -228,20 +252,22 @@ async fn record(
         binary: options.binary.clone(),
         supervisor: None,
         slot_ms: genesis.timing().slot_ms,
-        nodes: (0..).zip(hosts.names).map(node).collect::<io::Result<_>>()?,
-        neurons,
+        nodes: (0..).zip(hosts).map(node).collect::<io::Result<_>>()?,
+        neurons: neurons.to_vec(),
         accounts: Vec::new(),
         dir,
     })
 }
 
-async fn node_command(
+/// Writes the folder of a node. Returns another genesis of `all` instead, if the hosts turn out to have its chain.
+async fn prepare_node<'a>(
     home: &Home,
     record: &NetworkRecord,
     index: usize,
     hosts: &mut Hosts<'_>,
     access: &Access,
-) -> io::Result<Command> {
+    all: &'a [Genesis],
+) -> io::Result<Option<&'a Genesis>> {
     let node = &record.nodes[index];
     check_stopped(&node.dir)?;
     let last = last_folder(home, &node.name).filter(|last| *last != node.dir);
@@ -258,8 +284,7 @@ async fn node_command(
     let file = settings::write(record, index, hosts.names, last.as_deref())?;
 
     // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
-    // The key is written once that is known, so its absence marks a first start.
-    if !node.folder().key().exists() && last_signed_in(&node.dir).is_none() {
+    if !has_started(&node.dir) {
         let listener = TcpListener::bind((settings::own_ip(&hosts.names[index]), P2P_PORT)).await?;
         hosts.screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
         // Meanwhile, tell other new nodes that this one has no blocks either.
@@ -278,40 +303,59 @@ async fn node_command(
         let Access { token, ca, .. } = access.clone();
         let access = Access { token: token.or(own.token), ca: ca.or(own.ca), insecure: true };
 
-        let asking = is_new(hosts, index, &record.genesis, &access);
-        if tokio::select! { is_new = asking => is_new, never = tell => never } {
-            create_never_signed(&node.dir)?;
+        let asking = ask_others(hosts, index, &record.genesis, &access, all);
+        match tokio::select! { found = asking => found, never = tell => never } {
+            Found::NewChain => create_never_signed(&node.dir)?,
+            Found::RunningChain => {}
+            Found::OtherReading(genesis) => return Ok(Some(genesis)),
         }
     }
 
     // Rewrite the key file at every start to reset its permissions. Kubernetes makes the files of a volume
     // group-readable, and a node refuses a key file that others can read.
     files::replace(&node.folder().key(), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
+    Ok(None)
+}
 
-    let mut command = taonet(record)?;
-    command.arg("node").arg("--dir").arg(&node.dir);
-    Ok(command)
+/// What a node without data learns from the other hosts.
+enum Found<'a> {
+    NewChain,
+    RunningChain,
+    /// They have a chain of the same file under another reading.
+    OtherReading(&'a Genesis),
 }
 
 /// Asks the other nodes until it is clear whether the chain of `genesis` is new. See rule 4.
-async fn is_new(hosts: &mut Hosts<'_>, own: usize, genesis: &str, access: &Access) -> bool {
+async fn ask_others<'a>(
+    hosts: &mut Hosts<'_>,
+    own: usize,
+    genesis: &str,
+    access: &Access,
+    all: &'a [Genesis],
+) -> Found<'a> {
     let names = hosts.names;
     loop {
         // This node counts too.
         let mut new_hosts = 1;
         for name in names.iter().filter(|name| **name != names[own]) {
             match hosts.chain_of(name, access).await {
-                Ok(theirs) if theirs.genesis != genesis => hosts.show_once(format!(
-                    "{name} has a different genesis; it is ignored until it is started with the same network file"
-                )),
+                Ok(theirs) if theirs.genesis != genesis => {
+                    let reading = all.iter().find(|other| other.hash().to_string() == theirs.genesis);
+                    if let Some(reading) = reading.filter(|_| !theirs.is_new) {
+                        return Found::OtherReading(reading);
+                    }
+                    hosts.show_once(format!(
+                        "{name} has a different genesis; it is ignored until it is started with the same network file"
+                    ));
+                }
                 Ok(HostChain { is_new: true, .. }) => new_hosts += 1,
-                Ok(_) => return false,
+                Ok(_) => return Found::RunningChain,
                 Err(silence) => hosts.show_silence(name, &silence),
             }
         }
 
         if Quorum::count((0..names.len()).map(|host| (1, host < new_hosts))).suffices() {
-            return true;
+            return Found::NewChain;
         }
         sleep(ATTEMPT_TIME).await;
     }
@@ -332,9 +376,11 @@ mod tests {
         home.create(STORED).expect("a folder");
         let names = [String::new(), String::new()];
         let screen = &mut Screen::new(true);
-        let record = record(&home, &Options::of(setup), &mut Hosts::new(&names, screen), &Access::default())
-            .await
-            .expect("a record");
-        assert_eq!(record.id, STORED);
+
+        let options = Options::of(setup.clone());
+        let of_reading = |reading| genesis(&options, Some(reading), &[]).expect("a genesis");
+        let all = Vec::from_iter(setup.readings().into_iter().map(of_reading));
+        let found = existing(&home, &mut Hosts::new(&names, screen), &Access::default(), &all).await;
+        assert_eq!(found.map(folder_of).as_deref(), Some(STORED));
     }
 }

@@ -53,7 +53,7 @@ pub struct Choices {
     pub allows_all_origins: bool,
     /// The first of the three ports.
     pub port: u16,
-    /// The runtime of a new chain; `None` for the first one.
+    /// The runtime of a new chain; `None` for the newest.
     pub runtime: Option<&'static Runtime>,
 }
 
@@ -191,7 +191,7 @@ fn create(
     };
 
     let mut genesis = Genesis::localnet_image(id.to_owned(), 1, slot_ms)
-        .with_runtime(runtime.unwrap_or(Runtime::FIRST))
+        .with_runtime(runtime.unwrap_or(Runtime::LATEST))
         .with_revision(Revision::LATEST);
     genesis.params.insert("loopback_axons".to_owned(), false.into());
     genesis.params.insert("public_timelocks".to_owned(), true.into());

@@ -18,7 +18,7 @@
 
 use super::{HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec, optional_text};
 use crate::harness::sellers::{Sellers, WHOLE};
-use serde::{Deserialize, Deserializer, Serialize, de};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
 use taonet_chain::{
     AccountId, Genesis, Keypair,
@@ -95,34 +95,68 @@ pub struct MarketSpec {
     pub validators_sell: Option<Share>,
 }
 
-/// Reads a boolean or a table.
-pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketSpec>, D::Error> {
-    struct Forms;
-    impl<'de> de::Visitor<'de> for Forms {
-        type Value = Option<MarketSpec>;
+/// The key `market` of a subnet: a boolean or a table.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Market {
+    /// The preset decides.
+    #[default]
+    Unset,
+    /// The subnet has no market.
+    Off,
+    /// The subnet has this market.
+    On(MarketSpec),
+}
 
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("true, false, or a table such as { share = \"1%\", price = 0.01 }")
-        }
-
-        fn visit_bool<E>(self, is_on: bool) -> Result<Self::Value, E> {
-            Ok(is_on.then(MarketSpec::default))
-        }
-
-        fn visit_str<E: de::Error>(self, text: &str) -> Result<Self::Value, E> {
-            let is_on = values::boolean(text).map_err(|_| E::invalid_value(de::Unexpected::Str(text), &self));
-            self.visit_bool(is_on?)
-        }
-
-        fn visit_i64<E: de::Error>(self, number: i64) -> Result<Self::Value, E> {
-            self.visit_str(&number.to_string())
-        }
-
-        fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
-            MarketSpec::deserialize(de::value::MapAccessDeserializer::new(map)).map(Some)
+impl Market {
+    pub(crate) fn spec(&self) -> Option<&MarketSpec> {
+        match self {
+            Market::On(spec) => Some(spec),
+            Market::Unset | Market::Off => None,
         }
     }
-    from.deserialize_any(Forms)
+}
+
+impl Serialize for Market {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Market::Unset => to.serialize_none(),
+            Market::Off => to.serialize_bool(false),
+            Market::On(spec) => spec.serialize(to),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Market {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Market, D::Error> {
+        from.deserialize_any(Forms)
+    }
+}
+
+struct Forms;
+
+impl<'de> de::Visitor<'de> for Forms {
+    type Value = Market;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("true, false, or a table such as { share = \"1%\", price = 0.01 }")
+    }
+
+    fn visit_bool<E>(self, is_on: bool) -> Result<Market, E> {
+        Ok(if is_on { Market::On(MarketSpec::default()) } else { Market::Off })
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Market, E> {
+        let is_on = values::boolean(text).map_err(|_| E::invalid_value(de::Unexpected::Str(text), &self));
+        self.visit_bool(is_on?)
+    }
+
+    fn visit_i64<E: de::Error>(self, number: i64) -> Result<Market, E> {
+        self.visit_str(&number.to_string())
+    }
+
+    fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Market, A::Error> {
+        MarketSpec::deserialize(de::value::MapAccessDeserializer::new(map)).map(Market::On)
+    }
 }
 
 impl MarketSpec {
@@ -151,7 +185,7 @@ impl MarketSpec {
 impl SubnetSpec {
     /// Checks the subnet's market, if it has one.
     pub(super) fn check_market(&self) -> Result<(), Refusal> {
-        let Some(market) = &self.market else { return Ok(()) };
+        let Some(market) = self.market.spec() else { return Ok(()) };
         let wrong = |key: &str, sentence: &str| Err(self.refusal(key, sentence));
         if !market.has_valid_share() {
             return wrong("market.share", "market.share: expected 0.001% to 50%");
@@ -192,8 +226,20 @@ impl SubnetSpec {
 impl NetworkSpec {
     /// The neurons that sell, if any do.
     pub fn sellers(&self) -> Option<Sellers> {
+        self.with_added_market().own_sellers()
+    }
+
+    /// The neurons that sell on an existing chain. A fork or an old chain lacks the market that the preset would add.
+    pub fn sellers_on(&self, genesis: &Genesis) -> Option<Sellers> {
+        let is_placeholder = |subnet: &GenesisSubnet| placeholder_owner() == Ok(subnet.owner);
+        let has_market = genesis.height == 0 && genesis.subnets.iter().any(is_placeholder);
+        if has_market { self.sellers() } else { self.own_sellers() }
+    }
+
+    /// The sellers of the market that the description itself has.
+    fn own_sellers(&self) -> Option<Sellers> {
         let (netuid, market) =
-            self.numbered().find_map(|(netuid, subnet)| Some((netuid, subnet.market.as_ref()?)))?;
+            self.numbered().find_map(|(netuid, subnet)| Some((netuid, subnet.market.spec()?)))?;
         let Share(of_miners) = market.miners_sell.unwrap_or(ASSUMED_SALES);
         let Share(of_validators) = market.validators_sell.unwrap_or(ASSUMED_SALES);
         (of_miners + of_validators > 0).then(|| Sellers {
@@ -206,10 +252,13 @@ impl NetworkSpec {
 
     /// Takes the sellers out, for a caller that sends their sales itself.
     pub fn take_sellers(&mut self) -> Option<Sellers> {
-        let sellers = self.sellers();
-        for market in self.subnets.iter_mut().filter_map(|subnet| subnet.market.as_mut()) {
-            market.miners_sell = Some(Share(0));
-            market.validators_sell = Some(Share(0));
+        *self = self.with_added_market().into_owned();
+        let sellers = self.own_sellers();
+        for subnet in &mut self.subnets {
+            if let Market::On(market) = &mut subnet.market {
+                market.miners_sell = Some(Share(0));
+                market.validators_sell = Some(Share(0));
+            }
         }
         sellers
     }
@@ -220,7 +269,7 @@ impl NetworkSpec {
             |params: &ParamTexts| params.keys().all(|name| names::own(name) != "emission_enabled");
         let by_preset =
             self.network.preset == Preset::Mainnet && self.revision()?.has(Correction::StartedSubnetsEmit);
-        let has_market = self.subnets.iter().any(|subnet| subnet.market.is_some());
+        let has_market = self.subnets.iter().any(|subnet| subnet.market.spec().is_some());
 
         if (by_preset || has_market) && leaves_default(&self.network.new_subnet) {
             for subnet in &mut genesis.subnets {
@@ -235,7 +284,7 @@ impl NetworkSpec {
     /// Adds the placeholder subnets and their owner to a genesis that has the described subnets and accounts. Does
     /// nothing if no subnet has a market.
     pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), Refusal> {
-        let mut placed = self.subnets.iter().filter_map(|subnet| Some((subnet, subnet.market.as_ref()?)));
+        let mut placed = self.subnets.iter().filter_map(|subnet| Some((subnet, subnet.market.spec()?)));
         let Some((subnet, market)) = placed.next() else { return Ok(()) };
 
         if let Some((second, _)) = placed.next() {
@@ -257,7 +306,7 @@ impl NetworkSpec {
         let rivals = self
             .subnets
             .iter()
-            .filter(|subnet| subnet.started && subnet.market.is_none())
+            .filter(|subnet| subnet.started && subnet.market.spec().is_none())
             .map(price)
             .collect();
         let prices = Prices { own: price(subnet), rivals, has_gate: self.runtime().emission_gate };
@@ -272,7 +321,7 @@ impl NetworkSpec {
             genesis.params.insert(RANK.to_owned(), prices.rank(others).into());
         }
 
-        let owner = Keypair::from_uri("//market//others")?.account();
+        let owner = placeholder_owner()?;
         for (name, price) in [("others", others * (1.0 - BAR)), ("at-the-bar", others * BAR)] {
             let is_free = |netuid: &u16| genesis.subnets.iter().all(|subnet| subnet.netuid != *netuid);
             // Programs take netuid 1 for the subnet under test.
@@ -289,6 +338,10 @@ impl NetworkSpec {
         genesis.accounts.push(GenesisAccount { account: owner, balance });
         Ok(())
     }
+}
+
+fn placeholder_owner() -> Result<AccountId, taonet_chain::Error> {
+    Ok(Keypair::from_uri("//market//others")?.account())
 }
 
 /// A subnet that only takes its share of the TAO. It runs no epochs, and its moving price stays at `price`.
@@ -375,7 +428,7 @@ impl Prices {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::read_setup;
+    use crate::{harness::spec::Defaults, scenario::read_setup};
     use taonet_chain::{
         BlockContext, Hash,
         ledger::epochs,
@@ -387,12 +440,14 @@ mod tests {
     use taonet_subnets::fixed::U96F32;
 
     /// The genesis of a market alone, and beside another subnet.
-    fn both(head: &str, share: &str) -> [Genesis; 2] {
+    fn both(head: &str, share: &str, defaults: Defaults) -> [Genesis; 2] {
         ["", "[[subnet]]\nname = 'rival'\ntao = 4"].map(|rival| {
             let text = format!(
                 "{head}\n[network]\nauthorities = 1\n[[subnet]]\nname = 's'\nmarket.share = '{share}'\n{rival}"
             );
-            read_setup(&text).expect(&text).genesis().expect(&text)
+            let mut setup = read_setup(&text).expect(&text);
+            setup.network.defaults = defaults;
+            setup.genesis().expect(&text)
         })
     }
 
@@ -407,7 +462,7 @@ mod tests {
             (495, "50%", ["743e2f39e4605e3b", "c24e92041673eea4"]),
         ];
         for (runtime, share, hashes) in table {
-            let found = both(&format!("runtime = {runtime}\nrevision = 2"), share);
+            let found = both(&format!("runtime = {runtime}\nrevision = 2"), share, Defaults::Old);
             assert_eq!(found.map(|one| hex::encode(&one.hash().0[..8])), hashes, "{runtime} {share}");
         }
     }
@@ -433,7 +488,9 @@ mod tests {
     fn every_runtime_gives_a_market_its_share() {
         for runtime in Runtime::ALL.iter().map(|runtime| runtime.number) {
             for percent in [0.001, 0.21, 2.0, 12.0, 50.0] {
-                for genesis in both(&format!("runtime = {runtime}"), &format!("{percent}%")) {
+                for genesis in
+                    both(&format!("runtime = {runtime}"), &format!("{percent}%"), Defaults::Current)
+                {
                     let found = offered_percent(&genesis);
                     let error = (found / percent - 1.0).abs();
                     assert!(error < 1e-5, "runtime {runtime}: {found} % instead of {percent} %");

@@ -25,8 +25,9 @@ pub enum Preset {
     /// The accounts and parameters of [`taonet_chain::Genesis::localnet`]. Its subnet 1 stays unless the description
     /// has subnets.
     Localnet,
-    /// Mainnet's settings: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The genesis of a
-    /// description still has the `dev` flag, so that miners may publish loopback addresses.
+    /// Mainnet's settings: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. A description also
+    /// gets a market, and the owner at UID 0. Its genesis still has the `dev` flag, so that miners may publish loopback
+    /// addresses.
     #[serde(alias = "realistic")]
     Mainnet,
     /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],

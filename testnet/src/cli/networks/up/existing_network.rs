@@ -37,7 +37,7 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
-use taonet_simulator::harness::spec::SDK_SLOT_MS;
+use taonet_simulator::harness::{NetworkSpec, Preset, spec::SDK_SLOT_MS};
 
 /// The options that have an effect only when a network is created.
 const FIXED: [&str; 11] = [
@@ -137,12 +137,16 @@ impl Up {
     /// The values of the options that decide the genesis. A named network stores them, to compare them on a resume.
     fn values(&self, state: Option<&StateFile>) -> Result<Values, CliError> {
         let source = if self.state.is_none() { self.source()? } else { None };
-        let setup = source.as_ref().map(Source::setup).transpose()?;
+        let setup = source.as_ref().map(Source::setup_of_any_age).transpose()?;
         let flag = |is_set: bool| is_set.then(String::new);
         let is_preset = setup.is_none() && self.fork.is_none() && self.state.is_none();
 
+        // The hash is that of the file alone, so that a resume needs neither `--preset` nor `--runtime`.
+        let has_preset = is_preset || self.preset == Preset::Mainnet;
+        let hash = setup.iter().flat_map(NetworkSpec::readings).find_map(|setup| hash_of(&setup));
+
         let all = [
-            ("preset", is_preset.then(|| self.preset.name().to_owned())),
+            ("preset", has_preset.then(|| self.preset.name().to_owned())),
             ("runtime", self.runtime.map(|runtime| runtime.number.to_string())),
             ("nodes", self.nodes.map(|nodes| nodes.to_string())),
             ("subnets", is_preset.then(|| self.subnets().join(","))),
@@ -154,7 +158,7 @@ impl Up {
             ("netuid", self.netuid.map(|netuid| netuid.to_string())),
             ("blocks", (self.blocks == Some(Pace::Sdk)).then(|| "sdk".to_owned())),
             ("state", state.map(|file| file.saved.head.id.to_string())),
-            ("setup", setup.and_then(|setup| setup.genesis().ok()).map(|genesis| genesis.hash().to_string())),
+            ("setup", hash),
         ];
         Ok(all.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))).collect())
     }
@@ -270,11 +274,11 @@ impl Up {
         Ok(stored.contains_key("setup"))
     }
 
-    /// Whether the file of `--setup` describes the genesis with this hash, under any revision that it allows.
+    /// Whether the file of `--setup` describes the genesis with this hash, under any of its readings.
     fn describes(&self, hash: &str) -> Result<bool, CliError> {
-        let setup = self.source()?.as_ref().map(Source::setup).transpose()?;
-        let mut all = setup.into_iter().flat_map(|setup| setup.under_each_revision());
-        Ok(all.any(|setup| setup.genesis().is_ok_and(|genesis| genesis.hash().to_string() == hash)))
+        let setup = self.source()?.as_ref().map(Source::setup_of_any_age).transpose()?;
+        let mut all = setup.iter().flat_map(NetworkSpec::readings);
+        Ok(all.any(|setup| hash_of(&setup).is_some_and(|own| own == hash)))
     }
 
     fn slot_ms(&self) -> Option<u64> {
@@ -295,7 +299,7 @@ impl Up {
     fn programs(&self) -> Result<plan::Options, CliError> {
         let source = self.source()?;
         let options = plan::Options {
-            setup: source.as_ref().map(Source::setup).transpose()?,
+            setup: source.as_ref().map(Source::setup_of_any_age).transpose()?,
             folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
             share: self.share.clone(),
             sdk_port: self.sdk_port,
@@ -426,6 +430,11 @@ impl Up {
         let start = Start { netuid, subnets: &[], ready_s: screen.seconds(), production, resumed };
         self.present(network, &start, screen, output).await
     }
+}
+
+/// The hash of a description's genesis, if it is valid.
+fn hash_of(setup: &NetworkSpec) -> Option<String> {
+    setup.genesis().ok().map(|genesis| genesis.hash().to_string())
 }
 
 /// Whether the stored commands of a network differ from those in this earlier record.

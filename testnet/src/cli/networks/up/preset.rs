@@ -4,7 +4,7 @@ use super::{Pace, Up};
 use crate::cli::output::CliError;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use taonet_orchestrator::network::plan::Variant;
-use taonet_simulator::harness::Preset;
+use taonet_simulator::harness::{NetworkSpec, Preset};
 
 pub(super) fn parser() -> impl TypedValueParser<Value = Preset> {
     let values = Preset::ALL.map(|preset| PossibleValue::new(preset.name()).help(help(preset)));
@@ -17,17 +17,17 @@ pub(super) fn parser() -> impl TypedValueParser<Value = Preset> {
 
 fn help(preset: Preset) -> &'static str {
     match preset {
-        Preset::Demo => {
-            "For learning: like dev, but on runtime 495, and prices affect emissions within seconds. With \
-             --setup, runs the file's network on runtime 495"
-        }
+        Preset::Demo => "For learning: like dev, but prices affect emissions within seconds",
         Preset::Dev => {
             "A block every 250 ms and active subnets; weights and parameters can be set at any time"
         }
         Preset::Localnet => {
             "Like the subtensor-localnet image: same ports, accounts, chain id and parameters; two nodes, no neurons"
         }
-        Preset::Mainnet => "Blocks every 12 s and mainnet's defaults; no subnet yet",
+        Preset::Mainnet => {
+            "Blocks every 12 s and mainnet's parameters; no subnet yet. With --setup, the same as \
+             the file's preset = \"mainnet\""
+        }
         Preset::Sdk => "Like dev with --blocks sdk, for programs that use the official SDK",
     }
 }
@@ -41,6 +41,14 @@ impl Up {
         }
     }
 
+    /// Applies `--preset mainnet` to the network of `--setup`.
+    pub(super) fn with_preset(&self, mut setup: NetworkSpec) -> NetworkSpec {
+        if self.preset == Preset::Mainnet {
+            setup.network.preset = Preset::Mainnet;
+        }
+        setup
+    }
+
     pub(super) fn variant(&self) -> Variant {
         match self.preset {
             Preset::Demo if self.setup.is_none() => Variant::Demo,
@@ -52,13 +60,14 @@ impl Up {
 
     /// Refuses options that the preset would ignore.
     pub(super) fn check_preset(&self) -> Result<(), CliError> {
-        if self.preset == Preset::Mainnet && self.blocks.is_some() {
+        if self.preset == Preset::Mainnet && self.setup.is_none() && self.blocks.is_some() {
             let message = "the mainnet preset always produces a block every 12 s";
             return Err(CliError::usage(message, "Omit --blocks or --preset."));
         }
 
         let conflicts: &[&str] = match self.preset {
             Preset::Demo => &[],
+            Preset::Mainnet if self.setup.is_some() => &[],
             Preset::Dev => &["setup"],
             Preset::Sdk => &["setup", "blocks"],
             Preset::Localnet | Preset::Mainnet => &["setup", "subnets", "bare", "until_epoch"],

@@ -80,7 +80,8 @@ fn exhaustive_a_miner_hears_why_the_weights_are_missing() {
 #[test]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_a_subnet_without_emission_is_the_first_cause() {
-    let net = Net::new();
+    // Newer runtimes keep one way to register open, and so keep emitting.
+    let net = Net::with(&["--runtime", "425"]);
     net.set("registration_allowed false");
     net.refuses("explain neuron m1", &["pay nothing", "registration is off"]);
     net.all_vote("--uids m1 --weights 1");

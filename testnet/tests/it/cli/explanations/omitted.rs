@@ -8,7 +8,6 @@ fn a_command_without_a_needed_hotkey_or_subnet_sends_nothing() {
     net.run("dev fund //Zed 100");
     let before = net.json("wallet balance //Zed");
     for (line, advice) in [
-        ("root claim", "with -u"),
         ("stake add -u 1 --amount 1", "with -H"),
         ("stake remove -u 1 --all", "with -H"),
         ("stake child revoke -u 1", "with -H"),
@@ -21,6 +20,12 @@ fn a_command_without_a_needed_hotkey_or_subnet_sends_nothing() {
 
     // A hotkey that was named is the user's choice.
     net.refuses("stake add -u 1 --amount 1 -H //Nobody -k //Zed", &["HotKeyAccountNotExists", "paid:"]);
+}
+
+#[test]
+fn a_claim_needs_its_subnets_under_runtime_425() {
+    let net = Net::with(&["--runtime", "425"]);
+    net.refuses("root claim -k //Bob", &["nothing was sent", "with -u"]);
 }
 
 #[test]

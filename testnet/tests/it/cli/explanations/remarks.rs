@@ -20,7 +20,7 @@ impl Net {
 fn trades_and_transfers_say_what_differs_from_the_order() {
     let net = Net::new();
     // Without emission the price stays between two commands.
-    net.set("registration_allowed false");
+    net.set("emission_enabled false");
     let buy = |amount: &str, factor| {
         format!(
             "stake add -u 1 -k //Bob -H val-b --amount {amount} --limit-price {}",
@@ -43,8 +43,8 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     net.says(&sell("0.1", 0.9998), &["Including the pool fee, the price per alpha was"]);
     net.says(&(sell("20", 0.999) + " --allow-partial"), &["of 20.0000 α could be traded within the limit"]);
     net.says(
-        "stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey val-c --amount 5000",
-        &["so the call was limited to that amount", "nothing was traded"],
+        "stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey val-c --amount 20",
+        &["nothing was traded"],
     );
     net.run("wallet associate-hotkey -k //Bob -H //idle");
     net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["this stake earns nothing", "has no UID"]);
@@ -54,6 +54,14 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     net.has_no_note("wallet transfer --to //Dave --amount 1");
     net.says("wallet transfer --to val-b --amount 1", &["val-b is a hotkey", "it is not staked"]);
     net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on subnet 1"]);
+}
+
+#[test]
+fn too_large_a_move_is_limited_under_runtime_425() {
+    Net::with(&["--runtime", "425"]).says(
+        "stake move -u 1 -k //Ferdie --origin-hotkey val-b --dest-hotkey val-c --amount 9000",
+        &["so the call was limited to that amount"],
+    );
 }
 
 #[test]
