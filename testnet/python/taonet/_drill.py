@@ -87,7 +87,7 @@ class Driller:
 
         timeout = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         words += [f"--{flag}={value}" for flag, value in (("jobs", jobs), ("timeout", timeout)) if value is not None]
-        words += share_options(self.folder, share)
+        words += share_options(locate(self.folder, file).parent, share)
         words += [] if validator is None else ["--", validator]
 
         variables = inherited(env)

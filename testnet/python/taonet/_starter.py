@@ -104,7 +104,7 @@ class Taonet(Auditor, Driller):
         `may_crash` names neurons that are allowed to crash, even during startup.
         With `sync`, nodes flush their writes to disk, as they must to survive a power cut.
         `max_sleep` limits each sleep of your Python programs to this duration.
-        `share` lists real files and folders that the programs may use. Relative paths start in `folder`.
+        `share` lists real files and folders that the programs may use. Relative paths start in the programs' folder.
         """
         overrides = with_market(overrides, market)
         is_saved = state is not None or any(str(option).partition("=")[0] == "--state" for option in options)
@@ -134,7 +134,6 @@ class Taonet(Auditor, Driller):
         words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
         words += [] if sync or "--no-sync" in options else ["--no-sync"]
         words += [] if state is None else ["--state", locate(self.folder, state)]
-        words += share_options(self.folder, share)
         folder = self.folder
         may_crash = listed(may_crash)
         limit = seconds(pipe, timeout)
@@ -153,6 +152,7 @@ class Taonet(Auditor, Driller):
             if isinstance(file, (str, os.PathLike)):
                 words += ["--setup", locate(folder, file)]
                 folder = locate(folder, file).parent
+        words += share_options(folder, share)
 
         # This returns once all programs work. `NetworkWait` reports what is missing meanwhile, and enforces the limit.
         record = json.loads(call(words, for_waiting(own, limit, may_crash), wait=NetworkWait(own, limit)))["network"]

@@ -6,6 +6,7 @@ import random
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPConnection
+from ipaddress import ip_address
 from pathlib import Path
 from socket import SHUT_RDWR
 from threading import Timer
@@ -40,6 +41,10 @@ def ask(miner, sentences):
     body = json.dumps({"challenge": sentences}).encode()
     headers = btauth.sign(seed, chain.hotkey, miner.hotkey, "POST", "/forward", body)
     with closing(HTTPConnection(miner.axon, timeout=TIMEOUT_SECONDS)) as connection:
+        # A miner can publish any address, also that of a cloud's metadata service.
+        address = ip_address(connection.host)
+        if (getattr(address, "ipv4_mapped", None) or address).is_link_local:
+            raise ValueError("its address is link-local")
         connection.request("POST", "/forward", body, headers)
         # The timeout is for each read, so a miner could send one byte after another for hours.
         deadline = Timer(TIMEOUT_SECONDS, connection.sock.shutdown, [SHUT_RDWR])

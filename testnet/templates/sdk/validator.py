@@ -29,7 +29,10 @@ def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool, s
     """The answer of a miner, within limits of time and size."""
     with closing(HTTPConnection(axon, timeout=seconds)) as connection:
         # A miner can publish any address, also one inside the validator's own network.
-        if not allow_private and not ip_address(connection.host).is_global:
+        address = ip_address(connection.host)
+        if (getattr(address, "ipv4_mapped", None) or address).is_link_local:
+            raise ValueError("its address is link-local")
+        if not allow_private and not address.is_global:
             raise ValueError("its address is not public; on a local network, pass --allow-private-ips")
         connection.request("POST", "/forward", body, headers)
         # The timeout is for each read, so a miner could send one byte after another for hours.

@@ -73,6 +73,16 @@ def test_a_test_shares_files_of_the_home_and_of_its_folder(home, tmp_path):
     assert [file.read_text() for file in files] == ["x", "user x", "user "]
 
 
+def test_a_shared_path_starts_in_the_folder_of_the_programs(home, tmp_path):
+    miner = f"{{ name = 'm', command = 'printf x >> data/rows && {READY}' }}"
+    write(tmp_path / "project/subnet.toml", f"network.authorities = 1\n[[subnet]]\nname = 's'\nminers = [{miner}]")
+    write(tmp_path / "project/data/rows", "")
+    (tmp_path / "project/tests").mkdir()
+    with Taonet(tmp_path / "project/tests") as taonet:
+        taonet.up("../subnet.toml", share="data")
+    assert (tmp_path / "project/data/rows").read_text() == "x"
+
+
 def test_without_isolation_a_test_uses_the_real_folder_and_home(home, tmp_path):
     with Taonet(tmp_path) as taonet:
         taonet.up({"isolate": False, **network("printf x | tee -a made ~/notes.txt")})

@@ -172,7 +172,7 @@ fn neurons_join_and_leave_and_a_state_file_carries_them_without_their_commands()
     let content = String::from_utf8_lossy(&fs::read(&file).expect("saved")).into_owned();
     assert!(!content.contains("marked-by-program") && !content.contains(&*home.0.path().to_string_lossy()));
 
-    run(&other, &format!("up -d --name b --state {file}"));
+    run(&other, &format!("up -d --name b --state {file} --share {}", other.0.path().display()));
     assert_eq!(head(&other), before);
     assert_eq!(
         column(&status(&other), "neurons", "state"),

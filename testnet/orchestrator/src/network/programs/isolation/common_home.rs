@@ -4,12 +4,13 @@
 //! no `.cache` yet, the one that the programs have filled becomes the user's.
 
 use super::{
-    file_kinds::{CACHE, TOOLS, is_guarded_by_system, is_installed, users_home},
+    file_kinds::{CACHE, OF_SDK, TOOLS, is_guarded_by_system, is_installed, users_home},
     settings::Settings,
     share::Share,
 };
 use crate::{network::stored::layout::IsolationDir, screen::wrapping::print_even_if_quiet};
 use std::{
+    collections::BTreeSet,
     env, fs, io,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
@@ -49,7 +50,8 @@ pub(crate) fn new_cache(dir: &IsolationDir) -> Option<PathBuf> {
 pub(super) fn link(dir: &IsolationDir, share: &Share) -> io::Result<()> {
     fs::create_dir_all(dir.home())?;
 
-    for (name, original) in share.in_home.iter().cloned().chain(tools()) {
+    // In this order, a folder is linked before anything in it. So a shared file does not hide the rest of a cache.
+    for (name, original) in BTreeSet::from_iter(share.in_home.iter().cloned().chain(tools())) {
         let link = dir.home().join(name);
         if original.exists() && link.symlink_metadata().is_err() {
             fs::create_dir_all(link.with_file_name(""))?;
@@ -94,7 +96,16 @@ pub(super) fn unlink_shared(dir: &IsolationDir, share: &Share) -> io::Result<()>
 
 /// Warns of each shared file that a neuron's home does not lead to, because something else has its name there.
 pub(crate) fn warn_of_hidden(dir: &IsolationDir, home: &Path) {
-    for (name, original) in share_of(dir).unwrap_or_default().in_home {
+    let Share { home: shared_home, in_home: mut shared, .. } = share_of(dir).unwrap_or_default();
+    for entry in shared_home.iter().flat_map(fs::read_dir).flatten().flatten() {
+        if entry.file_name() != OF_SDK
+            && let Ok(real) = entry.path().canonicalize()
+        {
+            shared.insert((entry.file_name().into(), real));
+        }
+    }
+
+    for (name, original) in shared {
         if original.exists() && !home.join(&name).canonicalize().is_ok_and(|real| real == original) {
             let own = home.join(name.iter().next().unwrap_or_default());
             print_even_if_quiet(&printable(&format!(

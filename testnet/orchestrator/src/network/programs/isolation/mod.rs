@@ -31,7 +31,7 @@ use crate::network::{
 use settings::{Settings, is_in_test, read_json, test_names_home};
 pub(crate) use share::Request;
 use share::Share;
-use std::{collections::BTreeSet, io, path::PathBuf};
+use std::{collections::BTreeSet, fs, io, path::PathBuf};
 use taonet_chain::text::printable;
 use taonet_node::{ApiError, files};
 
@@ -91,7 +91,11 @@ pub(crate) fn resume(record: &NetworkRecord, request: Request<'_>) -> Result<(),
 fn own_settings(dir: &IsolationDir) -> Result<Option<Settings>, ApiError> {
     match Settings::read(dir).map_err(unreadable(dir))? {
         Some(foreign) if !foreign.belong_to(dir) => {
-            set_aside(dir.path()).map_err(unwritable)?;
+            // Without programs, the folder has only the settings.
+            let is_unused =
+                !dir.path().is_symlink() && fs::read_dir(dir.path()).is_ok_and(|all| all.count() == 1);
+            let freed = if is_unused { fs::remove_dir_all(dir.path()) } else { set_aside(dir.path()) };
+            freed.map_err(unwritable)?;
             Settings::create(dir, foreign.is_test, Share::default()).map(Some).map_err(unwritable)
         }
         own => Ok(own),

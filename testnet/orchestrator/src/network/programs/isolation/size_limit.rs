@@ -64,7 +64,7 @@ pub(super) fn too_large(project: &Path, mut total: Size, parts: BTreeMap<PathBuf
     );
     let remedy = format!(
         "Let the programs read and change the originals of the largest entries: add `share = [{}]` at the top of \
-         the network file, or pass --share for each. Or run the programs in a smaller project.",
+         the network file, or pass their full paths to --share. Or run the programs in a smaller project.",
         names.join(", ")
     );
     ApiError::invalid(printable(&sentence).into_owned(), &printable(&remedy))

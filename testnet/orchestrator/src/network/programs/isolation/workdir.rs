@@ -9,11 +9,12 @@
 //! 1. The copy has the working folder, the Git repository around it, and what a command reaches through `..`.
 //! 2. No link leads out of the copy: what a link points to is copied too. The exceptions are what the user shares,
 //!    installed packages and caches ([`is_installed`]), and what is neither a file nor a folder. The user's wallets and
-//!    networks are left out, and so are the hidden folders that lie directly in the home.
+//!    networks are left out. Of the home itself, the copy has only the files, the installed packages, and the visible
+//!    folders that a command names.
 //! 3. If that exceeds the [`size_limit`], Git's history is left out. If it still does, the copy is refused before
 //!    anything is copied.
 //! 4. An update applies the user's edits, and keeps what the programs have saved. If both have changed a file, the
-//!    programs' version stays, with a warning.
+//!    programs' version stays, with a warning. If the user begins to share a folder, the programs' version is set aside.
 
 use super::{
     file_kinds::{BYTECODE, is_installed, project_around, users_home, users_wallets},
@@ -26,7 +27,7 @@ use crate::{
     network::{
         node::system_failure,
         stored::{
-            folders::unwritable,
+            folders::{set_aside, unwritable},
             layout::{IsolationDir, NetworkDir},
             record::{NetworkRecord, NeuronRecord},
         },
@@ -169,7 +170,7 @@ pub(super) fn update(
     fs::create_dir_all(dir.workdir_root()).map_err(unwritable)?;
 
     // After an error too, the manifest must say what has been copied.
-    let applied = apply(&dir, &plan.entries, &mut manifest);
+    let applied = apply(&dir, &plan.entries, share, &mut manifest);
     files::replace(&file, &serde_json::to_vec(&manifest).map_err(unwritable)?).map_err(unwritable)?;
     applied?;
 
@@ -193,6 +194,7 @@ pub(super) fn update(
 fn apply(
     dir: &IsolationDir,
     entries: &BTreeMap<PathBuf, Entry>,
+    share: &Share,
     manifest: &mut Manifest,
 ) -> Result<(), ApiError> {
     // Remove what the user has changed or deleted, the contents of a folder first.
@@ -218,6 +220,9 @@ fn apply(
         match Stamp::of(&place) {
             None => create(path, entry, &place).map_err(failed(path))?,
             Some(stamp) if stamp == original => {}
+            Some(Stamp::Folder) if share.covers(path) => {
+                set_aside(&place).and_then(|()| create(path, entry, &place)).map_err(failed(path))?;
+            }
             // A cache that the programs have made before the user had one.
             Some(Stamp::Folder) if is_installed(&place) => continue,
             Some(_) => {
@@ -309,14 +314,16 @@ fn private_paths(record: &NetworkRecord) -> impl Fn(&Path) -> bool {
     }
 }
 
-/// The entries of a folder. If it is the user's `home`, its hidden folders have settings and are no part of a project.
-fn contents(folder: &Path, home: Option<&Path>) -> Vec<PathBuf> {
-    let mut entries = Vec::from_iter(fs::read_dir(folder).into_iter().flatten().flatten());
-    if Some(folder) == home {
-        let is_hidden = |entry: &fs::DirEntry| entry.file_name().as_encoded_bytes().starts_with(b".");
-        entries.retain(|entry| !is_hidden(entry) || !entry.path().is_dir() || is_installed(&entry.path()));
-    }
-    entries.iter().map(fs::DirEntry::path).collect()
+fn contents(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path())
+}
+
+/// Whether an entry of the user's home belongs in a copy. Most folders there have settings or documents, and are no
+/// part of a project.
+fn is_needed_from_home(entry: &Path, programs: &[&NeuronRecord]) -> bool {
+    let name = entry.file_name().unwrap_or_default().to_string_lossy();
+    let is_named = programs.iter().flat_map(|neuron| words_of(neuron)).any(|word| word.contains(&*name));
+    !entry.is_dir() || is_installed(entry) || (is_named && !name.starts_with('.'))
 }
 
 impl Plan {
@@ -356,7 +363,10 @@ impl Plan {
                     Entry::Folder
                 }
                 Stamp::Folder if is_workdir || !is_installed(&path) => {
-                    waiting.extend(contents(&path, home.as_deref()));
+                    let is_home = Some(&path) == home.as_ref();
+                    waiting.extend(
+                        contents(&path).filter(|entry| !is_home || is_needed_from_home(entry, programs)),
+                    );
                     Entry::Folder
                 }
                 // A link above a working folder would start its program in the original.

@@ -70,6 +70,29 @@ fn what_is_shared_is_real_and_may_change_when_the_network_resumes() {
     // By now the program has its own version of the folder.
     user.run("down --keep lab");
     assert!(user.run(&format!("{RESUME} --share ~/.config/mine")).contains("~/.config/mine is not shared"));
+    user.run("down --keep lab");
+    assert!(user.run(&format!("{RESUME} --share ~")).contains("~/.config is not shared"));
+}
+
+#[test]
+fn a_folder_that_is_shared_later_is_the_real_one_and_what_was_saved_in_its_copy_stays() {
+    let user = User::new();
+    user.write("miner.sh", &format!("printf x >> data/new{MINER}"));
+    user.run(&format!("{UP} lab"));
+    user.run("down --keep lab");
+
+    assert!(user.run(&format!("{RESUME} --share data")).contains("data.old-1"));
+    assert!(user.stored("lab/m/workdir/data/old").exists());
+    assert_eq!([read(user.original("data/new")), user.read("lab/m/workdir/data.old-1/new")], ["x", "x"]);
+}
+
+#[test]
+fn sharing_a_file_in_a_cache_does_not_hide_the_rest_of_it() {
+    let user = User::new();
+    user.write_in_home(".cache/models/token", "secret");
+    user.write_in_home(".cache/models/weights", "large");
+    user.run(&format!("{UP} lab --share ~/.cache/models/token"));
+    assert_eq!(user.read("lab/m/home/.cache/models/weights"), "large");
 }
 
 #[test]
@@ -88,11 +111,13 @@ fn no_setting_gives_a_program_the_real_wallets() {
 }
 
 #[test]
-fn a_copy_of_the_home_has_no_wallets_and_no_settings() {
+fn a_copy_of_the_home_has_only_its_files_and_the_folders_that_a_command_names() {
     let user = User::new();
     user.write_in_home(".bittensor/wallets/real/coldkey", "secret");
     user.write_in_home(".ssh/key", "secret");
-    user.write_in_home("miner.sh", &format!("cd subnet{MINER}"));
+    user.write_large("../Videos/holiday.mp4");
+    user.write_in_home("miner.sh", &format!("cd $1{MINER}"));
+    user.write("subnet.toml", &NETWORK.replace("sh miner.sh", "sh miner.sh subnet"));
     user.run(&format!("{UP} lab --workdir .."));
 
     let copied = fs::read_dir(user.stored("lab/m/workdir")).expect("a folder").flatten();
