@@ -541,7 +541,6 @@ class Worlds:
         self.design = design
         self._chains: dict[object, ChainWorld] = {}
         self._off_chain: dict[object, OffChainWorld] = {}
-        self._of_parent: list[ChainWorld] = []
 
     def on_chain(self, share: float = 0.0, **params: Value) -> ChainWorld:
         key = share, *params.items()
@@ -556,8 +555,7 @@ class Worlds:
         return self._off_chain[key]
 
     def leave_to_parent(self) -> None:
-        """Called after a fork. The inherited worlds are set aside, since dropping one would end the parent's `Sim`."""
-        self._of_parent += self._chains.values()
+        """Called after a fork. Only the parent can use the inherited worlds."""
         self._chains = {}
         self._off_chain = {}
 

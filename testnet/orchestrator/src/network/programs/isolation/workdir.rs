@@ -14,7 +14,7 @@
 //! 3. If that exceeds the [`size_limit`], Git's history is left out. If it still does, the copy is refused before
 //!    anything is copied.
 //! 4. An update applies the user's edits, and keeps what the programs have saved. If both have changed a file, the
-//!    programs' version stays, with a warning. If the user begins to share a folder, the programs' version is set aside.
+//!    programs' version stays, with a warning. If the user begins to share a folder, their version is set aside.
 
 use super::{
     file_kinds::{BYTECODE, is_installed, project_around, users_home, users_wallets},
