@@ -25,7 +25,7 @@ files() {
 }
 git rev-parse --git-dir >/dev/null 2>&1 || die "this folder is no git repository" "run this in a clone"
 python=$(files '*.py')
-source=$(echo "$python" | grep -vE '^testnet/tests/(python|releases)/|/(test_[^/]*|conftest\.py)$' || true)
+source=$(echo "$python" | grep -vE '^testnet/tests/(python|releases)/|/(test_[^/]*|[^/]*_cases\.py|conftest\.py)$' || true)
 javascript=$(files '*.js' '*.mjs' '*.cjs')
 
 failed=""
