@@ -345,7 +345,7 @@ call_errors! {
     626 RevealPeriodTooSmall InvalidArgument "The reveal period is too short." "Use 1 to 100 epochs.";
     627 NotPermittedOnRootSubnet InvalidArgument "This parameter cannot be set on root." "Name another subnet.";
     628 POWRegistrationDisabled Disabled "Under runtime 425, a subnet cannot turn on registration by proof of work."
-        "Add --runtime latest to up, to localnet or after the image's name, or put runtime = 495 in the file.";
+        "Start a new network without --runtime 425, and without runtime = 425 in its file.";
     629 InvalidAdminValue InvalidArgument "The value is not allowed. The SDK sees `AdminUtils.InvalidValue`."
         "Look up the parameter's rule in the list of parameters.";
 
@@ -665,7 +665,7 @@ call_errors! {
 
     // Runtimes.
     1153 NeedsNewerRuntime Disabled "The runtime of this network does not have this feature."
-        "Add --runtime latest to up, to localnet or after the image's name, or put runtime = 495 in the file.";
+        "Start a new network without --runtime 425, and without runtime = 425 in its file.";
 
     // Substrate's pallets, in extrinsics.
     1154 Frozen InsufficientBalance "An account with reserved TAO must keep the existential deposit."

@@ -72,7 +72,7 @@ corrections! {
         "Under runtime 495, only `Any` proxies can enable `real_pays_fee`, and `batch_all` cannot nest via a proxy.";
     3 Records "The chain records staker dividends, key swap history and burned alpha, so clients can query them.";
     3 MinAlpha "Under runtime 495, `alpha_low` and `alpha_high` must be at least 1,639.";
-    3 AccountTypes "With `wrapped_balances`, `System.Account` has the same types as on today's mainnet.";
+    3 AccountTypes "A genesis may name the parameter `wrapped_balances`, which has no effect.";
     3 FreeFailures "A fee-free extrinsic that subtensor's mempool accepts is included in a block even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, not just those sent by the SDK.";
     3 IdlePools "Under runtime 495, a pool's weights are recomputed even in blocks that add no liquidity.";

@@ -8,7 +8,7 @@ use crate::{
     harness::spec::Defaults,
     old_files::{self, Renamed},
 };
-use taonet_chain::{genesis::dumps, text::places};
+use taonet_chain::{genesis::dumps, params::runtimes::Runtime, text::places};
 use toml::Table;
 
 /// A network file or a scenario, with today's keys. Every line has the number that it has in the user's file.
@@ -23,6 +23,8 @@ pub struct Document {
     canonical: Option<Table>,
     /// The defaults with which its network is read.
     pub(super) defaults: Defaults,
+    /// The runtime that replaces the file's own.
+    pub(super) runtime: Option<&'static Runtime>,
 }
 
 /// What a scenario takes from the network file that it names.
@@ -57,7 +59,14 @@ impl Document {
             renamed: Vec::new(),
             canonical: None,
             defaults: Defaults::Current,
+            runtime: None,
         }
+    }
+
+    /// The same file under the runtime that a command has chosen, if it has. The file need not be valid under its own.
+    #[must_use]
+    pub fn under(self, runtime: Option<&'static Runtime>) -> Document {
+        Document { runtime, ..self }
     }
 
     /// The text, with the file's comments.

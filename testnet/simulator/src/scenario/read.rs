@@ -206,7 +206,10 @@ fn completed(file: &Document, mut setup: NetworkSpec) -> Result<NetworkSpec, Har
     respell_methods(&mut setup.subnets);
 
     runtime::check(file, &setup)?;
-    Ok(setup)
+    Ok(match file.runtime {
+        Some(runtime) => setup.with_runtime(runtime),
+        None => setup,
+    })
 }
 
 /// Lets the policy of a built-in miner be written in any case. One that names any other method stays as it is.
@@ -276,7 +279,7 @@ fn changed(file: &Document, change: &Change) -> Option<Document> {
         _ => return None,
     }
 
-    Some(Document::parse(expect_serialized(toml::to_string(&root))))
+    Some(Document::parse(expect_serialized(toml::to_string(&root))).under(file.runtime))
 }
 
 /// Checks the names in a scenario, and parses its assertions.

@@ -664,7 +664,7 @@ async fn parameter(client: &Client, wanted: Parameter, names: &Names) -> Result<
             Err(error) => ApiError::not_found(error.sentence, &error.remedy),
             Ok(_) => ApiError::not_found(
                 format!("this network does not have the parameter `{name}`"),
-                "Start a network with --runtime latest.",
+                "Start a new network without --runtime 425.",
             ),
         });
     }

@@ -17,7 +17,7 @@ use std::{
     sync::Once,
     time::Duration,
 };
-use taonet_chain::Code;
+use taonet_chain::{Code, params::runtimes::Runtime};
 use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, client::BlockingClient, files};
 use taonet_orchestrator::{
     network::{
@@ -284,6 +284,11 @@ impl Source {
         let tables = network.document.network_tables().map_err(|error| network.invalid(&error))?;
         let document = source.document.with_network(tables).map_err(|error| source.invalid(&error))?;
         Ok(Source { document, folder: network.folder, ..source })
+    }
+
+    /// The same file under the runtime that the command has chosen, if it has.
+    pub(crate) fn under(self, runtime: Option<&'static Runtime>) -> Source {
+        Source { document: self.document.under(runtime), ..self }
     }
 
     /// The network that the file describes, for a network of processes.

@@ -416,14 +416,8 @@ impl Up {
     fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
-        let source = self.source()?;
-        let setup = match (&source, self.runtime) {
-            (None, _) => None,
-            (Some(source), None) => Some(source.setup()?),
-            // The file need not be valid under the default runtime.
-            (Some(source), Some(runtime)) => Some(source.setup_of_any_age()?.with_runtime(runtime)),
-        };
-        let setup = setup.map(|setup| self.with_preset(setup));
+        let source = self.source()?.map(|source| source.under(self.runtime));
+        let setup = source.as_ref().map(Source::setup).transpose()?.map(|setup| self.with_preset(setup));
 
         let default = if self.preset == Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);

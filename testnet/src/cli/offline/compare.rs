@@ -167,6 +167,12 @@ impl Compare {
             ));
         };
 
+        let of_both_runs = match self.runtime[..] {
+            [runtime] if !self.set.is_empty() => Some(runtime),
+            _ => None,
+        };
+        let source = source.under(of_both_runs);
+
         let mut checked = source.document.scenario().map_err(|error| source.invalid(&error))?;
         let scenario = &mut checked.scenario;
         scenario.seed = self.seed.unwrap_or(scenario.seed);

@@ -275,6 +275,7 @@ impl Run {
     fn jobs(&self) -> Result<Vec<Job>, CliError> {
         let mut jobs = Vec::new();
         for source in sources(&self.which)? {
+            let source = source.under(self.runtime);
             let mut checked = source.document.scenario().map_err(|error| source.invalid(&error))?;
 
             if self.broken {
@@ -288,11 +289,6 @@ impl Run {
 
             checked.scenario.seed = self.seed.unwrap_or(checked.scenario.seed);
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
-            if let Some(runtime) = self.runtime {
-                let setup = checked.scenario.setup().with_runtime(runtime);
-                checked.scenario.set_setup(setup);
-            }
-
             jobs.push(Job { source, checked });
         }
 

@@ -78,6 +78,18 @@ fn a_file_resumes_the_chain_that_0_10_0_made_of_it() {
 }
 
 #[test]
+fn a_scenario_need_be_valid_only_under_the_runtime_of_the_flag() {
+    let home = Home::new();
+    let file = write(&home, "params.subnet_owner_cut = '90%'");
+    let network = fs::read_to_string(&file).expect("read");
+    fs::write(&file, format!("schema = 1\nname = 'cut'\ntime.until.blocks = 2\n{network}")).expect("written");
+
+    refused(&home, &format!("scenario run {file}"), "owner_cut");
+    run(&home, &format!("scenario run {file} --runtime 425"));
+    run(&home, &format!("compare {file} --runtime 425 --set tempo=20"));
+}
+
+#[test]
 fn the_flag_mainnet_means_the_same_as_the_key_and_an_export_gets_no_additions() {
     let home = Home::new();
     let up = format!("{UP} --blocks manual --setup {}", write(&home, ""));
@@ -87,6 +99,7 @@ fn the_flag_mainnet_means_the_same_as_the_key_and_an_export_gets_no_additions() 
 
     let file = write(&home, "preset = 'mainnet'");
     run(&home, &format!("{up} --name key"));
+    assert_eq!(run(&home, &format!("{up} --name key --preset mainnet"))["resumed"], true);
     let of_key = genesis_in(&home, "key");
     assert_eq!(Genesis { id: of_key.id.clone(), ..genesis_in(&home, "flag") }, of_key);
     assert_eq!(of_key.subnets.len(), 3);

@@ -208,6 +208,11 @@ fn copy_balances(genesis: &mut Genesis, copies: &[(AccountId, AccountId)]) {
 
 /// Returns a remedy if a program's log shows that the SDK ran without the shim.
 pub(crate) fn remedy(log: &str) -> Option<String> {
+    // These are the words of the shim's `taonet_versions.py`.
+    if log.contains("is too old for mainnet") {
+        return Some("upgrade the SDK, or start a new network with `runtime = 425` in its file".to_owned());
+    }
+
     let refusal = CallError::TimelockNeedsShim;
     let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", refusal.name(), refusal.sentence()];
     let lacks_shim = signs.iter().any(|words| log.contains(words));

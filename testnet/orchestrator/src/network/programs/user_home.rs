@@ -163,7 +163,10 @@ pub fn warn_of_files(home: &Path) {
         return;
     }
     for file in own_files(home) {
-        warn(&format!("a program saved {}, but it was not moved to your home folder", file.display()));
+        warn(&format!(
+            "a program saved {}. It stays there, because your home has that name already or cannot be written",
+            file.display()
+        ));
     }
 }
 

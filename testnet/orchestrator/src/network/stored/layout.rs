@@ -571,6 +571,11 @@ impl IsolationDir {
         self.workdir().join("root")
     }
 
+    /// An empty file above the copy. `load_dotenv` searches upwards, and would otherwise reach the user's `~/.env`.
+    pub(crate) fn last_dotenv(&self) -> PathBuf {
+        self.workdir().join(".env")
+    }
+
     pub(crate) fn workdir_manifest(&self) -> PathBuf {
         self.workdir().join("manifest.json")
     }

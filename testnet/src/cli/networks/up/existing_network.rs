@@ -141,12 +141,15 @@ impl Up {
         let flag = |is_set: bool| is_set.then(String::new);
         let is_preset = setup.is_none() && self.fork.is_none() && self.state.is_none();
 
+        let has_key = setup.as_ref().is_some_and(|setup| setup.network.preset == Preset::Mainnet);
+        let preset = if has_key && !self.has("preset") { Preset::Mainnet } else { self.preset };
+        let has_preset = is_preset || preset == Preset::Mainnet;
+
         // The hash is that of the file alone, so that a resume needs neither `--preset` nor `--runtime`.
-        let has_preset = is_preset || self.preset == Preset::Mainnet;
         let hash = setup.iter().flat_map(NetworkSpec::readings).find_map(|setup| hash_of(&setup));
 
         let all = [
-            ("preset", has_preset.then(|| self.preset.name().to_owned())),
+            ("preset", has_preset.then(|| preset.name().to_owned())),
             ("runtime", self.runtime.map(|runtime| runtime.number.to_string())),
             ("nodes", self.nodes.map(|nodes| nodes.to_string())),
             ("subnets", is_preset.then(|| self.subnets().join(","))),

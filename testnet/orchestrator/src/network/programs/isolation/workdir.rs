@@ -168,6 +168,7 @@ pub(super) fn update(
     let file = dir.workdir_manifest();
     let mut manifest: Manifest = read_json(&file).map_err(failed(&file))?;
     fs::create_dir_all(dir.workdir_root()).map_err(unwritable)?;
+    files::append(&dir.last_dotenv()).map_err(unwritable)?;
 
     // After an error too, the manifest must say what has been copied.
     let applied = apply(&dir, &plan.entries, share, &mut manifest);

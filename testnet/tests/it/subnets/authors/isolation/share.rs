@@ -40,6 +40,21 @@ fn a_program_of_run_changes_no_real_file() {
 }
 
 #[test]
+fn a_search_for_dotenv_finds_only_a_shared_one() {
+    let user = User::new();
+    user.write_in_home(".env", "KEY=secret");
+    user.write("../.env", "KEY=shared");
+    let search = "(cd -P .; until [ -f .env ] || [ $PWD = / ]; do cd ..; done; cat .env) > found || exit";
+    user.write("miner.sh", &format!("{search}{MINER}"));
+
+    user.run(&format!("{UP} plain"));
+    assert_eq!(user.read("plain/m/workdir/found"), "");
+
+    user.run(&format!("{UP} shared --share ../.env"));
+    assert_eq!(user.read("shared/m/workdir/found"), "KEY=shared");
+}
+
+#[test]
 fn what_is_shared_is_real_and_may_change_when_the_network_resumes() {
     let user = User::new();
     user.write("scores", "");
