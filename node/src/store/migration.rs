@@ -5,7 +5,7 @@
 
 use super::{
     columns::{Column, FORMAT_4, require_space},
-    format2,
+    damaged_log, format2,
     lock::Lock,
     open::{check_genesis, open_to_read, require_log, stored_format},
     progress::Progress,
@@ -22,11 +22,18 @@ pub(crate) struct Migration {
 }
 
 impl Migration {
-    /// The migration that the database in `dir` needs, if any.
+    /// The migration that the database in `dir` needs, if any. First repairs what a crash may have left, because
+    /// that hides the format.
     pub(crate) fn of(dir: &Path) -> Result<Option<Migration>, Error> {
         format2::recover_exchange(dir)?;
 
-        let found = stored_format(dir).map(|(format, writer)| Migration { format, writer });
+        let mut stored = stored_format(dir);
+        if stored.is_none() && dir.exists() {
+            damaged_log::repair(dir)?;
+            stored = stored_format(dir);
+        }
+
+        let found = stored.map(|(format, writer)| Migration { format, writer });
         Ok(found.filter(|found| [format2::FORMAT, FORMAT_4].contains(&found.format)))
     }
 

@@ -37,6 +37,7 @@ mod bounds;
 mod cache;
 mod checkpoint;
 mod columns;
+mod damaged_log;
 mod empty;
 mod expiry;
 mod format2;

@@ -8,7 +8,8 @@
 //!    changes its files, so the format is checked before that.
 //! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. That record is dropped. If it had
 //!    been synced, the node notices the loss (`driver/last_signed.rs`). Any other damage prevents the database from
-//!    opening. RocksDB starts a new log whenever it opens, so a database without a log is damaged.
+//!    opening, unless `damaged_log.rs` has repaired it. RocksDB starts a new log whenever it opens, so a database
+//!    without a log is damaged.
 //! 5. The database is configured to use little memory, because many nodes may run on one laptop. One cache holds
 //!    RocksDB's data blocks, indexes and bloom filters, and the write buffers of all columns share one budget. Indexes
 //!    and filters are partitioned. Without partitions, the indexes and filters of a large state would not fit into the
@@ -137,11 +138,15 @@ fn create(dir: &Path, genesis: &Genesis, syncs: Syncs, lock: Arc<Lock>) -> Resul
 pub(super) fn require_log(dir: &Path) -> Result<(), Error> {
     let io = |error: io::Error| Error::storage(dir, error);
     for entry in fs::read_dir(dir).map_err(io)? {
-        if entry.map_err(io)?.path().extension().is_some_and(|extension| extension == "log") {
+        if is_log(&entry.map_err(io)?.path()) {
             return Ok(());
         }
     }
     Err(Error::Corrupt { dir: dir.into(), detail: "its write-ahead log is missing".into() })
+}
+
+pub(super) fn is_log(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == "log")
 }
 
 pub(super) fn write_block_zero(database: &Database, genesis: &Genesis) -> Result<(), Error> {
@@ -206,7 +211,7 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Da
         empty::copy_to(dir).map_err(|error| Error::storage(dir, error))?;
     }
 
-    open_with(dir, &database_options(), lock)
+    open_with(dir, &database_options(), Column::all(), lock)
 }
 
 /// Opens a database of format 4 or later for writing, and gives it the columns and the number of the current format.
@@ -215,15 +220,21 @@ pub(super) fn open_upgraded(dir: &Path, lock: Arc<Lock>) -> Result<Database, Err
     let mut options = database_options();
     options.create_missing_column_families(true);
 
-    let database = open_with(dir, &options, lock)?;
+    let database = open_with(dir, &options, Column::all(), lock)?;
     database.put(Column::Meta, meta::FORMAT, &FORMAT)?;
     Ok(database)
 }
 
-fn open_with(dir: &Path, options: &Options, lock: Arc<Lock>) -> Result<Database, Error> {
+pub(super) fn open_with(
+    dir: &Path,
+    options: &Options,
+    columns: impl IntoIterator<Item = Column>,
+    lock: Arc<Lock>,
+) -> Result<Database, Error> {
     let cache = Cache::new_lru_cache(CACHE_BYTES);
     let expiry = Arc::default();
-    let columns = Column::all()
+    let columns = columns
+        .into_iter()
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &expiry)));
     let db = DB::open_cf_descriptors(options, dir, columns).map_err(|error| classify(dir, &error))?;
     Ok(Database {
@@ -243,14 +254,31 @@ pub(super) fn open_to_read(
     columns: impl Iterator<Item = Column>,
     lock: Arc<Lock>,
 ) -> Result<Database, Error> {
-    let options = database_options();
+    open_to_read_with(dir, &database_options(), columns, lock)
+}
+
+/// Leaves out the columns that a database of an earlier format lacks.
+pub(super) fn present_columns(
+    dir: &Path,
+    options: &Options,
+    columns: impl Iterator<Item = Column>,
+) -> Result<Vec<Column>, Error> {
     let mut columns = Vec::from_iter(columns);
     if !columns.iter().all(|column| column.is_in_format_4()) {
-        let present = DB::list_cf(&options, dir).map_err(|error| classify(dir, &error))?;
+        let present = DB::list_cf(options, dir).map_err(|error| classify(dir, &error))?;
         columns.retain(|column| column.is_in_format_4() || present.iter().any(|name| name == column.name()));
     }
+    Ok(columns)
+}
 
-    let db = DB::open_cf_for_read_only(&options, dir, columns.into_iter().map(Column::name), false);
+pub(super) fn open_to_read_with(
+    dir: &Path,
+    options: &Options,
+    columns: impl Iterator<Item = Column>,
+    lock: Arc<Lock>,
+) -> Result<Database, Error> {
+    let columns = present_columns(dir, options, columns)?;
+    let db = DB::open_cf_for_read_only(options, dir, columns.into_iter().map(Column::name), false);
     Ok(Database {
         db: db.map_err(|error| classify(dir, &error))?,
         dir: dir.into(),
@@ -262,7 +290,7 @@ pub(super) fn open_to_read(
     })
 }
 
-fn database_options() -> Options {
+pub(super) fn database_options() -> Options {
     let mut options = Options::default();
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     options.set_paranoid_checks(true);

@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 pub struct ProgressNote {
     /// The node's process.
     pid: u32,
-    /// Set once the node has begun a migration.
+    /// Set once the node has begun a migration or a repair.
     pub warning: Option<String>,
     /// How far the work has come. This changes only if the work advances.
     pub step: Option<String>,
@@ -63,9 +63,13 @@ impl Progress {
     }
 
     pub(super) fn announce_migration(&self, from: &str) {
-        let warning = format!(
+        self.announce(format!(
             "migrating the database written by {from}; that version will no longer be able to open it"
-        );
+        ));
+    }
+
+    /// Warns of work that cannot be undone. The text continues "the node is".
+    pub(super) fn announce(&self, warning: String) {
         tracing::warn!("{warning}");
         self.update(|note| note.warning = Some(warning));
     }

@@ -372,12 +372,11 @@ fn filled() -> Fixture {
 #[test]
 fn damaged_files_are_noticed_when_opening() {
     type Damage = (&'static str, &'static str, fn(&Path));
-    let damages: [Damage; 6] = [
+    let damages: [Damage; 5] = [
         ("CURRENT is gone", "CURRENT", |path| fs::remove_file(path).expect("removed")),
         ("CURRENT is garbage", "CURRENT", |path| fs::write(path, "garbage").expect("written")),
         ("MANIFEST is gone", "MANIFEST-", |path| fs::remove_file(path).expect("removed")),
         ("MANIFEST is scrambled", "MANIFEST-", scramble),
-        ("the log is scrambled", ".log", scramble),
         ("the log is gone", ".log", |path| fs::remove_file(path).expect("removed")),
     ];
     for (name, part, how) in damages {
@@ -660,17 +659,42 @@ fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
     let length = wal(&fixture.database()).metadata().expect("the log exists").len();
     let mut last = 6;
     for cut in [0, 1, 30, 200, length / 6, length / 3, length / 2, length - 1, length] {
-        let torn = tempfile::tempdir().expect("a folder");
-        copy(&fixture.database(), torn.path());
-        wal(torn.path()).set_len(length - cut).expect("cut");
-        let store = open(torn.path());
+        let folder = tempfile::tempdir().expect("a folder");
+        let [torn, zeroed] = ["torn", "zeroed"].map(|name| folder.path().join(name));
+        for dir in [&torn, &zeroed] {
+            fs::create_dir(dir).expect("a folder");
+            copy(&fixture.database(), dir);
+            wal(dir).set_len(length - cut).expect("cut");
+        }
+        wal(&zeroed).set_len(length).expect("filled with zeros");
+
+        let store = open(&torn);
         let height = store.head().height;
+        grown(height).assert_same(&open(&zeroed));
         assert!(height <= last, "a shorter log must not give a greater height");
         grown(height).assert_same(&store);
         assert!([WalEntry::Start, WalEntry::Joined].starts_with(&store.read_wal()), "{:?}", store.read_wal());
         last = height;
     }
     assert_eq!(last, 0, "with an empty log, all blocks are lost");
+}
+
+#[test]
+fn a_log_with_damage_in_its_middle_is_copied_and_keeps_its_beginning() {
+    let fixture = filled();
+    damage(&fixture.database(), ".log", scramble);
+    let length = wal(&fixture.database()).metadata().expect("a log").len();
+
+    let store = fixture.open();
+    let height = store.head().height;
+    assert!((21..40).contains(&height), "{height}");
+    assert_eq!(Tree::of(&store).root(), store.head().state_root);
+    drop(store);
+    assert_eq!(fixture.open().head().height, height);
+
+    let copy = |number| super::open::with_suffix(&fixture.database(), &format!(".log-{number}"));
+    assert_eq!(wal(&copy(1)).metadata().expect("a copy").len(), length);
+    assert!(!copy(2).exists());
 }
 
 /// The newest log of RocksDB.

@@ -5,7 +5,7 @@ use super::{Shared, signal};
 use crate::{
     network::resume::{column, status},
     sharing::joining::{self, Background, level},
-    support::home::{Home, nodes, number, refused, run, text, until},
+    support::home::{Home, nodes, number, refused, run, said, text, until},
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -178,12 +178,45 @@ fn an_incomplete_database_is_noticed(damage: fn(&Path, &Path)) {
 
 #[test]
 fn a_log_that_was_cut_short_counts_as_a_lost_database() {
+    an_incomplete_database_is_noticed(|database, _| edit_log(database, |log| log.truncate(log.len() / 2)));
+}
+
+#[test]
+fn a_log_that_has_lost_votes_to_zeros_counts_as_a_lost_database() {
     an_incomplete_database_is_noticed(|database, _| {
-        let files = fs::read_dir(database).expect("a folder").flatten().map(|entry| entry.path());
-        let log = files.filter(|path| path.extension().is_some_and(|end| end == "log")).max().expect("a log");
-        let bytes = fs::read(&log).expect("readable");
-        fs::write(&log, &bytes[..bytes.len() / 2]).expect("written");
+        edit_log(database, |log| {
+            let middle = log.len() / 2;
+            log[middle..].fill(0);
+        });
     });
+}
+
+#[test]
+fn a_lone_node_goes_on_after_a_power_cut_in_an_unsynced_write() {
+    let home = Home::new();
+    let up = "up -d --name a --bare --nodes 1 --blocks instant --no-sync --sdk-port 0";
+    run(&home, up);
+    run(&home, "dev fund //Zed 7");
+    run(&home, "net kill n0");
+    run(&home, "down --keep a");
+
+    // RocksDB's header of a whole record of 100 bytes, whose bytes have not reached the disk.
+    edit_log(&home.0.path().join("a/n0/db"), |log| {
+        log.extend([0x12, 0x34, 0x56, 0x78, 100, 0, 1].into_iter().chain([0; 100]));
+    });
+    let resumed = home.taonet(&Vec::from_iter(up.split(' ')));
+    assert!(resumed.status.success() && said(&resumed).contains("db.log-1"), "{}", said(&resumed));
+
+    run(&home, "dev fund //Zed 1");
+    assert_eq!(balance(&home, "//Zed"), 8);
+}
+
+fn edit_log(database: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
+    let files = fs::read_dir(database).expect("a folder").flatten().map(|entry| entry.path());
+    let log = files.filter(|path| path.extension().is_some_and(|end| end == "log")).max().expect("a log");
+    let mut bytes = fs::read(&log).expect("readable");
+    edit(&mut bytes);
+    fs::write(&log, bytes).expect("written");
 }
 
 #[test]
