@@ -7,8 +7,9 @@ use crate::cli::{
 use clap::Args;
 use serde_json::json;
 use std::{path::PathBuf, process::ExitCode};
-use taonet_chain::text::quoted;
+use taonet_chain::text::{printable, quoted};
 use taonet_node::cli::Global;
+use taonet_orchestrator::network::programs::isolation;
 
 #[derive(Debug, Args)]
 pub(crate) struct Save {
@@ -39,10 +40,14 @@ impl Save {
             Output::from(global).warn(for_stderr("warning: ", warning).trim_end());
         }
 
+        let left_out = isolation::folders_with_saved_files(&record);
+        let left_out = Vec::from_iter(left_out.iter().map(|folder| folder.to_string_lossy()));
+
         let file = self.file.to_string_lossy();
         let mut value = json!(written);
         value["id"] = json!(record.id);
         value["file"] = json!(file);
+        value["left_out"] = json!(left_out);
 
         let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some() && !neuron.is_idle());
         Output::from(global).result(&value, || {
@@ -53,7 +58,12 @@ impl Save {
             let next = legend(format!("\nstart from it with: taonet up --state {}{programs}", quoted(&file)));
             let id = &record.id;
             let saved = format!("{file}: {id} at block {height}, root {root}…, {size} kB");
-            format!("{saved}; pending transactions and checkpoints are not saved{next}")
+            let mut text = format!("{saved}; pending transactions and checkpoints are not saved");
+            if !left_out.is_empty() {
+                text += "\nnor are the files that your programs have saved in:";
+                text.extend(left_out.iter().map(|folder| format!("\n  {}", printable(folder))));
+            }
+            text + &next
         });
         Ok(ExitCode::SUCCESS)
     }

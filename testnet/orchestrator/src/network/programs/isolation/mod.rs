@@ -141,6 +141,11 @@ pub fn runs_program(neuron: &NeuronRecord) -> bool {
     neuron.program.is_some() && !neuron.is_idle()
 }
 
+/// The folders in which the programs have saved files. Those of a test do not count.
+pub fn folders_with_saved_files(record: &NetworkRecord) -> Vec<PathBuf> {
+    saved_work::SavedWork::of_network(&record.folder()).folders()
+}
+
 /// Names what has changed in the original project of a test or a drill, apart from what is shared.
 pub fn change_warning(record: &NetworkRecord) -> Result<Option<String>, ApiError> {
     let dir = record.folder().isolation();

@@ -75,6 +75,11 @@ impl SavedWork {
         self.0.iter().map(|place| place.sentence(&place.folder)).collect()
     }
 
+    /// The folders that have the files.
+    pub(super) fn folders(self) -> Vec<PathBuf> {
+        self.0.into_iter().map(|place| place.folder).collect()
+    }
+
     /// Moves the files out of the network's folder, and says where they are.
     pub(crate) fn rescue(self) -> io::Result<()> {
         for place in self.0 {

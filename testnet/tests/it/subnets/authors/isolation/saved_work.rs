@@ -30,6 +30,18 @@ fn down_keeps_the_files_in_the_project_and_in_the_home() {
 }
 
 #[test]
+fn save_says_where_the_files_are_that_it_leaves_out() {
+    let user = User::with_network();
+    let printed = String::from_utf8(user.try_run("save lab.taonet").stdout).expect("text");
+    let files = printed.lines().flat_map(|line| fs::read_to_string(Path::new(line.trim()).join("scores")));
+    assert_eq!(Vec::from_iter(files), ["1", "1"], "{printed}");
+
+    user.run("up -d --no-sync --blocks manual --nodes 1 --bare --sdk-port 0 --name bare");
+    let printed = String::from_utf8(user.try_run("save -n bare bare.taonet").stdout).expect("text");
+    assert!(printed.contains("at block") && !printed.contains("programs"), "{printed}");
+}
+
+#[test]
 fn ctrl_c_keeps_a_model_that_is_saved_at_the_last_moment() {
     let user = User::new();
     let ready = user.home.path().join("ready");
