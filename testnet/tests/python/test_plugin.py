@@ -61,7 +61,7 @@ def test_a_program_that_ends_fails_the_test_with_its_log(pytester):
         import pytest, taonet as package
         def test_without_assertions(taonet):
             net = taonet.up("net.toml")
-            open("end", "w").close()
+            open(net.folder("m") / "workdir/end", "w").close()
             with pytest.raises(package.TaonetError):
                 net.run("wait", "epoch")
     """)
