@@ -36,7 +36,7 @@ pub fn report(what: &str, remedy: &str) -> String {
 pub const FREE_THE_DISK: &str =
     "The disk is full: free some space first. `taonet up -d --name NAME` restarts nodes that exited.";
 
-/// The words by which [`Error::NoSpace`] is found in a log.
+/// The words by which the error about too little free space is found in a log.
 pub const NO_SPACE: &str = "MiB are free on the disk";
 
 /// What to try if this message is about a full disk. RocksDB's errors and those in a log are known only as text.

@@ -31,6 +31,11 @@ pub(crate) struct RpcError {
     retry_after: Option<u64>,
 }
 
+/// The sentence for a message that exceeds a limit.
+pub(crate) fn too_large(reason: &str) -> String {
+    format!("request too large: {reason}; send smaller batches")
+}
+
 impl RpcError {
     pub(crate) fn new(code: i32, message: impl Into<String>) -> RpcError {
         RpcError { code, message: message.into(), data: None, is_terse_refusal: false, retry_after: None }
@@ -60,7 +65,7 @@ impl RpcError {
 
     /// A message exceeds a limit, so none of its requests is answered.
     fn too_large(reason: &str) -> RpcError {
-        RpcError::new(-32600, format!("request too large: {reason}; send smaller batches"))
+        RpcError::new(-32600, too_large(reason))
     }
 
     /// The body of a POST could not be read within `max_bytes`.

@@ -27,6 +27,28 @@ def test_a_host_name_loads_no_module_of_the_host(taonet, tmp_path):
     assert json.loads(asked.stdout)["name"] == "n0"
 
 
+UP = "taonet up -d --name lab --blocks manual --sdk-port 0"
+BARE = f"{UP} --nodes 1 --bare"
+READ_ONLY = "mount --bind home home && mount -o remount,ro,bind home"
+MINERS = "miners = [{ name = 'm', count = 250, command = false }]"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs namespaces")
+@pytest.mark.parametrize(("script", "cause"), [
+    (f"mount -t tmpfs -o size=64k tmpfs home && {BARE}", "The disk is full"),
+    (f"mount -t tmpfs -o size=128k tmpfs home && {BARE}", "The disk is full"),
+    (f"{BARE} && taonet down --keep lab && {READ_ONLY} && {BARE}", "home writable"),
+    (f"ulimit -n 256 && {UP} --setup many.toml", "ulimit -Hn"),
+])
+def test_a_shortage_names_its_cause(tmp_path, script, cause):
+    (tmp_path / "home").mkdir()
+    (tmp_path / "many.toml").write_text(f"[[subnet]]\nname = 's'\n{MINERS}")
+    env = {**os.environ, "TAONET_HOME": str(tmp_path / "home")}
+    words = ["unshare", "--map-root-user", "--mount", "sh", "-c", f"{script}; taonet down lab > /dev/null 2>&1"]
+    ran = subprocess.run(words, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
+    assert cause in " ".join(ran.stderr.split()), ran.stderr
+
+
 def test_pytest_6_runs_other_tests_and_is_told_to_upgrade(pytester, monkeypatch, tmp_path):
     subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--target", tmp_path, "pytest==6.2.5"], check=True)
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))

@@ -9,7 +9,10 @@
 //! 3. To make that possible, another thread does the writing while the caller waits. This is not needed before a signal
 //!    is caught, or if both streams are files.
 
-use rustix::fs::{FileType, fstat};
+use rustix::{
+    fs::{FileType, fstat},
+    io::Errno,
+};
 use std::{
     fmt,
     io::{self, Write},
@@ -19,6 +22,7 @@ use std::{
         atomic::{AtomicBool, Ordering::Relaxed},
         mpsc::{self, RecvTimeoutError},
     },
+    thread,
     time::Duration,
 };
 use tokio::{
@@ -28,6 +32,9 @@ use tokio::{
 
 /// How long a process that is stopping waits for a reader to accept one piece.
 const PATIENCE: Duration = Duration::from_secs(1);
+
+/// The pause between two writes to a full pipe that does not block.
+const RETRY_PAUSE: Duration = Duration::from_millis(5);
 
 /// A long text is written in pieces of this size, to tell a slow reader from one that has stopped reading.
 const PIECE_BYTES: usize = 4_096;
@@ -113,17 +120,17 @@ impl Stream {
         }
     }
 
-    fn write_blocking(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn write_blocking(&self, bytes: &[u8]) -> io::Result<()> {
         match self {
-            Stream::Out(out) => out.write_all(bytes).and_then(|()| out.flush()),
-            Stream::Err(err) => err.write_all(bytes),
+            Stream::Out(out) => write_whole(out.lock(), bytes),
+            Stream::Err(err) => write_whole(err.lock(), bytes),
         }
     }
 
     /// Returns `None` if the process is stopping, and the reader has not accepted the piece in time.
     fn write_in(&self, background: &Runtime, piece: Vec<u8>) -> Option<io::Result<()>> {
         let (sender, written) = mpsc::channel();
-        let mut stream = self.duplicate();
+        let stream = self.duplicate();
         background.spawn_blocking(move || sender.send(stream.write_blocking(&piece)));
 
         loop {
@@ -135,6 +142,20 @@ impl Stream {
             }
         }
     }
+}
+
+/// Like `write_all`, but also waits for a full pipe that another process has made non-blocking.
+fn write_whole(stream: impl AsFd, mut bytes: &[u8]) -> io::Result<()> {
+    while !bytes.is_empty() {
+        match rustix::io::write(&stream, bytes) {
+            Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
+            Ok(written) => bytes = &bytes[written..],
+            Err(Errno::INTR) => {}
+            Err(Errno::AGAIN) => thread::sleep(RETRY_PAUSE),
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
 }
 
 impl Write for Stream {

@@ -23,7 +23,7 @@ use crate::{
     api_error::ApiError,
     endpoints::{
         ethereum,
-        json_rpc::{Answer, RpcError, parse, response},
+        json_rpc::{Answer, RpcError, parse, response, too_large},
     },
     rpc::MAX_ANSWER_BYTES,
     system::connections::{Connection, Stream},
@@ -31,14 +31,18 @@ use crate::{
 use futures::{SinkExt, StreamExt, future::OptionFuture};
 use serde_json::Value;
 use std::{sync::Arc, time::Duration};
-use tokio::time::{sleep_until, timeout};
+use tokio::{
+    io::{self, AsyncWriteExt},
+    time::{sleep_until, timeout},
+};
 use tokio_tungstenite::{
     WebSocketStream,
     tungstenite::{
-        Bytes, Message,
+        Bytes, Error, Message,
+        error::CapacityError,
         protocol::frame::{
-            Frame,
-            coding::{Data, OpCode},
+            CloseFrame, Frame,
+            coding::{CloseCode, Data, OpCode},
         },
     },
 };
@@ -49,6 +53,9 @@ const MAX_VALUES: usize = 16_384;
 const MAX_FRAME_BYTES: usize = 64 << 10;
 /// How long a client may take to read an answer.
 const UNREAD_TIME: Duration = Duration::from_secs(60);
+
+/// How long a client may go on sending a message that is too large.
+const CLOSING_TIME: Duration = Duration::from_secs(10);
 
 type Socket = WebSocketStream<Box<dyn Stream>>;
 
@@ -75,17 +82,21 @@ impl Session {
 
             // Wait for a message, a new block, a revert, or the time of a delayed notification.
             tokio::select! {
-                message = socket.next() => match message.transpose().map_err(|error| error.to_string())? {
-                    Some(message @ (Message::Text(_) | Message::Binary(_))) => {
+                message = socket.next() => match message {
+                    Some(Ok(message @ (Message::Text(_) | Message::Binary(_)))) => {
                         let _permit = self.connection.begin_request();
                         let parts = self.respond(&message.into_data(), Some(&mut subscriptions)).await;
                         send(&mut socket, parts).await?;
                     }
                     // Sending nothing flushes the reply that the library has queued.
-                    Some(Message::Close(_)) => return send(&mut socket, Vec::new()).await.or(Ok(())),
+                    Some(Ok(Message::Close(_))) => return send(&mut socket, Vec::new()).await.or(Ok(())),
                     None => return Ok(()),
                     // The library answers pings.
-                    Some(_) => {}
+                    Some(Ok(_)) => {}
+                    Some(Err(Error::Capacity(CapacityError::MessageTooLong { max_size, .. }))) => {
+                        return Err(close_as_too_large(socket, max_size).await);
+                    }
+                    Some(Err(error)) => return Err(error.to_string()),
                 },
                 changed = progress.changed() => changed.map_err(|_| "the node is shutting down".to_owned())?,
                 // `changed` marks the new branch as seen. Undo that, so that the check below finds it.
@@ -180,6 +191,22 @@ impl Session {
             _ => self.connection.count_bytes(part).ok_or_else(busy),
         }
     }
+}
+
+/// Tells a client why its connection ends. A JSON-RPC error would have no id, so the SDK would discard it and wait.
+async fn close_as_too_large(mut socket: Socket, max_bytes: usize) -> EndReason {
+    let reason = too_large(&format!("the message exceeds {max_bytes} bytes"));
+    let close = async {
+        socket.close(Some(CloseFrame { code: CloseCode::Size, reason: reason.as_str().into() })).await?;
+
+        // Closing a socket with unread bytes resets it, and the client would lose the reason.
+        socket.get_mut().shutdown().await?;
+        io::copy(socket.get_mut(), &mut io::sink()).await.map_err(Error::Io)
+    };
+
+    // The connection ends either way.
+    let _ = timeout(CLOSING_TIME, close).await;
+    reason
 }
 
 /// Sends the parts as one WebSocket message, split into frames.

@@ -147,6 +147,19 @@ async fn each_port_serves_both_kinds_of_methods_in_both_ways() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_websocket_message_that_is_too_large_is_refused_with_the_limit() {
+    let (_folder, _node, [port, _]) = node(false, false).await;
+    let mut socket = websocket(port, "/").await.expect("connected");
+    let padded = |bytes: usize| format!("{NAME}{}", " ".repeat(bytes - NAME.len()));
+    assert!(ask(&mut socket, &padded(1 << 20)).await["result"].is_string());
+
+    socket.send(Message::text(padded(16 << 20))).await.expect("sent");
+    let Some(Ok(Message::Close(Some(frame)))) = socket.next().await else { panic!("no close frame") };
+    assert_eq!(u16::from(frame.code), 1009);
+    assert!(frame.reason.contains("exceeds 1048576 bytes"), "{frame}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn every_listed_method_exists() {
     let (_folder, node, [port, _]) = node(false, false).await;
     let mut socket = websocket(port, "/").await.expect("accepted");

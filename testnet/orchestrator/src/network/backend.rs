@@ -59,6 +59,7 @@ use taonet_simulator::{
 use taonet_subnets::amount::Tao;
 use tokio::{
     runtime::{Builder, Runtime},
+    sync::watch,
     task::JoinSet,
     time::timeout,
 };
@@ -96,22 +97,52 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
 }
 
 /// Starts a scenario's network on the scenario's chosen backend. Custom programs start in `folder`.
+/// A network of processes fails once `is_interrupted` is set, and keeps a receiver of it until it is removed.
 ///
 /// # Errors
 /// Fails if the backend cannot run the scenario, or the network does not start.
-pub fn start(checked: &Checked, folder: &Path) -> Result<Box<dyn Backend>, HarnessError> {
+pub fn start(
+    checked: &Checked,
+    folder: &Path,
+    is_interrupted: &watch::Sender<bool>,
+) -> Result<Box<dyn Backend>, HarnessError> {
     if checked.scenario.on != BackendKind::Processes {
         return scenario::start(checked);
     }
     check(checked).map_err(HarnessError::backend)?;
-    Ok(Box::new(ProcessBackend::new(&checked.scenario, folder)?))
+    Ok(Box::new(ProcessBackend::new(&checked.scenario, folder, is_interrupted.subscribe())?))
+}
+
+/// Runs the backend's requests.
+struct Executor {
+    runtime: Runtime,
+    is_interrupted: watch::Receiver<bool>,
+}
+
+impl Executor {
+    fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
+        self.runtime.block_on(work)
+    }
+
+    /// For work that may take long.
+    fn unless_interrupted<T>(&self, work: impl Future<Output = T>) -> Result<T, HarnessError> {
+        let mut is_interrupted = self.is_interrupted.clone();
+        self.block_on(async {
+            tokio::select! {
+                biased;
+                Ok(_) = is_interrupted.wait_for(|is_set| *is_set) => Err(HarnessError::backend("interrupted")),
+                done = work => Ok(done),
+            }
+        })
+    }
 }
 
 /// A scenario backend whose nodes and neurons are real processes.
 pub(crate) struct ProcessBackend {
     chain: RemoteChain,
     network: Running,
-    runtime: Runtime,
+    /// This comes after `network`, so that it is dropped later.
+    executor: Executor,
     /// The faults that the links have at the start of the scenario. The action `heal` restores these faults.
     initial_links: Faults,
     links: Faults,
@@ -145,15 +176,20 @@ impl ProcessBackend {
     ///
     /// # Errors
     /// Fails if the scenario describes an invalid network, or a process fails.
-    pub(crate) fn new(scenario: &Scenario, folder: &Path) -> Result<ProcessBackend, HarnessError> {
+    pub(crate) fn new(
+        scenario: &Scenario,
+        folder: &Path,
+        is_interrupted: watch::Receiver<bool>,
+    ) -> Result<ProcessBackend, HarnessError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(HarnessError::backend)?;
+        let executor = Executor { runtime, is_interrupted };
         let setup = sdk::declared(scenario.setup(), folder);
         let chain = RemoteChain::new(setup.clone())?;
 
         // The network starts held, so that it makes no block until the scenario asks for one.
         let options = Options { held: true, folder: folder.into(), sdk_port: 0, ..Options::of(setup) };
-        let network = runtime
-            .block_on(Running::start_temporary(&Home::find(), &options))
+        let network = executor
+            .unless_interrupted(Running::start_temporary(&Home::find(), &options))?
             .map_err(HarnessError::backend)?;
 
         let nodes = network.nodes.len();
@@ -167,7 +203,7 @@ impl ProcessBackend {
             waits_for_rounds: !scenario.needs_network(),
             chain,
             network,
-            runtime,
+            executor,
             initial_links: links.clone(),
             links,
             head: Head::default(),
@@ -179,7 +215,7 @@ impl ProcessBackend {
         backend.set_links()?;
         backend.wait_for_miners()?;
 
-        let genesis = backend.runtime.block_on(state_after(backend.client(), 0));
+        let genesis = backend.executor.block_on(state_after(backend.client(), 0));
         backend.head.state = genesis.map_err(HarnessError::backend)?;
         backend.send_for_participants();
         Ok(backend)
@@ -206,7 +242,7 @@ impl ProcessBackend {
     }
 
     fn set_links(&self) -> Result<(), HarnessError> {
-        self.runtime.block_on(self.network.set_links(&self.links)).map_err(HarnessError::backend)
+        self.executor.block_on(self.network.set_links(&self.links)).map_err(HarnessError::backend)
     }
 
     /// Waits until the built-in miners have submitted their axons, so that those get into block 1 as on other backends.
@@ -221,7 +257,7 @@ impl ProcessBackend {
 
         let mut own = record.clone();
         let all = waits::until(self.client(), &mut own, Goal::Start, miners, |_, _| {});
-        let published = self.runtime.block_on(wallet::unless_opened(record, all));
+        let published = self.executor.unless_interrupted(wallet::unless_opened(record, all))?;
         published.map(drop).map_err(|failure| HarnessError::backend(with_kept_logs(record, failure.error)))
     }
 
@@ -246,7 +282,7 @@ impl ProcessBackend {
             None
         };
 
-        let first = self.runtime.block_on(async { timeout(BLOCK_TIMEOUT + slot, made).await });
+        let first = self.executor.unless_interrupted(async { timeout(BLOCK_TIMEOUT + slot, made).await })?;
         first.ok().flatten().ok_or_else(|| self.no_block(height))
     }
 
@@ -262,7 +298,7 @@ impl ProcessBackend {
         let control =
             TimeControl { nodes, absent: Vec::new(), validators: Vec::new(), turn: Default::default() };
 
-        self.runtime.block_on(async {
+        self.executor.block_on(async {
             if pace.wait(control.client(), &self.network.record).await? == 0 {
                 return Ok(None);
             }
@@ -272,7 +308,7 @@ impl ProcessBackend {
     }
 
     fn no_block(&self, height: u64) -> HarnessError {
-        let quorum = self.runtime.block_on(Health::of(&self.network.record)).quorum();
+        let quorum = self.executor.block_on(Health::of(&self.network.record)).quorum();
         HarnessError::Backend(format!("block {height} was not produced within {BLOCK_TIMEOUT:?}: {quorum}"))
     }
 
@@ -282,7 +318,7 @@ impl ProcessBackend {
         let read = async {
             Ok::<_, ApiError>((client.raw_block(height).await?, state_after(client, height).await?))
         };
-        let (block, state) = self.runtime.block_on(read).map_err(HarnessError::backend)?;
+        let (block, state) = self.executor.block_on(read).map_err(HarnessError::backend)?;
         let block = Record { block: block.committed.block, receipts: block.receipts, events: block.events };
 
         let header = &block.block.header;
@@ -307,7 +343,7 @@ impl ProcessBackend {
         self.head = Head { height, root, timestamp_ms, state, block: Some((block, before)), node };
 
         for node in self.running_nodes().collect::<Vec<_>>() {
-            if let Ok(status) = self.runtime.block_on(self.network.nodes[node].client.status()) {
+            if let Ok(status) = self.executor.block_on(self.network.nodes[node].client.status()) {
                 self.heights[node] = status.height;
             }
         }
@@ -326,7 +362,7 @@ impl ProcessBackend {
 
     fn submit(&self, key: Keypair, call: Call, tip: Tao) -> Result<(), HarnessError> {
         let signer = self.client().signer(key).with_tip(tip);
-        self.runtime.block_on(signer.submit(call)).map(drop).map_err(HarnessError::backend)
+        self.executor.block_on(signer.submit(call)).map(drop).map_err(HarnessError::backend)
     }
 
     fn node(&self, name: &str) -> Result<usize, HarnessError> {
@@ -340,7 +376,7 @@ impl ProcessBackend {
             return Err(HarnessError::Backend(format!("{name} is already running")));
         }
 
-        let restarted = self.runtime.block_on(node::restart(&mut self.network.record, node));
+        let restarted = self.executor.block_on(node::restart(&mut self.network.record, node));
         self.network.nodes[node] = restarted.map_err(HarnessError::backend)?;
         Ok(())
     }
@@ -399,17 +435,17 @@ impl Backend for ProcessBackend {
     fn advance(&mut self) -> Result<(), HarnessError> {
         let next = self.head.height + 1;
         let client = self.client().clone();
-        let ready = self.runtime.block_on(block_barrier::before_block(
+        let ready = self.executor.unless_interrupted(block_barrier::before_block(
             &client,
             &mut self.network.record,
             None,
             |_| {},
-        ));
+        ))?;
         ready.map_err(HarnessError::backend)?;
 
         if self.waits_for_rounds {
             let ready = block_barrier::for_rounds(&client, &self.network.record, self.head.height);
-            self.runtime.block_on(ready).map_err(HarnessError::backend)?;
+            self.executor.unless_interrupted(ready)?.map_err(HarnessError::backend)?;
         }
 
         let mined = self.mine_early().map_err(HarnessError::backend)?;

@@ -477,8 +477,9 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     }
 
     let what = format!("failed to create the network's folder in {}", home.path().display());
-    let remedy = "set TAONET_HOME to another folder, or check this one's permissions and free space".into();
-    ApiError { remedy, ..system_failure(&what, error) }
+    let remedy = taonet_node::error::remedy_for_open_files(&error.to_string())
+        .unwrap_or("set TAONET_HOME to another folder, or check this one's permissions and free space");
+    ApiError { remedy: remedy.into(), ..system_failure(&what, error) }
 }
 
 /// The id of a new network, and that of its genesis, which is unique even if the network has a name.

@@ -36,7 +36,7 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError, ErrorName, NetworkId,
     client::Client,
-    error::{EXIT_CONFIG, EXIT_IN_USE, remedy_for_full_disk, remedy_for_open_files},
+    error::{EXIT_CONFIG, EXIT_IN_USE, FREE_THE_DISK, remedy_for_full_disk, remedy_for_open_files},
     files,
     proto::Block,
     store::Syncs,
@@ -90,8 +90,15 @@ pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path)
 /// A [`failure`] of the operating system.
 pub(crate) fn system_failure(what: &str, error: &io::Error) -> ApiError {
     let mut failure = failure("this computer", format!("{what}: {error}"));
-    if error.kind() == io::ErrorKind::InvalidFilename {
-        failure.remedy = "Rename that file or folder, and run the command again.".into();
+    match error.kind() {
+        io::ErrorKind::InvalidFilename => {
+            failure.remedy = "Rename that file or folder, and run the command again.".into();
+        }
+        io::ErrorKind::ReadOnlyFilesystem => {
+            failure.remedy =
+                "Make taonet's home writable, or set TAONET_HOME to a writable copy of it.".into();
+        }
+        _ => {}
     }
     failure
 }
@@ -120,6 +127,13 @@ impl NodeRecord {
     /// The error of a node that has ended before it answered. A signal leaves nothing in the log, so it is named.
     fn ended_early(&self) -> ApiError {
         let check = "the process exited before it responded";
+
+        // On a full disk, the node cannot write the cause to its log.
+        if rustix::fs::statvfs(&self.log).is_ok_and(|disk| disk.f_blocks > 0 && disk.f_bavail == 0) {
+            let failure = self.failure(format!("{check}, and its disk is full"));
+            return ApiError { remedy: FREE_THE_DISK.into(), ..failure };
+        }
+
         let Some(number) = self.process.and_then(|process| process.signal_that_ended()) else {
             let failure = self.failure(check);
             return if self.process.and_then(|process| process.exit_code()) == Some(EXIT_CONFIG.into()) {

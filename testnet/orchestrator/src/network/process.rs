@@ -222,6 +222,14 @@ impl OwnerLock {
         Ok(OwnerLock { _locked: file })
     }
 
+    /// Like [`OwnerLock::take`], for a stopped network, which may still have the file of its last start.
+    pub(crate) fn take_again(dir: &Path) -> io::Result<OwnerLock> {
+        match fs::remove_file(OwnerLock::file(dir)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => OwnerLock::take(dir),
+        }
+    }
+
     /// Whether a process holds the lock of the network in `dir`.
     pub(super) fn is_taken(dir: &Path) -> bool {
         let path = OwnerLock::file(dir);

@@ -6,6 +6,7 @@
 //! `Comparison`, which is also the JSON output. `text` formats it for the terminal.
 
 use super::{
+    backends::Backends,
     fork::{self, bar},
     scenario::{backend_kind, sources, write, write_report},
 };
@@ -16,7 +17,7 @@ use clap::Args;
 use std::{fs, path::PathBuf, process::ExitCode};
 use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
 use taonet_node::files;
-use taonet_orchestrator::{network::backend, screen::Screen};
+use taonet_orchestrator::screen::Screen;
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html, outcome::Section},
@@ -180,8 +181,10 @@ impl Compare {
         scenario.time.until = self.epochs.map_or(scenario.time.until, Until::Epochs);
         let variants = self.variants(scenario.setup().runtime())?;
 
-        let start = |checked: &Checked| backend::start(checked, &source.folder);
+        let backends = Backends::new()?;
+        let start = |checked: &Checked| backends.start(checked, &source.folder);
         let compared = compare::scenario(&checked, &variants, &start, &mut progress(&variants, screen));
+        backends.exit_if_interrupted();
         let (comparison, runs) = compared.map_err(|error| self.cannot_run(&error))?;
         Ok((comparison, runs.into()))
     }

@@ -1,5 +1,6 @@
 //! The commands that need no running network.
 
+mod backends;
 pub(crate) mod compare;
 pub(crate) mod conformance;
 pub(crate) mod fork;

@@ -6,12 +6,13 @@
 //! exit code is then 1 if any scenario still passes.
 //!
 //! Read `Run::run` first. The simulator's `read` parses a file into a `Checked` scenario, and its `broken` returns the
-//! scenario with the `fails_if` change, or `None` without such a table. `backend::start` starts the simulated or real
+//! scenario with the `fails_if` change, or `None` without such a table. `Backends::start` starts the simulated or real
 //! network, and the simulator's `run` plays the scenario on it. A failed assertion is not an error: it gives a `Report`
 //! whose `held()` is false. So a result is unexpected exactly if `report.held() == self.broken`.
 
 mod list;
 
+use super::backends::Backends;
 use crate::cli::{
     input::lookup::{Source, cannot_read},
     output::{CliError, CommandResult, EXIT_USAGE, Output, failure_if, remark, wrap},
@@ -233,9 +234,12 @@ impl Run {
         let mut all = Vec::new();
         let mut unwritten = None;
 
-        for job in self.jobs()? {
-            let finished = self.execute(&job, &mut screen);
+        let jobs = self.jobs()?;
+        let backends = Backends::new()?;
+        for job in jobs {
+            let finished = self.execute(&job, &backends, &mut screen);
             screen.end_status();
+            backends.exit_if_interrupted();
             if !output.json {
                 output.result(&(), || self.summary(&job, &finished));
             }
@@ -298,7 +302,7 @@ impl Run {
         Ok(jobs)
     }
 
-    fn execute(&self, job: &Job, screen: &mut Screen) -> Finished {
+    fn execute(&self, job: &Job, backends: &Backends, screen: &mut Screen) -> Finished {
         let checked = &job.checked;
         let started = Instant::now();
         let name = checked.scenario.name.get_ref().clone();
@@ -312,7 +316,7 @@ impl Run {
         // this process remembers the program (`has_learned`), so the next attempt gives it the right keys.
         let result = loop {
             let attempt = taonet_orchestrator::network::programs::wallet::Attempt::begin();
-            let result = backend::start(checked, &job.source.folder).and_then(|mut backend| {
+            let result = backends.start(checked, &job.source.folder).and_then(|mut backend| {
                 taonet_simulator::scenario::run(checked, &mut *backend, &mut progress)
             });
             if result.is_ok() || !attempt.has_learned() {
@@ -565,7 +569,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let run = run(folder.path(), true, folder.path().join("report"));
         let job = run.jobs().expect("the scenario is valid").remove(0);
-        let finished = run.execute(&job, &mut Screen::new(true));
+        let finished = run.execute(&job, &Backends::new().expect("signals"), &mut Screen::new(true));
         let text = run.summary(&job, &finished);
         assert!(text.contains("hold, but at least one should fail with `seed` set to 9"), "{text}");
         assert!(text.contains("a scenario.toml' --on sim --seed 9 --broken\n"), "{text}");

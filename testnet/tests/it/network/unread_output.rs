@@ -25,10 +25,14 @@ struct Piped {
 impl Piped {
     /// Starts a command on a pipe that is already full of empty lines.
     fn start(home: &Home, line: &str) -> Piped {
+        Piped::with_flags(home, line, OFlags::empty())
+    }
+
+    fn with_flags(home: &Home, line: &str, flags: OFlags) -> Piped {
         let (reader, mut writer) = io::pipe().expect("a pipe");
         fcntl_setfl(&writer, OFlags::NONBLOCK).expect("set");
         while writer.write(&[b'\n'; 4_096]).is_ok() {}
-        fcntl_setfl(&writer, OFlags::empty()).expect("set");
+        fcntl_setfl(&writer, flags).expect("set");
 
         let mut command = Command::new(TAONET);
         command.args(line.split(' ')).env("TAONET_HOME", home.0.path()).current_dir(&home.0);
@@ -39,9 +43,14 @@ impl Piped {
 
     /// Waits until a thread of the command sleeps in a write to the pipe.
     fn until_blocked(&mut self) {
+        self.until_sleeping_in("pipe_w");
+    }
+
+    /// Waits until a thread of the command sleeps in a function of the kernel.
+    fn until_sleeping_in(&mut self, function: &str) {
         let threads = format!("/proc/{}/task", self.child.id());
         let writes = |thread: fs::DirEntry| {
-            fs::read_to_string(thread.path().join("wchan")).is_ok_and(|place| place.contains("pipe_w"))
+            fs::read_to_string(thread.path().join("wchan")).is_ok_and(|place| place.contains(function))
         };
         until("the command waits for its reader", || {
             assert!(self.child.try_wait().expect("a child").is_none(), "the command has ended");
@@ -93,6 +102,34 @@ fn a_localnet_keeps_every_line_for_a_late_reader_and_stops_without_one() {
     localnet.fill();
     assert!(localnet.stop(Signal::TERM).success());
     assert!(!runs(&node));
+}
+
+#[test]
+fn a_full_pipe_that_does_not_block_is_waited_for() {
+    let mut ls = Piped::with_flags(&Home::new(), "ls --json", OFlags::NONBLOCK);
+    ls.until_sleeping_in("nanosleep");
+    assert_eq!(ls.next_line("["), "[]");
+    assert!(ls.child.wait().expect("it ends").success());
+}
+
+#[test]
+fn an_interrupted_scenario_removes_its_network() {
+    let home = Home::new();
+    let scenario = "schema = 1\nname = 'long'\ntime.until.blocks = 500\nnetwork.authorities = 1\n";
+    fs::write(home.0.path().join("long.toml"), scenario).expect("written");
+
+    for signal in [Signal::INT, Signal::TERM] {
+        let mut scenario = Piped::start(&home, "scenario run long.toml --on processes --json");
+        until("it has a block", || {
+            let status = home.taonet(&["query", "status", "--json"]).stdout;
+            serde_json::from_slice(&status)
+                .is_ok_and(|status: serde_json::Value| status["height"].as_u64() > Some(1))
+        });
+
+        kill_process(Pid::from_child(&scenario.child), signal).expect("it runs");
+        assert_eq!(scenario.child.wait().expect("it ends").code(), Some(130));
+        assert_eq!(run(&home, "ls"), serde_json::json!([]));
+    }
 }
 
 #[test]

@@ -133,9 +133,7 @@ pub async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
         }
     };
 
-    // The lock of the last start is still there, if there was one.
-    let _ = fs::remove_file(OwnerLock::file(&record.dir));
-    let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
+    let lock = Some(OwnerLock::take_again(&record.dir).map_err(unwritable)?);
     record.supervisor = Some(Process::this());
     let mut network = Running {
         record,

@@ -37,7 +37,7 @@ use crate::{
     },
     screen::Screen,
 };
-use std::{fs, io, path::Path, sync::Arc};
+use std::{io, path::Path, sync::Arc};
 use taonet_node::{ApiError, files, proto::Block, store::Syncs};
 
 /// The name of a new network, and what it is created from.
@@ -256,9 +256,7 @@ impl Running {
         options: &Options,
         keep_folder: bool,
     ) -> Result<Running, ApiError> {
-        // The lock of the last start is still there, if there was one.
-        let _ = fs::remove_file(OwnerLock::file(&record.dir));
-        let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
+        let lock = Some(OwnerLock::take_again(&record.dir).map_err(unwritable)?);
         record.supervisor = (!options.detached).then(Process::this);
 
         let network = Running {
