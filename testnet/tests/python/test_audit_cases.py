@@ -1,5 +1,8 @@
 """The audit finds what went wrong in real subnets, and sees their fixes work."""
 
+import shutil
+from pathlib import Path
+
 import gamed
 import gamed_more
 import pytest
@@ -62,6 +65,8 @@ def test_on_nodes_one_answer_earns_what_the_audit_says(taonet, is_fixed):
     program = "python3 gamed_neuron.py"
     validators = [{"name": "judge", "stake": 1000, "command": f"{program} validator {is_fixed}"}]
     miners = [{"name": name, "command": f"{program} miner {every}"} for name, every in {"twin": 1, "lazy": 20}.items()]
+    for file in "gamed.py", "gamed_neuron.py":
+        shutil.copy(Path(__file__).with_name(file), taonet.folder)
     net = taonet.up(network(validators=validators, miners=miners))
     net.epochs(2)
     assert net["lazy"].emission / net["twin"].emission == pytest.approx(row.earned / row.twin_earned, rel=0.02)
