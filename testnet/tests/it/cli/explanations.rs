@@ -152,7 +152,7 @@ fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     let net = Net::new();
     net.set("commit_reveal_enabled true");
     net.run("weights commit -u 1 -k val-a --uids 8 --weights 1; weights commit -u 1 -k val-b --uids m1 --weights 1");
-    net.says("weights set -u 1 -k val-c --uids m2 --weights 1", &["will be revealed in block 20"]);
+    net.says("weights set -u 1 -k val-c --uids m2 --weights 1", &["will be revealed in block 23"]);
     net.run("subnets register -u 1 -k //Bob -H //new");
     net.epoch();
     net.says("explain epoch", &["is hidden; it can be revealed after epoch 1", "val-c → m2 1.0000"]);

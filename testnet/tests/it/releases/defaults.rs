@@ -4,7 +4,10 @@ use super::network_files::replace_key;
 use crate::support::home::{Home, refused, run};
 use std::fs;
 use taonet_chain::{Genesis, params::runtimes::Runtime};
-use taonet_simulator::scenario::read_setup;
+use taonet_simulator::{
+    harness::spec::Defaults,
+    scenario::{self, Report, read_setup},
+};
 
 const SUBNET: &str = r#"[[subnet]]
 name = "mine"
@@ -24,6 +27,14 @@ fn write(home: &Home, network: &str) -> String {
 fn genesis_in(home: &Home, folder: &str) -> Genesis {
     let text = fs::read_to_string(home.0.path().join(folder).join("genesis.toml")).expect("a genesis");
     Genesis::from_toml(&text).expect("valid")
+}
+
+/// Runs a scenario on the chain that 0.10.0 and earlier made of it.
+pub(crate) fn run_with_old_defaults(text: &str) -> Report {
+    let mut checked = scenario::read::read(text).expect("a scenario");
+    checked.scenario.network.defaults = Defaults::Old;
+    let mut backend = scenario::start(&checked).expect("it starts");
+    scenario::run(&checked, &mut *backend, &mut |_| {}).expect("it runs")
 }
 
 #[test]

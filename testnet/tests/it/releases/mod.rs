@@ -1,6 +1,6 @@
 //! What users wrote for a release, or stored with it, still works.
 
-mod defaults;
+pub(crate) mod defaults;
 mod encodings;
 mod network_files;
 mod node_files;

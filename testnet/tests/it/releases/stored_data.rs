@@ -513,8 +513,16 @@ fn exhaustive_a_network_file_gives_the_same_parameters_and_keys() {
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_a_fork_starts_with_the_same_subnet() {
     for release in releases().iter().filter(|release| *release != FIRST) {
-        let stored = Stored::of(release);
+        let mut stored = Stored::of(release);
         fs::remove_dir_all(&stored.network).expect("removed");
+
+        // The fork is a new network, so it has today's timing.
+        let answers = stored.reported["fork"].as_array_mut().expect("a list");
+        let parameters = answers.iter_mut().filter_map(|pair| pair[1].get_mut("parameters")?.as_array_mut());
+        for timing in parameters.flatten().filter(|parameter| parameter["name"] == "sdk_reveal_timing") {
+            timing["value"] = json!("true");
+        }
+
         let file = stored.home.0.path().join("fork.toml");
         stored.home.up(&["--fork", &file.to_string_lossy(), "--nodes", "1", "--bare", "--blocks", "manual"]);
         let height = &stored.reported["fork"][2][1]["subnet"]["height"];
@@ -529,18 +537,20 @@ fn exhaustive_a_scenario_has_the_same_findings() {
     for release in releases() {
         let stored = Stored::of(&release);
         let file = stored.home.0.path().join("story.toml");
-        let run = || stored.run(&format!("scenario run {}", file.display()));
-        let new = run();
+        let new = stored.run(&format!("scenario run {}", file.display()));
         let (_, old) = stored.answers("scenario").next().expect("a run");
         assert_eq!(
             (&new[0]["held"], &new[0]["report"]["findings"]),
             (&json!(true), &old[0]["report"]["findings"])
         );
         if release != FIRST {
-            // The state contains the revision, so the roots are equal only under that of the release.
+            // The state contains the revision and the defaults, so the roots are equal only under the release's.
             let story = fs::read_to_string(&file).expect("a scenario");
-            fs::write(&file, format!("revision = {}\n{story}", revision(&release))).expect("written");
-            assert_eq!(run()[0]["report"]["root"], old[0]["report"]["root"]);
+            let report = super::defaults::run_with_old_defaults(&format!(
+                "revision = {}\n{story}",
+                revision(&release)
+            ));
+            assert_eq!(json!(report.root), old[0]["report"]["root"], "{release}");
         }
     }
 }

@@ -144,7 +144,7 @@ fn the_neurons_of_a_market_sell_on_every_backend() {
     }
 }
 
-/// A bundled scenario, and the state root of its network after 1,000 blocks under revision 1.
+/// A bundled scenario, and the state root of its network after 1,000 blocks under revision 1 and the old defaults.
 const ROOTS: [(&str, &str); 3] = [
     ("authority-to-stake", "137fb380276de38b6d0f6a4f010ba21e4135e658d144729a396094dfa6cf5a26"),
     ("copier-against-commit-reveal", "2fb151f77d51ec7c972531d339a48ca03ba915762981a42984334262e28207e0"),
@@ -154,7 +154,6 @@ const ROOTS: [(&str, &str); 3] = [
 #[test]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
 fn exhaustive_the_same_network_has_the_same_state_after_a_thousand_blocks() {
-    let home = Home::new();
     let bundled = Path::new(env!("CARGO_MANIFEST_DIR")).join("simulator/scenarios");
     for (name, root) in ROOTS {
         let scenario =
@@ -166,11 +165,9 @@ fn exhaustive_the_same_network_has_the_same_state_after_a_thousand_blocks() {
                 format!("{line}\n")
             }
         };
-        let file = home.0.path().join("longer.toml");
-        fs::write(&file, format!("revision = 1\n{}", String::from_iter(scenario.lines().map(longer))))
-            .expect("written");
-        let report = &home.json(&["scenario", "run", &file.display().to_string(), "--json"])[0]["report"];
-        assert_eq!((report["height"].as_u64(), text(report, "root")), (Some(1_000), root), "{name}");
+        let longer = format!("revision = 1\n{}", String::from_iter(scenario.lines().map(longer)));
+        let report = crate::releases::defaults::run_with_old_defaults(&longer);
+        assert_eq!((report.height, &*report.root.to_string()), (1_000, root), "{name}");
     }
 }
 
