@@ -25,8 +25,9 @@ from ._hotkeys import CANNOT_PAY, names_receiver, payer_in, plain_name, receiver
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
+from ._uncounted import Occasion, WeightCheck
 from ._units import Amount, Duration, Value, amount, from_chain, is_number, seconds, to_chain
-from ._warnings import advise, warn_user
+from ._warnings import advise
 
 __tracebackhide__ = True
 
@@ -111,12 +112,10 @@ class AnyNetwork(ABC):
         # By address: the coldkeys that `register` was given. The program cannot name one that is a file or a seed.
         self._owners: dict[str, str] = {}
 
-        # The subnets whose weights are checked, the last block that was checked, and the keys of the warnings so far.
+        # The subnets whose weights are checked, and the last block that was checked.
         self._checked_netuids = set(self._netuids)
         self._checked_height = 0
-        self._warned: set[str] = set()
-        # By the key of a warning: the block in which its cause was excused.
-        self._excused: dict[str, int] = {}
+        self._weight_check = WeightCheck()
 
     @abstractmethod
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
@@ -234,6 +233,16 @@ class AnyNetwork(ABC):
     def may_crash(self, *names: str) -> None:
         """Allows these neurons to crash. By default, a crash fails the test at once."""
 
+    def may_lose_weights(self, *names: str) -> None:
+        """Allows these validators' [weights not to count](python-recipes.md#weights-that-do-not-count).
+
+        By default, the test fails if the chain drops their weights, or if their last scores are empty.
+        """
+        for name in names:
+            neuron = self._record(name)
+            hotkey = neuron["hotkey"] if neuron else self._pipe.ask("get.state.address", account=name)
+            self._weight_check.allowed.add(hotkey)
+
     @abstractmethod
     def crashed(self) -> list[str]:
         """The neurons that have crashed, and were neither restarted nor removed."""
@@ -333,7 +342,7 @@ class AnyNetwork(ABC):
         return {row["name"]: from_chain(row["unit"], row["one"], row["text"]) for row in rows}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
-        """The events from block `since` onwards, optionally only those with this name. An unknown name warns."""
+        """The events from block `since` onwards, optionally only those with this name. An unknown name fails."""
         return [Event(**row) for row in self._past("get.events", name=name, since=since)]
 
     def history(self, netuid: int = 1, epochs: int | None = None, mechanism: int = 0) -> list[EpochRow]:
@@ -415,8 +424,8 @@ class AnyNetwork(ABC):
         self._set_weights(hotkey, pairs, netuid, mechanism)
 
         sent = {"netuid": netuid, "mechanism": mechanism, "hotkey": hotkey, "scores": pairs}
-        if warning := self._pipe.ask("get.state.uncounted", **sent):
-            self._warn_once(**warning)
+        if finding := self._pipe.ask("get.state.uncounted", **sent):
+            self._weight_check.report([finding], "blocks")
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
         """Publishes a neuron's commitment of up to 512 bytes, or 778 if it is timelocked until block `reveal_at`."""
@@ -504,28 +513,25 @@ class AnyNetwork(ABC):
         word, owner = f"{plain_name(neuron)}.cold", self._coldkey(neuron["name"])
         return word if self._address(self._spelled_out(word)) == self._address(owner) else owner
 
-    def _check_weights(self, occasion: Literal["blocks", "warp", "end"]) -> None:
-        """Warns about weights that have not counted since the last check. `cli/pipe/uncounted.rs` has the rules."""
-        netuids = sorted(self._checked_netuids)
+    def _check_weights(self, occasion: Occasion) -> None:
+        """Reports the weights that have not counted since the last check."""
+        check, netuids = self._weight_check, sorted(self._checked_netuids)
         try:
-            found = self._pipe.ask("uncounted", after=self._checked_height, occasion=occasion, netuids=netuids)
+            found = self._pipe.ask(
+                "uncounted", after=self._checked_height, occasion=occasion, netuids=netuids, excuses=check.excuses
+            )
         except TaonetError as error:
-            # A test may have stopped the nodes on purpose. The next check then covers these blocks too.
-            if error.name not in OUTAGES:
-                advise(f"failed to check whether the weights took effect: {error}")
+            # A test may have stopped the nodes on purpose. The next check covers these blocks too.
+            if error.name in OUTAGES:
+                return
+            sentence = f"failed to check whether the weights took effect: {error.sentence}"
+            if occasion == "end":
+                raise TaonetError(error.name, sentence, error.remedy) from None
+            advise(sentence)
             return
 
-        self._checked_height = found["height"]
-        for warning in found["warnings"]:
-            self._warn_once(**warning)
-
-    def _warn_once(self, key: str, text: str, excused_at: int | None = None, is_advice: bool = False) -> None:
-        if excused_at is not None and self._excused.setdefault(key, excused_at) == excused_at:
-            return
-
-        if key not in self._warned:
-            self._warned.add(key)
-            (advise if is_advice else warn_user)(text)
+        self._checked_height, check.excuses = found["height"], found["excuses"]
+        check.report(found["findings"], occasion)
 
     def _past(self, request: str, /, **arguments: object) -> Any:
         """The rows of an answer about the past. Warns the caller of the public method if some are missing."""
@@ -584,11 +590,11 @@ class AnyNetwork(ABC):
     def _warn_of_own_weight(self, netuid: int, own_uid: int | None, scores: list[tuple[int, float]]) -> None:
         """Warns if the chain drops a validator's score for itself."""
         key = f"{netuid} {own_uid} own weight"
-        if key in self._warned or not any(uid == own_uid and score > 0 for uid, score in scores):
+        if key in self._weight_check.told or not any(uid == own_uid and score > 0 for uid, score in scores):
             return
 
         if warning := self._pipe.ask("get.state.own_weight_warning", netuid=netuid, uid=own_uid):
-            self._warn_once(key, warning)
+            self._weight_check.warn_once(key, warning)
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
         netuid = self._netuid(netuid)

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import inspect
-import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Protocol, Union
 
-from ._description import Function
+from ._description import Function, invalid
 from ._program import TaonetError
-from ._warnings import advise
 
 if TYPE_CHECKING:
     from ._sim import Miner
@@ -35,7 +33,8 @@ class Committer:
     """A miner's method `commit`, and what the `Sim` remembers about it."""
 
     commit: Function
-    takes_miner: bool
+    # The parameter that gets the miner, if there is one.
+    parameter: inspect.Parameter | None
     # How many epochs had run when the method was last called.
     asked_after: int | None = None
     # The last result that was sent, unless the chain refused it.
@@ -60,30 +59,24 @@ def committing(name: str) -> Iterator[None]:
         raise TaonetError(error.name, f"the commitment of {name}: {error.sentence}", error.remedy) from None
 
 
-def accepts(function: Any, *arguments: object) -> bool:
-    """Whether it can be called with these arguments."""
-    try:
-        inspect.signature(function).bind(*arguments)
-    except (TypeError, ValueError):
-        return False
-    return True
+def miner_parameter(commit: Function) -> inspect.Parameter | None:
+    """The only parameter of a method `commit`, or `None` if it has none. Refuses any other signature."""
+    signature = inspect.signature(commit)
+    parameters = list(signature.parameters.values())
+    if len(parameters) > 1 or any(one.kind is one.VAR_KEYWORD for one in parameters):
+        raise invalid(
+            f"cannot call {getattr(commit, '__qualname__', 'commit')}{signature} for a miner's commitment",
+            "Write `commit(self)` or `commit(self, me)`. If the method has another purpose, rename it.",
+        )
+    return parameters[0] if parameters else None
 
 
-def takes_miner(commit: Function) -> bool:
-    """Whether a method `commit` needs one argument, or can take the miner."""
-    return accepts(commit, None) and (not accepts(commit) or means_miner(first_parameter(commit)))
-
-
-def first_parameter(commit: Function) -> inspect.Parameter:
-    return next(iter(inspect.signature(commit).parameters.values()))
-
-
-def means_miner(parameter: inspect.Parameter) -> bool:
-    return parameter.name in ("me", "miner") or bool(re.search(r"\bMiner\b", str(parameter)))
+def call_with(commit: Function, parameter: inspect.Parameter, me: Miner | None) -> Any:
+    return commit(**{parameter.name: me}) if parameter.kind is parameter.KEYWORD_ONLY else commit(me)
 
 
 def committer_of(miner: Any) -> Committer | None:
-    """`None` unless the miner has a method `commit` that takes nothing, or the miner."""
+    """`None` unless the miner has a method `commit`."""
     try:
         # A mock would make up the attribute in an ordinary lookup.
         inspect.getattr_static(miner, "commit")
@@ -91,15 +84,8 @@ def committer_of(miner: Any) -> Committer | None:
     except AttributeError:
         return None
 
-    if not takes_miner(commit):
-        return Committer(commit, takes_miner=False) if accepts(commit) else None
-
-    # A miner that answers questions may have a method for another purpose, such as `commit(self, subtensor)`.
-    parameter = first_parameter(commit)
-    if callable(miner) and not means_miner(parameter):
-        advise(
-            f"the Sim does not call {type(miner).__name__}.commit({parameter.name}). If that method takes the miner"
-            " and returns its commitment, call its parameter `me`."
-        )
+    if not callable(commit):
         return None
-    return Committer(commit, takes_miner=True)
+    if inspect.isclass(miner):
+        raise invalid(f"the miner {miner.__name__} is a class", f"Pass an object, such as {miner.__name__}().")
+    return Committer(commit, miner_parameter(commit))

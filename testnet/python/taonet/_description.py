@@ -72,6 +72,9 @@ def describe(
     of_subnets, rows = {}, rows_of(params)
     is_raw = is_dump(rows)
     for name, value in rows.items():
+        if path := next((path for path in overrides if sets_parameter(path, name)), None):
+            raise invalid(f"the override {path} has no effect, because `params` sets {name} too", "Omit one of them.")
+
         text, of_network = (plain(value), False) if is_raw else to_chain(pipe, name, value)
         if of_network:
             description.setdefault("network", {}).setdefault("params", {})[name] = text
@@ -88,6 +91,10 @@ def describe(
             subnet.pop("tempo", None)
 
     return description, folder
+
+
+def sets_parameter(path: str, name: str) -> bool:
+    return path.endswith(f".params.{name}") or name == "tempo" and path.endswith(".tempo")
 
 
 def rows_of(params: Any) -> dict[str, Any]:

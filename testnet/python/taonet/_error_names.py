@@ -40,3 +40,4 @@ class ErrorName:
     FUNCTION_FAILED = "FunctionFailed"
     INVALID_ARGUMENT = "InvalidArgument"
     NO_NETWORK = "NoNetwork"
+    WEIGHTS_LOST = "WeightsLost"

@@ -5,9 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Awaitable, Callable, Generator
 from dataclasses import dataclass
+from functools import partial
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
+from ._coroutines import Loop
 from ._description import Function, invalid
 from ._units import is_number
 
@@ -50,27 +52,34 @@ def unwrapped(given: Any) -> tuple[Any, float]:
     return (given.answer, given.seconds) if type(given) is Late else (given, 0.0)
 
 
-async def then(given: Awaitable[Any], change: Callable[[Any], Any]) -> Any:
-    return change(await given)
+async def then(call: Callable[[], Awaitable[Any]], change: Callable[[Any], Any]) -> Any:
+    return change(await call())
 
 
 def patient(function: Function) -> Function:
-    """The function that gives a miner's answer, however late it is."""
+    """The `ask` of a plain function. It gives the miner's answer, however late it is."""
 
     def ask(*arguments: object, **keywords: object) -> Any:
         given = function(*arguments, **keywords)
-        kind = type(given)
-        if kind is CoroutineType:
-            return then(given, lambda one: unwrapped(one)[0])
-        return given.answer if kind is Late else given
+        return given.answer if type(given) is Late else given
 
     # `within` needs the function that still returns `Late`, and finds it in this attribute.
     vars(ask)["with_time"] = function
     return ask
 
 
+def patient_async(function: Function, loop: Loop) -> Function:
+    """Like `patient`, for an async function. `loop` makes sure that each answer is awaited."""
+
+    def ask(*arguments: object, **keywords: object) -> Any:
+        return loop.hand_out(then(partial(function, *arguments, **keywords), lambda given: unwrapped(given)[0]))
+
+    vars(ask).update(with_time=function, loop=loop)
+    return ask
+
+
 def within(limit: float, ask: Function, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> Any:
-    """Implements `Miner.ask_within`. For an async miner, it returns a coroutine that gives the `Reply`."""
+    """Implements `Miner.ask_within`. If `ask` must be awaited, so must the `Reply`."""
     if not is_number(limit) or not limit > 0:
         raise invalid(f"cannot wait {limit!r:.80} seconds for an answer", "Pass the timeout first, then the question.")
 
@@ -78,5 +87,10 @@ def within(limit: float, ask: Function, arguments: tuple[Any, ...], keywords: di
         answer, seconds = unwrapped(given)
         return Reply(None, limit, True) if seconds > limit else Reply(answer, max(seconds, LEAST_SECONDS), False)
 
-    given = getattr(ask, "with_time", ask)(*arguments, **keywords)
-    return then(given, reply) if type(given) is CoroutineType else reply(given)
+    call = partial(getattr(ask, "with_time", ask), *arguments, **keywords)
+    if loop := getattr(ask, "loop", None):
+        return loop.hand_out(then(call, reply))
+
+    # A test may have built a `Miner` with an `ask` of its own.
+    given = call()
+    return then(lambda: given, reply) if type(given) is CoroutineType else reply(given)

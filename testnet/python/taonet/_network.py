@@ -26,6 +26,7 @@ from ._faults import NeuronFaults
 from ._forked import default_to
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
+from ._policies import check_policy
 from ._program import TaonetError, Wait
 from ._program_files import ProgramFiles
 from ._rows import Score
@@ -272,6 +273,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         options += self._owner_options(name, None)
         # As in a network file, a validator that runs nothing follows no policy.
         policy = "honest" if command is False else policy
+        planned = {"name": name, "role": "validator", "netuid": netuid, "policy": policy}
+        check_policy(self._pipe, planned | {"program": command_text(name, command)}, self._neurons.values())
         hotkey = self._add(name, netuid, options + ["--policy", policy] * (policy != "honest"), timeout)
         if stake is not None:
             # The registration has moved the price.
@@ -359,7 +362,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return self._call(["logs", *names, "--lines", lines])
 
     def check(self) -> None:
-        """Fails if a neuron has crashed, unless `may_crash` allows it. The plugin calls this after each test."""
+        """Fails after a crash or lost weights that the test has not allowed. The plugin calls this after each test."""
         crashed = self.crashed()
         troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
         for name in crashed:
@@ -475,6 +478,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def _reset(self) -> None:
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
+        self._weight_check.reset()
         if self._saved is None:
             self.checkpoint(SHARED)
             may_crash, files = self._may_crash | self._killed, ProgramFiles(**self._ask("files"))
@@ -501,8 +505,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         # A program that goes on running may have files open in the home that all programs share.
         saved.files.restore(programs - continuing, with_common_home=not continuing)
         self.revert(SHARED)
-        self._warned.clear()
-        self._excused.clear()
         if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
             self.heal(*faulty)
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()

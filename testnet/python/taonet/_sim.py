@@ -10,28 +10,36 @@ inherited from `AnyNetwork`.
 
 from __future__ import annotations
 
+import inspect
+import math
 import os
 import time
 import traceback
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from types import CoroutineType
 from typing import Any, Literal, NamedTuple
 
 from ._api import AnyNetwork, by_uid, command_text, positive, uids_of
 from ._chain import Metagraph, Neuron, commit_command, from_rows
-from ._committers import Committer, SentCommitment, SupportsCommit, committer_of, committing
+from ._committers import Committer, SentCommitment, SupportsCommit, call_with, committer_of, committing
 from ._coroutines import Loop, is_async
 from ._description import Function, Market, Source, describe, entries, invalid, names_of, with_market
 from ._error_names import ErrorName
-from ._late import Reply, patient, within
+from ._late import Reply, patient, patient_async, within
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Commitment, Score, Subnet
+from ._sim_overrides import check_overrides
+from ._uncounted import Occasion, lost
 from ._units import Amount, Duration, Value, seconds
 
 __tracebackhide__ = True
+
+# The last block of a `Sim`, as in `cli/pipe/sim.rs`.
+MAX_HEIGHT = 1_000_000
 
 
 @dataclass(frozen=True)
@@ -40,8 +48,8 @@ class Miner:
 
     `stake` and `validator_permit` come from the metagraph, `serves` says whether it has an axon, and `block` is the
     block of this round. `owner_uid` is the UID of the subnet's owner hotkey, if it has one; weight for it is burned.
-    A plain scoring function gets the answer of an `async def` miner directly, whereas an async one must await `ask`
-    and `ask_within`.
+    `ask` and `ask_within` must be awaited if both the miner and the scoring function are `async def`. Otherwise they
+    return the answer directly.
     """
 
     uid: int
@@ -150,6 +158,20 @@ class Neurons:
         return Neurons(**{name: value.copy() for name, value in vars(self).items()})
 
 
+class Judge(NamedTuple):
+    """A subnet's first validator that has a function."""
+
+    name: str
+    function: Function
+
+
+def shares_state(one: Function, other: Function) -> bool:
+    """Whether two scoring functions are the same object, or the same method of one. A plain function has no state."""
+    # Each lookup of a method makes a new object. Two objects with equal fields are still two.
+    is_same = one == other if inspect.isroutine(one) else one is other
+    return is_same and not inspect.isfunction(one)
+
+
 def no_answer(*_: object, **__: object) -> None:
     return None
 
@@ -163,14 +185,15 @@ class Sim(AnyNetwork):
 
     A miner may also be an object with a method `commit()`, which returns text, bytes or `None`. It is called at the
     start of each epoch, and a new result becomes the miner's commitment. An object that is not callable has no axon.
-    Write `commit(self, me: Miner)` to get the miner's own row, and with it `me.hotkey`. The commitment goes into the
-    block after `me.block`. So `commit` sees only the commitments of earlier epochs, and cannot
-    [copy one within an epoch](python-recipes.md#a-copied-commitment).
+    If `commit` has one parameter, as in `commit(self, me)`, it gets the miner's own `Miner`, and with it `me.hotkey`.
+    Any other signature is refused. The commitment goes into the block after `me.block`. So `commit` sees only the
+    commitments of earlier epochs, and cannot [copy one within an epoch](python-recipes.md#a-copied-commitment).
 
     Any function may be `async def`. It may read the `Sim`, but not make blocks. A validator without a function uses
-    that of its subnet's first validator, and a [policy](policies.md) such as `late:1` changes its weights in mechanism
-    0. If a subnet has functions, each miner needs one, or `command = false`. A subnet without any runs the built-in
-    neurons. The same description and the same answers give the same blocks, up to block 1,000,000.
+    that of its subnet's first validator, if that is a plain function. An object or a bound method has state, so each
+    validator needs its own. A [policy](policies.md) such as `late:1` changes a validator's weights in mechanism 0. If a
+    subnet has functions, each miner needs one, or `command = false`. A subnet without any runs the built-in neurons.
+    The same description and the same answers give the same blocks, up to block 1,000,000.
     """
 
     def __init__(
@@ -195,16 +218,16 @@ class Sim(AnyNetwork):
         # By netuid: the metagraph's neurons as the child last sent them. It sends them again only after a change.
         self._seen: dict[int, list[Neuron]] = {}
 
-        # A cache by netuid: the miners that validators see, each with its `ask`; the UID for each name, hotkey and UID;
-        # and the names in the order of their UIDs. `_ask` builds in a miner's function and whether it is stopped or may
-        # crash, so whatever changes one of these must clear the cache.
-        self._views: dict[int, tuple[list[tuple[Neuron, Function]], dict[str | int, int], list[str]]] = {}
+        # A cache by netuid and by whether the scoring function is async: the miners that validators see, each with its
+        # `ask`; the UID for each name, hotkey and UID; and the names in the order of their UIDs. `_ask` builds in a
+        # miner's function and whether it is stopped or may crash, so a change of these must clear the cache.
+        self._views: dict[tuple[int, bool], tuple[list[tuple[Neuron, Function]], dict[str | int, int], list[str]]] = {}
 
-        # By netuid: the miners of this block.
-        self._miners: dict[int, list[Miner]] = {}
+        # By the same key: the miners of this block.
+        self._miners: dict[tuple[int, bool], list[Miner]] = {}
 
-        # By netuid: the function of its first validator. Subnets without functions are missing.
-        self._judges: dict[int, Function | None] = {}
+        # By netuid. Subnets without functions are missing.
+        self._judges: dict[int, Judge | None] = {}
 
         # `_is_asking` is set while a validator's function runs, which must not make blocks.
         self._is_asking, self._loop = False, Loop()
@@ -214,6 +237,7 @@ class Sim(AnyNetwork):
 
         try:
             description, _ = describe(pipe, Path(folder), source, params or {}, with_market(overrides, market))
+            check_overrides(description, overrides or {}, functions or {})
             enlisted = take_functions(description, functions or {})
             neurons = pipe.ask("simulate", description=description)
             super().__init__(pipe, neurons)
@@ -221,13 +245,14 @@ class Sim(AnyNetwork):
             # Find each subnet's first validator before enlisting anybody, because the others may borrow its function.
             for neuron, how in zip(neurons, enlisted):
                 if how and not self._judges.get(neuron["netuid"]):
-                    self._judges[neuron["netuid"]] = how[0] if neuron["role"] == "validator" else None
+                    function = how[0] if neuron["role"] == "validator" else None
+                    self._judges[neuron["netuid"]] = None if function is None else Judge(neuron["name"], function)
 
             for neuron, how in zip(neurons, enlisted):
                 if how:
                     self._enlist(neuron["name"], neuron["netuid"], *how)
 
-            self.blocks(1, wait=False)
+            self._advance({"height": 1}, False, None)
         except BaseException:
             pipe.close()
             raise
@@ -238,24 +263,31 @@ class Sim(AnyNetwork):
     def __enter__(self) -> Sim:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, failure: object = None, *_: object) -> None:
         try:
-            self._check_weights("end")
+            if failure is None:
+                self._check_weights("end")
         finally:
-            self._pipe.close()
-            self._loop.close()
-            self._loop_of_miners.close()
+            self._close()
+
+    def _close(self) -> None:
+        self._pipe.close()
+        self._loop.close()
+        self._loop_of_miners.close()
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. With `wait=False`, no function is called, and the weights of running validators are renewed."""
-        self._advance({"height": self.height + positive(count)}, wait, timeout)
-        self._check_weights("blocks" if wait else "warp")
+        """Makes blocks. With `wait=False`, no function is called, and the weights of running validators are renewed.
+
+        So that there are weights to renew, functions are still called in a subnet's first epoch, until it has some.
+        """
+        height = self.height + positive(count)
+        self._run({"height": height}, height, wait, timeout)
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
-        netuid = self._netuid(netuid)
-        self._advance(until_epoch(netuid, self.subnet(netuid).epochs + positive(count)), wait, timeout)
-        self._check_weights("blocks" if wait else "warp")
+        """Makes blocks until this many epochs have run. `timeout` cannot interrupt a function."""
+        subnet = self.subnet(netuid)
+        height = (subnet.next_epoch or 0) + (int(positive(count)) - 1) * subnet.tempo
+        self._run(until_epoch(subnet.netuid, subnet.epochs + count), height, wait, timeout)
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
@@ -325,7 +357,7 @@ class Sim(AnyNetwork):
         netuid = self._netuid(netuid)
         if command_text(name, command) == "" and function is None:
             self._add_idle(name, coldkey, netuid)
-        elif callable(function) or committer_of(function):
+        elif committer_of(function) or callable(function):
             self._join(name, coldkey, netuid)
             self._enlist(name, netuid, function, None)
         else:
@@ -356,6 +388,8 @@ class Sim(AnyNetwork):
         if command == "" and function is None:
             self._add_idle(name, None, netuid)
         else:
+            self._check_has_functions(name, netuid)
+            self._scoring_function(name, netuid, function, policy)
             self._join(name, None, netuid)
             self._enlist(name, netuid, function, policy)
 
@@ -369,20 +403,22 @@ class Sim(AnyNetwork):
     def crashed(self) -> list[str]:
         return list(self._now.crashed)
 
-    def _check_weights(self, occasion: Literal["blocks", "warp", "end"]) -> None:
-        """Also warns if a function's latest scores are empty, which leaves no trace on the chain."""
+    def _check_weights(self, occasion: Occasion) -> None:
+        """At the end, also fails if a function's last scores are empty, which leaves no trace on the chain."""
         super()._check_weights(occasion)
-        if occasion != "blocks":
+        if occasion != "end":
             return
 
+        findings = []
         for (netuid, name, mechanism), (_, scores) in self._now.scores.items():
-            if not scores and name not in self._now.stopped:
+            if not scores and name not in self._now.stopped and (netuid, name) in self._now.validators:
                 which = f" for mechanism {mechanism}" if mechanism else ""
-                self._warn_once(
-                    f"{netuid} {name} empty{which}",
-                    f"on subnet {netuid}, the scoring function of {name} returned no scores{which}, so it set no new"
-                    " weights. To skip a round on purpose, return None.",
+                text = (
+                    f"on subnet {netuid}, the last scores of {name}{which} are empty, so it set no new weights."
+                    " To skip a round on purpose, return None."
                 )
+                findings.append(lost(f"{netuid} {name} empty{which}", text, name, self._hotkey(name)))
+        self._weight_check.report(findings, occasion)
 
     def _coldkey(self, name: str) -> str:
         """As on a network of processes, a key such as `//zoe` has a name once it is used."""
@@ -393,11 +429,14 @@ class Sim(AnyNetwork):
 
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
         """Makes sure that a neuron with a function has a UID."""
+        self._check_has_functions(name, netuid)
+        self._give_uid(name, coldkey, netuid)
+
+    def _check_has_functions(self, name: str, netuid: int) -> None:
         if netuid not in self._judges:
             raise invalid(
                 f"cannot add {name}: no neuron on subnet {netuid} has a function", "Pass `functions` at startup."
             )
-        self._give_uid(name, coldkey, netuid)
 
     def _add_idle(self, name: str, coldkey: str | None, netuid: int) -> None:
         """Adds a neuron that runs nothing. If it was removed, a restart must not bring back its old function."""
@@ -416,6 +455,10 @@ class Sim(AnyNetwork):
         has_function = any((netuid, name) in known for known in (now.miners, now.validators, now.committers))
         if has_function and name not in now.stopped or name not in self.metagraph(netuid):
             self.register(name, coldkey, netuid)
+        elif self._record(name) is None:
+            # The preset `mainnet` has registered the owner, which the description does not list.
+            uri = f"{self._uri(name)}//hot"
+            self._neurons[name] = {"name": name, "uri": uri, "hotkey": self._pipe.name(f"{name}.hot", uri)}
 
     def _stop(self, names: Any, is_stopped: bool) -> None:
         for name in list(map(self._known, names)):
@@ -443,15 +486,34 @@ class Sim(AnyNetwork):
                 self._now.miners.pop((netuid, name), None)
                 return
 
-        # A validator needs no function if its policy uses no scores.
-        needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
-        if function and not needs_function:
-            raise invalid(f"with the policy {policy}, {name} never calls its function", "Omit one or the other.")
-        if needs_function:
-            function = function or self._judges[netuid]
-            if not function:
-                raise invalid(f"{name} needs a function that scores the miners", "Pass one in `functions`.")
+        if policy is not None:
+            function = self._scoring_function(name, netuid, function, policy)
+        self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
+        if function is not None:
             (self._now.validators if policy else self._now.miners)[netuid, name] = function
+
+    def _scoring_function(self, name: str, netuid: int, given: Function | None, policy: str) -> Function | None:
+        """A validator's own function, or else that of the subnet's first validator. `None` if its policy needs none."""
+        if not self._pipe.ask("policy_asks", policy=policy):
+            if given is not None:
+                raise invalid(f"with the policy {policy}, {name} never calls its function", "Omit one or the other.")
+            return None
+
+        judge = self._judges[netuid]
+        function = judge.function if given is None and judge else given
+        if function is None:
+            raise invalid(f"{name} needs a function that scores the miners", "Pass one in `functions`.")
+
+        holders = [Judge(holder, own) for (_, holder), own in self._now.validators.items()]
+        for holder in [judge, *holders] if judge else holders:
+            if holder.name != name and shares_state(function, holder.function):
+                new = f"{type(getattr(function, '__self__', function)).__name__}(...)"
+                new += f".{function.__name__}" if inspect.isroutine(function) else ""
+                raise invalid(
+                    f"{name} would share the scoring object of {holder.name}, and with it that validator's state",
+                    f'Give it its own: functions={{"{name}": {new}}}, or function={new} in `add_validator`.',
+                )
+        return function
 
     def _follow(self, timeout: Duration | None = None) -> None:
         self._advance({"height": self.height + 1}, True, timeout)
@@ -474,10 +536,34 @@ class Sim(AnyNetwork):
                 "cannot produce blocks from inside a neuron's function", "Send transactions from the test body instead."
             )
 
-    def _advance(self, until: dict[str, Any], ask: bool, timeout: Duration | None) -> None:
+    def _run(self, until: dict[str, Any], height: int, wait: bool, timeout: Duration | None) -> None:
+        """Implements `blocks` and `epochs`. The run does not end before `height`."""
+        if height > MAX_HEIGHT:
+            sentence = f"a Sim cannot go past block {MAX_HEIGHT:,}, and this would take it to block {height:,}"
+            raise invalid(sentence, "Run fewer epochs, or use a shorter tempo.")
+
+        started = time.monotonic()
+        if not wait and (first_rounds := self._end_of_first_rounds()):
+            self._advance({"height": min(first_rounds, height)}, True, timeout, started)
+        self._advance(until, wait, timeout, started)
+        self._check_weights("blocks" if wait else "warp")
+
+    def _end_of_first_rounds(self) -> int:
+        """The block of the last first epoch among the subnets whose functions have set no weights yet, or 0."""
+        ends = [0]
+        for subnet in self._subnets_of(self._now.validators):
+            if subnet.epochs > 0:
+                continue
+            if all(neuron.last_update <= neuron.registered_at for neuron in self.metagraph(subnet.netuid)):
+                ends.append(subnet.next_epoch or 0)
+        return max(ends)
+
+    def _advance(
+        self, until: dict[str, Any], ask: bool, timeout: Duration | None, started: float | None = None
+    ) -> None:
         """Makes blocks up to a height or an epoch. With `ask`, miners commit and validators score when they are due."""
         self._check_not_asking()
-        started, limit = time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
+        started, limit = started or time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
 
         # Stop after each epoch of a subnet whose miners commit. Their commitments go into the next block.
         while ask and self._now.committers and (stop := self._next_stop(until)):
@@ -486,8 +572,14 @@ class Sim(AnyNetwork):
                 self._confirm_commitments(sent)
             else:
                 self._make_blocks({"height": stop}, ask, started, limit)
+            self._check_time(started, limit, "the miners' `commit`")
 
         self._make_blocks(until, ask, started, limit)
+
+    def _check_time(self, started: float, limit: float | None, running: str) -> None:
+        if limit is not None and time.monotonic() - started > limit:
+            sentence = f"timed out after {limit:g} s at block {self.height}, while running {running}"
+            raise TaonetError("Timeout", sentence, "Make the function faster, or raise the timeout.")
 
     def _next_stop(self, until: dict[str, Any]) -> int | None:
         """The next block that ends an epoch or reaches the goal. `None` at the goal, or if it can never be reached."""
@@ -500,13 +592,13 @@ class Sim(AnyNetwork):
         elif goal <= self.height:
             return None
 
-        stops = [subnet.next_epoch or goal for subnet in self._committing_subnets()]
+        stops = [subnet.next_epoch or goal for subnet in self._subnets_of(self._now.committers)]
         return max(min([goal, *stops]), self.height + 1)
 
-    def _committing_subnets(self) -> list[Subnet]:
-        """The subnets whose miners commit, except those that have been dissolved."""
+    def _subnets_of(self, neurons: Iterable[tuple[int, str]]) -> list[Subnet]:
+        """The subnets of these neurons, except those that have been dissolved."""
         subnets = []
-        for netuid in {netuid for netuid, _ in self._now.committers}:
+        for netuid in {netuid for netuid, _ in neurons}:
             try:
                 subnets.append(self.subnet(netuid))
             except TaonetError as error:
@@ -516,7 +608,8 @@ class Sim(AnyNetwork):
 
     def _send_commitments(self) -> list[SentCommitment]:
         """Calls each `commit` that this epoch has not called yet, and submits the results that are new."""
-        metagraphs = {subnet.netuid: self.metagraph(subnet.netuid) for subnet in self._committing_subnets()}
+        subnets = self._subnets_of(self._now.committers)
+        metagraphs = {subnet.netuid: self.metagraph(subnet.netuid) for subnet in subnets}
         sent = []
         for (netuid, name), miner in self._now.committers.items():
             metagraph = metagraphs.get(netuid)
@@ -526,8 +619,13 @@ class Sim(AnyNetwork):
                 continue
 
             self._now.committers[netuid, name] = replace(miner, asked_after=metagraph.epochs)
-            arguments = [self._as_miner(name, netuid, metagraph)] if miner.takes_miner else []
-            data = self._call_neuron(name, miner.commit, *arguments)
+            commit = miner.commit
+            if miner.parameter:
+                ask = self._ask(name, netuid, awaits=is_async(commit))
+                [me] = miners_of([(metagraph[name], ask)], round_of(metagraph))
+                commit = partial(call_with, commit, miner.parameter, me)
+
+            data = self._call_neuron(name, commit)
             if data not in (None, "", b"", miner.published):
                 with committing(name):
                     words = [*commit_command(netuid, data, None), "-k", self._signing_hotkey(name)]
@@ -535,9 +633,6 @@ class Sim(AnyNetwork):
                 self._now.committers[netuid, name] = replace(miner, asked_after=metagraph.epochs, published=data)
                 sent.append(SentCommitment(netuid, name, transaction))
         return sent
-
-    def _as_miner(self, name: str, netuid: int, metagraph: Metagraph) -> Miner:
-        return miners_of([(metagraph[name], patient(self._ask(name, netuid)))], round_of(metagraph))[0]
 
     def _confirm_commitments(self, sent: list[SentCommitment]) -> None:
         """Raises the error of a commitment that the chain has refused."""
@@ -558,16 +653,21 @@ class Sim(AnyNetwork):
         finally:
             self._is_asking = False
 
-    def _run_until_due(self, until: object, votes: Votes | None, *, ask: bool) -> list[DueValidator]:
+    def _run_until_due(
+        self, until: object, votes: Votes | None, *, ask: bool, deadline: float | None = None
+    ) -> list[DueValidator]:
         """Hands in the awaited scores, and makes blocks until more validators are due. Returns none at the goal."""
         scores = [{"number": number, "scores": list(vote.items())} for number, vote in (votes or {}).items()]
-        request = self._pipe.ask("sim.advance", until=until, ask=ask, scores=None if votes is None else scores)
+        left = None if deadline is None else deadline - time.monotonic()
+        request = self._pipe.ask(
+            "sim.advance", until=until, ask=ask, scores=None if votes is None else scores, seconds_left=left
+        )
         if request is None:
             return []
 
         for netuid, metagraph in request["metagraphs"].items():
             self._seen[int(netuid)] = from_rows(metagraph).neurons
-            self._views.pop(int(netuid), None)
+            self._views.clear()
 
         rounds = {
             int(netuid): Round(request["block"], self._seen[int(netuid)], Stakes(**stakes))
@@ -577,36 +677,37 @@ class Sim(AnyNetwork):
 
     def _make_blocks(self, until: object, ask: bool, started: float, limit: float | None) -> None:
         votes: Votes | None = None
+        deadline = None if limit is None or math.isinf(limit) else started + limit
 
-        while due := self._run_until_due(until, votes, ask=ask):
+        while due := self._run_until_due(until, votes, ask=ask, deadline=deadline):
             votes = {}
             self._miners = {}
             for validator in due:
                 name = validator.name
                 votes[validator.number] = self._validate(name, validator.netuid, validator.round)
-                if limit is not None and time.monotonic() - started > limit:
-                    sentence = f"timed out after {limit:g} s at block {self.height}, while running {name}"
-                    raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
+                self._check_time(started, limit, name)
 
     def _validate(self, name: str, netuid: int, round: Round) -> Vote:
         """Calls a validator's function. Returns its scores for the mechanisms in which it sets weights."""
         if name in self._now.stopped:
             return {}
 
-        if netuid not in self._views:
+        function = self._now.validators[netuid, name]
+        awaits = is_async(function)
+        key = netuid, awaits
+        if key not in self._views:
             neurons = round.neurons
             # A validator sees every neuron with an axon, and also miners that have only made a commitment.
             visible = (one for one in neurons if one.axon or one.commitment and not self._is_validator(one.name))
-            listed = [(one, patient(self._ask(one.name, netuid))) for one in visible]
-            self._views[netuid] = listed, uids_of(neurons), [one.name for one in neurons]
-            self._miners.pop(netuid, None)
+            listed = [(one, self._ask(one.name, netuid, awaits=awaits)) for one in visible]
+            self._views[key] = listed, uids_of(neurons), [one.name for one in neurons]
+            self._miners.pop(key, None)
 
-        listed, uids, names = self._views[netuid]
-        if netuid not in self._miners:
-            self._miners[netuid] = miners_of(listed, round)
-        miners = self._miners[netuid]
+        listed, uids, names = self._views[key]
+        if key not in self._miners:
+            self._miners[key] = miners_of(listed, round)
 
-        result = self._call_neuron(name, self._now.validators[netuid, name], list(miners))
+        result = self._call_neuron(name, function, list(self._miners[key]))
         vote = vote_of(result, uids, name)
         for mechanism, scores in vote.items():
             self._now.scores[netuid, name, mechanism] = names, scores
@@ -617,37 +718,29 @@ class Sim(AnyNetwork):
         has_function = any(own == name for _, own in self._now.validators)
         return has_function or self._neurons.get(name, {}).get("role") == "validator"
 
-    def _ask(self, name: str, netuid: int) -> Function:
-        """The function through which validators reach a miner. It gives `None` if the miner is stopped."""
-        function = self._now.miners.get((netuid, name))
-        ask: Function = no_answer
-        if function is not None and name not in self._now.stopped:
-            ask = self._guarded(name, self._awaiting(function))
-        if not is_async(function):
-            return ask
+    def _ask(self, name: str, netuid: int, *, awaits: bool) -> Function:
+        """A miner's `ask` for a function that is async if it `awaits`. It gives `None` if the miner is stopped."""
+        function = self._now.miners.get((netuid, name), no_answer)
+        if not (awaits and is_async(function)):
+            return patient(no_answer if name in self._now.stopped else self._guarded(name, self._awaiting(function)))
 
-        async def ask_later(*arguments: object, **keywords: object) -> Any:
+        async def answer(*arguments: object, **keywords: object) -> Any:
             try:
-                answer = ask(*arguments, **keywords)
-                return answer and await answer
+                return None if name in self._now.stopped else await function(*arguments, **keywords)
             except Exception as error:
                 if name not in self._now.may_crash:
                     raise
                 self._crash(name, error)
                 return None
 
-        # An async validator awaits the answer, also that of a miner that is down.
-        loop = self._loop
-        return lambda *values, **named: loop.hand_out((ask_later if loop.can_await() else ask)(*values, **named))
+        return patient_async(answer, self._loop)
 
     def _awaiting(self, function: Function) -> Function:
-        """A miner's function whose answer is awaited here, if the code that asks cannot do so."""
+        """A miner's function whose answer is awaited here, if it must be."""
 
         def ask(*arguments: object, **keywords: object) -> Any:
             answer = function(*arguments, **keywords)
-            if type(answer) is CoroutineType and not self._loop.can_await():
-                return self._loop_of_miners.result_in_turn(answer)
-            return self._loop.hand_out(answer)
+            return self._loop_of_miners.result_in_turn(answer) if type(answer) is CoroutineType else answer
 
         return ask
 

@@ -28,6 +28,7 @@ from ._drill import Driller
 from ._home import inherited, temporary_home
 from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
+from ._policies import check_policy
 from ._program import call
 from ._program_files import Paths, reporting_changes, share_options
 from ._proxy import bypassing_proxy
@@ -68,8 +69,12 @@ class Taonet(Auditor, Driller):
         self._cleanup.enter_context(guarding())
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self._cleanup.close()
+    def __exit__(self, failure: object = None, *_: object) -> None:
+        try:
+            for sim in self._sims if failure is None else []:
+                sim._check_weights("end")
+        finally:
+            self._cleanup.close()
 
     def up(
         self,
@@ -174,6 +179,9 @@ class Taonet(Auditor, Driller):
 
         if is_saved:
             network._continue_saved()
+        elif file is not None:
+            for neuron in record["neurons"]:
+                check_policy(pipe, neuron, record["neurons"])
         network.may_crash(*may_crash)
         return network
 
@@ -192,7 +200,8 @@ class Taonet(Auditor, Driller):
         overrides = with_runtime(overrides, runtime)
         self._cleanup.enter_context(guarding())
         sim = Sim(file, functions=functions, params=params, overrides=overrides, market=market, folder=self.folder)
-        self._sims.append(self._cleanup.enter_context(sim))
+        self._cleanup.callback(sim._close)
+        self._sims.append(sim)
         sim.may_crash(*listed(may_crash))
         return sim
 
@@ -203,7 +212,7 @@ class Taonet(Auditor, Driller):
 
         for number, sim in enumerate(self._sims):
             (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
-            sim._warned.clear()
+            sim._weight_check.reset()
         self._saved_sims = len(self._sims)
 
 

@@ -2,7 +2,7 @@
 
 Rules:
 1. The networks of a test end with it. Those of a module end with the module, and are reverted between its tests.
-2. A test fails if one of its neurons has crashed, unless the test has said that it may.
+2. A test fails if one of its neurons has crashed or lost its weights, unless the test has said that it may.
 3. The report of a failed test has the last lines of every process.
 4. A long wait says what it waits for on the terminal, although pytest captures the output of a test.
 5. A test that uses a fixture is guarded together with all its other fixtures, whichever comes first.
@@ -26,8 +26,8 @@ from ._starter import Taonet
 
 _HAS_STASH = hasattr(pytest, "StashKey")
 if _HAS_STASH:
-    NETWORKS = pytest.StashKey[list[Network]]()
-    SHARED = pytest.StashKey[list[Network]]()
+    STARTER = pytest.StashKey[Taonet]()
+    SHARED = pytest.StashKey[Taonet]()
 
 
 @contextmanager
@@ -45,6 +45,8 @@ def _starter(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     try:
         with Taonet(request.path.parent) as starter:
             yield starter
+            # `pytest_runtest_call` has checked them, unless the test had already failed.
+            starter._sims.clear()
     finally:
         SPEAKERS.remove(speak)
 
@@ -53,7 +55,7 @@ def _starter(request: pytest.FixtureRequest) -> Iterator[Taonet]:
 def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     """Starts networks for this test: `net = taonet.up("subnet.toml")`."""
     with _starter(request) as starter:
-        request.node.stash[NETWORKS] = starter.networks
+        request.node.stash[STARTER] = starter
         yield starter
 
 
@@ -74,12 +76,16 @@ def _taonet_revert(request: pytest.FixtureRequest) -> None:
     """Runs after the fixtures of the module, and before those of the test."""
     if "taonet_module" in request.fixturenames:
         starter: Taonet = request.getfixturevalue("taonet_module")
-        request.node.stash[SHARED] = starter.networks
+        request.node.stash[SHARED] = starter
         starter._reset()
 
 
+def starters(item: pytest.Item) -> list[Taonet]:
+    return [item.stash[key] for key in (SHARED, STARTER) if key in item.stash] if _HAS_STASH else []
+
+
 def networks(item: pytest.Item) -> list[Network]:
-    return item.stash.get(SHARED, []) + item.stash.get(NETWORKS, []) if _HAS_STASH else []
+    return [network for starter in starters(item) for network in starter.networks]
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -94,6 +100,9 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     __tracebackhide__ = True
     for network in networks(item):
         network.check()
+    for starter in starters(item):
+        for sim in starter._sims:
+            sim._check_weights("end")
 
 
 def _logs(network: Network) -> str:

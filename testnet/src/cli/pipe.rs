@@ -67,7 +67,7 @@ use taonet_simulator::{
     },
     scenario::Document,
 };
-use taonet_subnets::values;
+use taonet_subnets::{neurons::Policy, values};
 use toml::Table;
 
 /// The maximum length of a request. The scores of 256 validators for 4,096 miners take less than half of it.
@@ -92,6 +92,8 @@ enum Request {
     Netuid {},
     /// The URI of a participant's coldkey, and whether it is a development account. Another text stays as it is.
     Participant { name: String },
+    /// Whether a validator with this policy queries miners.
+    PolicyAsks { policy: String },
     /// Reads a duration.
     Millis { text: String },
     /// The address of a key that can sign.
@@ -112,7 +114,7 @@ enum Request {
     Programs { dir: PathBuf, ask: programs::Ask },
     /// Reads the chain.
     Get(reads::Get),
-    /// The warnings about weights that do not count.
+    /// Finds the weights that do not count.
     Uncounted(uncounted::Check),
     /// The HTML report of the blocks so far.
     Report { about: String },
@@ -198,6 +200,10 @@ impl Pipe {
                 let coldkey = uri.unwrap_or(name);
                 let is_development = DEV_ACCOUNTS.contains(&coldkey.as_str());
                 Ok(encode(Participant { coldkey, is_development }))
+            }
+            (Request::PolicyAsks { policy }, _) => {
+                let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
+                Ok(encode(policy.asks()))
             }
             (Request::Millis { text }, _) => values::millis(&text, None).map(encode).map_err(|error| {
                 ApiError::invalid(

@@ -27,7 +27,6 @@
 //! assert!(net.log("judge")?.contains("invalid answer"));
 //!
 //! net.replace_miner("ann", "cleo", "exact")?;
-//! net.check_rounds()?;
 //! net.view().check_invariants()?;
 //! # Ok::<(), taonet_testkit::HarnessError>(())
 //! ```

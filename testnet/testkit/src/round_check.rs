@@ -1,7 +1,10 @@
 //! Follows the blocks of a test, to find the validators whose weights do not count.
 //!
-//! Only a failed round is remembered for good. The other findings end when the weights count again, and concern only
-//! running validators, so that a test can stage an outage.
+//! Rules:
+//! 1. A failed round, and weights that the chain drops or keeps refusing, are a *loss*. Each loss fails the test once.
+//! 2. Empty weights fail the test only at its end, because a validator may need some rounds for its first scores.
+//! 3. [`RoundCheck::failure`] is stricter. It remembers only a failed round for good. Its other findings end when the
+//!    weights count again, and concern only running validators, so that a test can stage an outage.
 
 use crate::neuron::Neuron;
 use std::collections::BTreeMap;
@@ -33,6 +36,11 @@ struct ValidatorHistory {
     active_blocks: u64,
     /// Set while its newest revealed weights are ones that the chain has dropped.
     dropped: Option<Dropped>,
+    has_failed_round: bool,
+    is_refused: bool,
+    /// The first loss that the test has not been told yet.
+    loss: Option<String>,
+    may_lose_weights: bool,
 }
 
 /// Reveals that have failed in a row.
@@ -41,14 +49,11 @@ struct Dropped {
     first_block: u64,
     last_block: u64,
     error: CallError,
+    /// Whether a change of the rules or of the permits may have overtaken sound weights.
+    is_excused: bool,
 }
 
 impl Dropped {
-    /// Whether a change of the rules or of the permits may have overtaken sound weights.
-    const fn is_excused(&self) -> bool {
-        self.first_block == self.last_block && dropped_commits::is_excused_once(self.error)
-    }
-
     fn sentence(&self) -> String {
         let Dropped { last_block, error, .. } = self;
         format!(
@@ -65,8 +70,12 @@ impl RoundCheck {
         RoundCheck { netuid, validators: BTreeMap::new(), unscored: Vec::new(), has_given_permit: false }
     }
 
-    /// Must see every block.
-    pub(crate) fn observe(&mut self, view: View<'_>, events: &[Event], neurons: &[Neuron]) {
+    pub(crate) fn may_lose_weights(&mut self, validator: &str) {
+        self.validators.entry(validator.to_owned()).or_default().may_lose_weights = true;
+    }
+
+    /// Must see every block. While nodes have a fault, weights that are not set are no loss.
+    pub(crate) fn observe(&mut self, view: View<'_>, events: &[Event], neurons: &[Neuron], has_fault: bool) {
         let Some(subnet) = Subnet::read(view.state(), view.height(), self.netuid) else { return };
 
         self.update_unscored(view);
@@ -76,8 +85,28 @@ impl RoundCheck {
         for validator in neurons.iter().filter(|neuron| !neuron.is_miner()) {
             let history = self.validators.entry(validator.name.clone()).or_default();
             history.active_blocks += u64::from(validator.asking_policy(view.height()).is_some());
-            history.note_reveals(validator, self.netuid, &subnet, events);
+            history.note_rounds(validator, has_fault);
+            history.note_reveals(validator, view, self.netuid, &subnet, events);
         }
+    }
+
+    /// A loss that has not failed the test yet.
+    pub(crate) fn take_loss(&mut self) -> Option<String> {
+        let mut checked = self.validators.iter_mut().filter(|(_, history)| !history.may_lose_weights);
+        checked.find_map(|(name, history)| Some(with_opt_out(name, &history.loss.take()?)))
+    }
+
+    /// Names a running validator whose newest weights are empty.
+    pub(crate) fn empty_weights(&self, neurons: &[Neuron]) -> Option<String> {
+        let validator = neurons.iter().find(|neuron| {
+            let is_checked =
+                self.validators.get(&neuron.name).is_some_and(|history| !history.may_lose_weights);
+            is_checked && neuron.is_running() && neuron.report().names_nobody
+        })?;
+
+        let sentence = "its last weights name no registered hotkey, so they do not count. To keep the earlier \
+            weights on purpose, return `None`";
+        Some(with_opt_out(&validator.name, sentence))
     }
 
     /// A mechanism is added by an epoch, and removed as soon as it has weights.
@@ -119,7 +148,7 @@ impl RoundCheck {
         }
 
         let history = self.validators.get(name).filter(|_| validator.is_running())?;
-        if let Some(dropped) = history.dropped.filter(|dropped| !dropped.is_excused()) {
+        if let Some(dropped) = history.dropped.filter(|dropped| !dropped.is_excused) {
             return Some(format!("{name}: {}", dropped.sentence()));
         }
 
@@ -154,8 +183,36 @@ impl RoundCheck {
     }
 }
 
+fn with_opt_out(validator: &str, loss: &str) -> String {
+    let loss = loss.trim_end_matches('.');
+    format!("{validator}: {loss}. If the test expects this, call `may_lose_weights(\"{validator}\")` first")
+}
+
 impl ValidatorHistory {
-    fn note_reveals(&mut self, validator: &Neuron, own_netuid: u16, subnet: &Subnet, events: &[Event]) {
+    fn note_rounds(&mut self, validator: &Neuron, has_fault: bool) {
+        if !self.has_failed_round
+            && let Some(failure) = validator.report().first_failure
+        {
+            self.has_failed_round = true;
+            self.loss.get_or_insert(failure);
+        }
+
+        let is_refused = validator.cannot_set_weights();
+        if is_refused && !self.is_refused && !has_fault {
+            self.loss
+                .get_or_insert_with(|| "the chain keeps refusing its weights; its log says why".to_owned());
+        }
+        self.is_refused = is_refused;
+    }
+
+    fn note_reveals(
+        &mut self,
+        validator: &Neuron,
+        view: View<'_>,
+        own_netuid: u16,
+        subnet: &Subnet,
+        events: &[Event],
+    ) {
         let Some(own) = subnet.neuron(&validator.hosted.key.account()) else { return };
 
         for event in events {
@@ -167,8 +224,14 @@ impl ValidatorHistory {
                     if netuid == own_netuid && hotkey == own.hotkey =>
                 {
                     let first_block = self.dropped.map_or(subnet.height, |dropped| dropped.first_block);
-                    let dropped = Dropped { first_block, last_block: subnet.height, error };
+                    let is_excused = dropped_commits::is_excused_once(error)
+                        && dropped_commits::have_one_cause(view.state(), netuid, first_block, subnet.height);
+                    let dropped = Dropped { first_block, last_block: subnet.height, error, is_excused };
+
                     validator.warn(&dropped.sentence());
+                    if !is_excused {
+                        self.loss.get_or_insert_with(|| dropped.sentence());
+                    }
                     self.dropped = Some(dropped);
                 }
                 _ => {}

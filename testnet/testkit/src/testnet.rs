@@ -10,7 +10,7 @@ use crate::{
     runtime::Runtime,
     sim::SimLedger,
 };
-use std::{fmt, fs, path::PathBuf, sync::Arc};
+use std::{fmt, fs, path::PathBuf, sync::Arc, thread};
 use taonet_chain::{Call, query};
 use taonet_neuron::{
     Subnet, Validator,
@@ -40,6 +40,10 @@ const MAX_MINER_RUNTIMES: usize = 32;
 /// A method fails if a name is unknown, the chain refuses a call, a neuron cannot start, or real nodes decide no block
 /// for 30 seconds. If your validator panics, so does the method that made the block.
 ///
+/// Weights that do not count fail the test, because older ones would go on paying. [`Testnet::run_blocks`] and
+/// [`Testnet::run_epochs`] fail if a round fails, or if the chain drops or keeps refusing a validator's weights.
+/// Dropping the `Testnet` panics if a validator's last weights are empty. [`Testnet::may_lose_weights`] allows all that.
+///
 /// Each validator, and each of the first 32 miners, has its own tokio runtime. The other miners share one, so a task
 /// that they spawn outlives [`Testnet::kill`], and logs only to the output of the test.
 ///
@@ -67,6 +71,8 @@ pub struct Testnet {
     subnet: Subnet,
     netuid: u16,
     round_check: RoundCheck,
+    /// Whether making blocks has failed. A panic at the end would then hide that error.
+    has_failed: bool,
 }
 
 impl Testnet {
@@ -91,8 +97,17 @@ impl Testnet {
         let netuid = ledger.view().netuid(subnet.name())?;
 
         let round_check = RoundCheck::new(netuid);
-        let mut net =
-            Testnet { neurons: Vec::new(), runtime, axons, ledger, folder, subnet, netuid, round_check };
+        let mut net = Testnet {
+            neurons: Vec::new(),
+            runtime,
+            axons,
+            ledger,
+            folder,
+            subnet,
+            netuid,
+            round_check,
+            has_failed: false,
+        };
         for (name, policy) in own.miners {
             net.start_miner(&name, policy)?;
         }
@@ -135,10 +150,24 @@ impl Testnet {
     /// Makes a number of blocks.
     pub fn run_blocks(&mut self, blocks: u64) -> Result<(), HarnessError> {
         for _ in 0..blocks {
-            self.ledger.make_block(&mut self.neurons)?;
-            if let Some(record) = self.ledger.last_record() {
-                self.round_check.observe(self.ledger.view(), &record.events, &self.neurons);
+            self.make_block()?;
+            if let Some(loss) = self.round_check.take_loss() {
+                self.has_failed = true;
+                return Err(HarnessError::Backend(loss));
             }
+        }
+        Ok(())
+    }
+
+    fn make_block(&mut self) -> Result<(), HarnessError> {
+        self.ledger.make_block(&mut self.neurons).inspect_err(|_| self.has_failed = true)?;
+        if let Some(record) = self.ledger.last_record() {
+            self.round_check.observe(
+                self.ledger.view(),
+                &record.events,
+                &self.neurons,
+                self.ledger.has_fault(),
+            );
         }
         Ok(())
     }
@@ -165,7 +194,7 @@ impl Testnet {
     pub fn submit(&mut self, who: &str, call: Call) -> Result<Done, HarnessError> {
         // After a fault, only a new block shows which nodes still take part.
         if self.ledger.has_fault() {
-            self.run_blocks(1)?;
+            self.make_block()?;
         }
 
         // A mempool does not try a call that waits behind another of its signer, and later drops it without a receipt.
@@ -175,7 +204,7 @@ impl Testnet {
         let id = self.ledger.send(&key, call.clone())?;
 
         for _ in 0..CALL_BLOCKS {
-            self.run_blocks(1)?;
+            self.make_block()?;
             if let Some(result) = self.ledger.last_record().and_then(|record| Done::find(record, who, &id)) {
                 return result;
             }
@@ -204,17 +233,34 @@ impl Testnet {
     /// Restarts a validator with other code. As after a real upgrade, that code must be able to load the saved state.
     /// Before the first round there is none, so any type of state will do.
     pub fn set_validator(&mut self, name: &str, code: Validator) -> Result<(), HarnessError> {
-        let mut validators = Vec::from_iter(self.neurons.iter_mut().filter(|neuron| !neuron.is_miner()));
-        let Some(validator) = validators.iter_mut().find(|validator| validator.name == name) else {
-            let names = Vec::from_iter(validators.iter().map(|validator| validator.name.as_str()));
-            let known = format!("the validators {}", names.join(", "));
-            return Err(HarnessError::Unknown { name: name.to_owned(), known });
-        };
+        let position = self.position_of_validator(name)?;
+        let validator = &mut self.neurons[position];
 
         validator.hosted.set_validator(code);
         self.ledger.start(validator)
     }
 
+    /// Lets the test go on if this validator's rounds fail, or its weights are dropped, refused or empty.
+    pub fn may_lose_weights(&mut self, validator: &str) -> Result<(), HarnessError> {
+        self.position_of_validator(validator)?;
+        self.round_check.may_lose_weights(validator);
+        Ok(())
+    }
+
+    fn position_of_validator(&self, name: &str) -> Result<usize, HarnessError> {
+        self.neurons.iter().position(|neuron| !neuron.is_miner() && neuron.name == name).ok_or_else(|| {
+            let validators = self.neurons.iter().filter(|neuron| !neuron.is_miner());
+            let names = Vec::from_iter(validators.map(|validator| validator.name.as_str()));
+            HarnessError::Unknown {
+                name: name.to_owned(),
+                known: format!("the validators {}", names.join(", ")),
+            }
+        })
+    }
+
+    /// Asserts that every validator pays miners, which is more than a test checks by itself. It ignores
+    /// [`Testnet::may_lose_weights`].
+    ///
     /// Fails if any round so far has returned an error or invalid weights, or could not save its state. It also fails
     /// as long as one of these holds:
     ///
@@ -223,8 +269,7 @@ impl Testnet {
     /// - A validator has not run a round within about half a tempo, or no epoch has given anybody a permit.
     /// - An epoch has run, and one of the subnet's mechanisms has no weights although another has.
     ///
-    /// The chain goes on with older weights in these cases, so other assertions may still hold. It is no failure if a
-    /// validator is killed, returns `None`, or has a policy that keeps it from asking.
+    /// It is no failure if a validator is killed, returns `None`, or has a policy that keeps it from asking.
     pub fn check_rounds(&self) -> Result<(), HarnessError> {
         match self.round_check.failure(self.view(), &self.neurons) {
             Some(failure) => Err(HarnessError::Backend(failure)),
@@ -328,6 +373,19 @@ impl Testnet {
     fn unknown(&self, name: &str) -> HarnessError {
         let names = Vec::from_iter(self.neurons.iter().map(|neuron| neuron.name.as_str()));
         HarnessError::Unknown { name: name.to_owned(), known: format!("the neurons {}", names.join(", ")) }
+    }
+}
+
+impl Drop for Testnet {
+    fn drop(&mut self) {
+        if self.has_failed || thread::panicking() {
+            return;
+        }
+
+        let loss = self.round_check.take_loss().or_else(|| self.round_check.empty_weights(&self.neurons));
+        if let Some(loss) = loss {
+            panic!("{loss}");
+        }
     }
 }
 

@@ -43,11 +43,10 @@ def test_weights_bonds_scores_and_history(net):
 
 
 @pytest.mark.filterwarnings("error")
-def test_an_unknown_event_name_warns(net):
+def test_an_unknown_event_name_is_refused(net):
     for name, hint in [("EpochRun", "`EpochRan`"), ("kappaset", "`KappaSet`"), ("ParamSet", "its own"), ("", "all")]:
-        with pytest.warns(UserWarning, match=f"there is no event named `{name}`.*{hint}") as caught:
-            assert net.events(name) == []
-        assert caught[0].filename == __file__
+        with pytest.raises(TaonetError, match=f"there is no event named `{name}`.*{hint}"):
+            net.events(name)
 
     assert net.events("EpochRan") and net.events("NetworkPruned") == net.events("TempoSet") == []
 

@@ -92,6 +92,20 @@ def test_on_nodes_the_stake_that_the_audit_names_pushes_the_best_miner_out(taone
         assert [name for name in scores if name not in net] == [loser]
 
 
+@pytest.mark.parametrize(("preset", "owner_uid"), [("mainnet", 0), ("dev", None)])
+def test_the_audit_keeps_the_owner_of_the_preset(taonet, preset, owner_uid):
+    seen = set()
+
+    def score(miners):
+        seen.update(one.owner_uid for one in miners)
+        return {one.uid: one.ask() for one in miners}
+
+    description = {"network": {"preset": preset}, "subnet": [{"name": "s", "tempo": 20}]}
+    design = {"scoring": lambda: score, "miners": [lambda: 1, lambda: 2], "cost": 0, "only": "pay ignores quality"}
+    taonet.audit(description, **design, neurons=14, epochs=8, workers=1)
+    assert seen == {owner_uid}
+
+
 def test_the_order_of_fields_changes_nothing_and_the_report_names_those_left_out(taonet):
     def score_of(answer):
         answer = answer or {}

@@ -80,6 +80,7 @@ def test_an_invalid_commitment_names_its_miner(taonet: Taonet, data: object) -> 
 
 def test_a_mock_commits_nothing(taonet: Taonet) -> None:
     sim = start(taonet, ann=Mock(return_value=1))
+    sim.may_lose_weights("judge")
     sim.epochs(1)
     assert committed(sim, "ann") is None
 
@@ -96,7 +97,24 @@ class AsyncBound:
     def __call__(self) -> None: ...
 
 
-@pytest.mark.parametrize("kind", [Bound, AsyncBound])
+class AnyName(AsyncBound):
+    async def commit(self, neuron: Any) -> str:
+        return Bound().commit(neuron)
+
+
+class ByKeyword:
+    def commit(self, *, me: Any) -> str:
+        return Bound().commit(me)
+
+    def __call__(self) -> None: ...
+
+
+class WithDefault:
+    def commit(self, *, row: Any = None) -> str:
+        return Bound().commit(row)
+
+
+@pytest.mark.parametrize("kind", [Bound, AsyncBound, AnyName, ByKeyword, WithDefault])
 def test_commit_may_take_the_miner(taonet: Taonet, kind: type) -> None:
     shared = kind()
     sim = start(taonet, ann=shared, ben=shared)
@@ -106,15 +124,33 @@ def test_commit_may_take_the_miner(taonet: Taonet, kind: type) -> None:
         assert committed(sim, name) == (f"{name} {sim[name].uid} {sim[name].hotkey} 20", 21)
 
 
-@pytest.mark.filterwarnings("error")
-def test_a_commit_for_another_purpose_is_not_called(taonet: Taonet) -> None:
-    class Publisher:
+class TwoParameters:
+    def __call__(self) -> None: ...
+
+    def commit(self, me: Miner, block: int = 0) -> None: ...
+
+
+def test_another_signature_is_refused_before_the_miner_registers(taonet: Taonet) -> None:
+    refusal = r"cannot call TwoParameters.commit\(me.*block"
+    with pytest.raises(TaonetError, match=refusal):
+        start(taonet, ann=TwoParameters())
+    with pytest.raises(TaonetError, match=refusal):
+        taonet.audit({"subnet": [{"name": "s"}]}, scoring=lambda: longest_wins, miners=[TwoParameters] * 2, cost=0)
+
+    sim = start(taonet, ann=Uploader("a"))
+    with pytest.raises(TaonetError, match=refusal):
+        sim.add_miner("ben", function=TwoParameters())
+    with pytest.raises(TaonetError, match="Bound is a class"):
+        sim.add_miner("ben", function=Bound)
+    assert "ben" not in sim
+
+
+def test_an_attribute_called_commit_is_no_method(taonet: Taonet) -> None:
+    class Versioned:
+        commit = "abc123"
+
         def __call__(self) -> None: ...
 
-        def commit(self, subtensor: Any) -> None:
-            subtensor.commit("never")
-
-    with pytest.warns(UserWarning, match=r"does not call Publisher.commit\(subtensor\)"):
-        sim = start(taonet, ann=Publisher(), ben=Uploader("b"))
+    sim = start(taonet, ann=Versioned(), ben=Uploader("b"))
     sim.epochs(1)
     assert committed(sim, "ann") is None

@@ -25,7 +25,7 @@ from taonet import Metagraph, Network, Sim, Taonet, TaonetError
 DIFFERENCES = {
     "the first block": "no program runs during the start",
     "when validators act": "the test sets all weights",
-    "a warp at the start": "the test sets all weights",
+    "`policy`": "no neuron has one",
     "`weights_set_rate_limit` above the tempo": "the limit is below the tempo",
     "addresses": "all neurons have `sdk = false`, and axons are compared only for their presence",
     "`issuance`": "the TAO of the SDK's accounts is subtracted",
@@ -173,6 +173,8 @@ class Pair:
         for name in self.running:
             self.start_validator(name)
 
+        # The other validators' losses must fail alike.
+        self.do("may_lose_weights", *self.running)
         if missing := self.net.height - self.sim.height:
             self.call(self.sim, "blocks", missing)
 

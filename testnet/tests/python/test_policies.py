@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from taonet import TaonetError
 
 TEMPOS = [3, 4, 7, 10, 12, 16, 20, 360]
 
@@ -54,6 +55,31 @@ def test_commit_reveal_hurts_a_copier(taonet, tempo, runtime):
         for on in (False, True)
     )
     assert seen.validator_trust > 0.99 and hidden.validator_trust < 0.1 and hidden.dividends < seen.dividends / 2
+
+
+def test_a_network_refuses_a_policy_that_it_cannot_follow(taonet, subnet):
+    def with_second(**entry):
+        return taonet.up("subnet.toml", overrides={"subnet.0.validators.second": {"stake": 500, **entry}})
+
+    with pytest.raises(TaonetError, match="second has no command, so with the policy .*lazy:3"):
+        with_second(policy="lazy:3")
+
+    net = with_second(policy="copier")
+    with pytest.raises(TaonetError, match="third has no command"):
+        net.add_validator("third", tao=10, policy="late:1")
+    with pytest.raises(TaonetError, match="third has both a command and the policy late:1"):
+        net.add_validator("third", tao=10, policy="late:1", command="python3 validator.py")
+    assert "third" not in net
+
+    net.epochs(3)
+    assert net.weights()["second"]["smart"] > 0.5
+
+
+def test_built_in_validators_follow_their_policy_on_a_network(taonet):
+    validators = [{"name": "slow", "stake": 500, "policy": "lazy:3"}]
+    subnet = {"name": "tour", "validators": validators, "miners": [{"name": "m", "policy": "sweep+skips:4"}]}
+    net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]})
+    net.add_validator("late", tao=10, policy="late:1")
 
 
 def test_async_functions_are_awaited_also_inside_a_running_loop(taonet):

@@ -3,6 +3,8 @@
 import json
 import re
 from contextlib import nullcontext
+from dataclasses import dataclass
+from functools import partial
 
 import pytest
 from taonet import Sim, TaonetError
@@ -108,6 +110,100 @@ def test_a_timeout_names_the_function(taonet):
         taonet.sim(NETWORK).epochs(3, timeout=0)
 
 
+@pytest.mark.parametrize("wait", [False, True])
+def test_a_timeout_holds_without_functions(taonet, wait):
+    sim = taonet.sim({"subnet": [{"name": "s"}]})
+    with pytest.raises(TaonetError, match="timed out"):
+        sim.blocks(5000, wait=wait, timeout=0)
+    assert sim.height < 5000
+    sim.blocks(100, wait=wait, timeout=3600)
+
+
+def test_a_run_past_the_last_block_is_refused_at_once(taonet):
+    sim = taonet.sim(NETWORK)
+    for run, count in (sim.blocks, 1_000_000), (sim.blocks, 10**30), (sim.epochs, 50_001), (sim.epochs, 10**9):
+        with pytest.raises(TaonetError, match="cannot go past block 1,000,000"):
+            run(count, timeout=1)
+    assert sim.height == 1
+
+    for run, count in (sim.blocks, 999_999), (sim.epochs, 50_000):
+        with pytest.raises(TaonetError, match="timed out"):
+            run(count, timeout=0)
+
+
+@pytest.mark.parametrize("commit_reveal", [False, True])
+def test_a_warp_at_the_start_has_weights_to_renew(taonet, commit_reveal):
+    calls = []
+    functions = {"judge": lambda miners: calls.append(1) or judge(miners)}
+    sim = taonet.sim(NETWORK, functions=functions, params={"commit_reveal_enabled": commit_reveal})
+    sim.epochs(40, wait=False)
+    assert (len(calls), sim.height, sim["good"].incentive) == (1, 800, pytest.approx(0.75, abs=0.001))
+
+
+def test_a_warp_at_the_start_keeps_the_weights_of_the_test(taonet):
+    sim = taonet.sim(NETWORK)
+    sim.set_weights("judge", {"fair": 1})
+    sim.epochs(3, wait=False)
+    assert sim["fair"].incentive == 1
+
+
+@dataclass
+class Average:
+    value: float = 0
+
+    def __call__(self, miners):
+        self.value = 0.7 * self.value + 0.3
+        return judge(miners)
+
+    score = __call__
+
+
+SHARED = Average()
+
+
+@pytest.mark.parametrize(
+    ("functions", "overrides"),
+    [
+        ({"judge": SHARED}, validator("second")),
+        ({"judge": SHARED.score}, validator("second", policy="lazy:3")),
+        ({"judge": partial(judge)}, validator("second")),
+        ({"judge": SHARED.score, "second": SHARED.score}, validator("second")),
+        ({"second": SHARED}, validator("second", count=2)),
+    ],
+)
+def test_validators_never_share_a_scoring_object(taonet, functions, overrides):
+    with pytest.raises(TaonetError, match=r'(?s)second.* would share.*functions={"second.*": (Average|partial)\('):
+        taonet.sim(NETWORK, functions=functions, overrides=overrides)
+
+
+def test_each_validator_has_its_own_average(taonet):
+    first, second = Average(), Average()
+    others = validator("second") | validator("copier", policy="copier")
+    sim = taonet.sim(NETWORK, functions={"judge": first, "second": second}, overrides=others)
+    sim.epochs(3)
+    assert first.value == second.value == pytest.approx(1 - 0.7**3)
+
+    with pytest.raises(TaonetError, match="third would share the scoring object of judge"):
+        sim.add_validator("third", tao=100)
+    assert "third" not in sim
+    sim.add_validator("third", tao=100, function=Average())
+
+
+def test_the_owner_of_the_preset_mainnet_can_be_added(taonet):
+    sim = taonet.sim(NETWORK | {"network": {"preset": "mainnet"}})
+    assert sim.add_miner("owner", command=False).uid == 0
+    assert sim.add_miner("owner", function=lambda: 4).axon
+    sim.kill("owner")
+    assert [neuron.name for neuron in sim.metagraph()] == ["owner", "judge", "good", "fair"]
+
+
+def test_overrides_may_serve_both_backends(taonet):
+    overrides = {"subnet.s.miners.good.command": "./slow", "subnet.s.miners.good.function": lambda: 1}
+    sim = taonet.sim(NETWORK, overrides=overrides | {"subnet.s.miners.new": {"command": "./new", "function": int}})
+    sim.epochs(1)
+    assert sim["good"].incentive == sim["fair"].incentive > 0
+
+
 def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
     calls = []
     sim = taonet.sim(NETWORK, functions={"good": lambda: calls.append(1) or 3})
@@ -134,6 +230,12 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
         ({"overrides": {"subnet.s.miners.good.count": 0}}, "count from 1 to 4096"),
         ({"overrides": {"subnet.s.temp": 5}}, "at `temp = 5`: unknown field"),
         ({"overrides": {"subnet.s.validators.judge.policy": "copier"}}, "never calls its function"),
+        ({"overrides": {"subnet.s.miners.good.command": False}}, "no effect, because a Sim calls the function of good"),
+        ({"overrides": {"subnet.0.miners.0.function": int}, "functions": {"good": int}}, "has another one for good"),
+        ({"overrides": {"subnet.s.timeout_ms": 5}}, "no effect, because only built-in validators use it"),
+        ({"overrides": {"subnet.s.max_sleep": "1s"}}, "no effect, because a Sim runs no programs"),
+        ({"overrides": {"subnet.s.tempo": 50}, "params": {"tempo": 10}}, "no effect, because `params` sets"),
+        ({"overrides": {"subnet.s.params.kappa": 0.3}, "params": {"kappa": 0.6}}, "no effect, because `params` sets"),
         ({"params": {"kapa": 0.5}}, "Did you mean `kappa`"),
         ({"params": {"kappa": 40000}}, "a fraction from 0 to 1"),
         ({"params": {"min_allowed_weights": 3}}, "the weights of judge"),

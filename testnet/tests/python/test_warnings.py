@@ -1,4 +1,4 @@
-"""A test is warned once about weights that do not count, and about numbers that may mean something else."""
+"""A test fails if weights are lost. It is warned of others that do not count, and of misleading numbers."""
 
 import itertools
 import re
@@ -7,7 +7,7 @@ import sys
 import warnings
 
 import pytest
-from taonet import Sim, Taonet, _awaited, _program
+from taonet import Sim, Taonet, TaonetError, _awaited, _program
 
 HIDDEN = {"commit_reveal_enabled": True}
 TWO_MECHANISMS = {"mechanism_count": 2, "max_allowed_uids": 16}
@@ -106,14 +106,104 @@ def failed_check(sim):
     sim._check_weights("no such occasion")
 
 
-FULL = {"max_allowed_uids": 3, "min_allowed_uids": 2, "min_non_immune_uids": 0, "immunity_period": 0}
-CASES = {
-    "dropped": (network(only_a, HIDDEN | {"min_allowed_weights": 2}), epochs, "ref were dropped.*WeightVecLengthIsLow"),
+def stricter_minimum(sim):
+    sim.epochs(3)
+    sim.set_param("min_allowed_weights", 2)
+    sim.epochs(4)
+
+
+def dropped_in_a_warp(sim):
+    sim.epochs(3)
+    sim.set_param("min_allowed_weights", 2)
+    sim.epochs(2, wait=False)
+
+
+def overtaken_by_hand(sim):
+    sim.set_weights("ref", {"a": 1})
+    sim.set_param("weights_version_key", 7)
+    sim.epochs(3)
+
+
+def overtaken_again_and_again(sim):
+    for version in range(1, 60):
+        sim.set_param("weights_version_key", version)
+        sim.blocks(1)
+
+
+def until_it_is_dropped(sim):
+    sim.until(lambda: sim.events("TimelockedWeightsDropped"))
+
+
+LOSSES = {
+    "dropped": (network(only_a, HIDDEN), stricter_minimum, "ref were dropped.*WeightVecLengthIsLow"),
+    "dropped in until": (network(only_a, HIDDEN | {"min_allowed_weights": 2}), until_it_is_dropped, "ref were dropped"),
     "doomed": (
         network(None, HIDDEN | {"min_allowed_weights": 2}),
         lambda sim: (sim.set_weights("ref", {"a": 1}), epochs(sim)),
         "ref will be dropped",
     ),
+    "nobody commits again": (network(None, HIDDEN), overtaken_by_hand, "IncorrectWeightVersionKey"),
+    "overtaken in a row": (network(both, HIDDEN), overtaken_again_and_again, "IncorrectWeightVersionKey"),
+    "empty": (network(then({"a": 1}, {})), epochs, "last scores of ref are empty"),
+    "one empty mechanism": (network(lambda _: [{"a": 1}, {}], TWO_MECHANISMS), epochs, "for mechanism 1 are empty"),
+}
+
+
+@pytest.mark.filterwarnings("ignore:.*no validator scores mechanism")
+@pytest.mark.parametrize("case", LOSSES)
+def test_lost_weights_fail_unless_the_test_allows_it(case):
+    description, run, expected = LOSSES[case]
+    with pytest.raises(TaonetError, match=expected) as caught, Sim(description) as sim:
+        run(sim)
+    assert caught.value.name == "WeightsLost" and 'may_lose_weights("ref")' in caught.value.remedy
+
+    with Sim(description) as sim:
+        sim.may_lose_weights("ref")
+        run(sim)
+
+
+def test_empty_scores_fail_the_test_itself_and_hide_no_other_failure(pytester):
+    pytester.makepyfile(f"""
+        import pytest, taonet as package
+        NETWORK, EMPTY = {network()!r}, {{"ref": lambda _: {{}}}}
+
+        def test_fails(taonet):
+            taonet.sim(NETWORK, functions=EMPTY).epochs(2)
+
+        def test_fails_only_once(taonet):
+            taonet.sim(NETWORK, functions=EMPTY).epochs(2)
+            raise KeyError
+
+        @pytest.fixture(scope="module")
+        def shared(taonet_module):
+            return taonet_module.sim(NETWORK, functions=EMPTY)
+
+        @pytest.mark.parametrize("names", [["ref"], []], ids=["allowed", "no_longer_allowed"])
+        def test_shared(shared, names):
+            shared.may_lose_weights(*names)
+            shared.epochs(2)
+
+        def test_without_the_fixture():
+            for error, fail in (package.TaonetError, int), (KeyError, {{}}.popitem):
+                with pytest.raises(error), package.Taonet() as starter:
+                    starter.sim(NETWORK, functions=EMPTY).epochs(2)
+                    fail()
+    """)
+    result = pytester.runpytest_subprocess("-rf")
+    result.assert_outcomes(failed=3, passed=2)
+    result.stdout.fnmatch_lines(["FAILED*test_fails *", "FAILED*only_once*", "FAILED*no_longer_allowed*"])
+
+
+def test_the_last_check_must_succeed_and_a_name_must_exist():
+    with pytest.raises(TaonetError, match="failed to check"), Sim(network(both)) as sim:
+        sim._checked_netuids.add(-1)
+    with Sim(network(both)) as sim, pytest.raises(TaonetError, match="reff"):
+        sim.may_lose_weights("reff")
+
+
+FULL = {"max_allowed_uids": 3, "min_allowed_uids": 2, "min_non_immune_uids": 0, "immunity_period": 0}
+CASES = {
+    "dropped in a warp": (network(only_a, HIDDEN), dropped_in_a_warp, "ref were dropped.*WeightVecLengthIsLow"),
     "zeros": (network(then({"a": 1}, {"a": 0, "b": 0})), epochs, "ref are all zero"),
     "hidden zeros": (network(lambda _: {"a": 0}, HIDDEN), epochs, "ref are all zero"),
     "zeros by hand": (network(), lambda sim: sim.set_weights("ref", {"a": 0}), "ref are all zero"),
@@ -122,19 +212,26 @@ CASES = {
     "rate limit": (network(both, {"weights_set_rate_limit": 100}), newcomer, "late is not setting weights.*rate limit"),
     "unscored": (network(both, TWO_MECHANISMS), epochs, "no validator scores mechanism 1"),
     "expired": (network(both, {"activity_cutoff_factor": 1.0}), short_warps, "ref have expired.*Omit wait=False"),
-    "empty": (network(then({"a": 1}, {})), epochs, "ref returned no scores"),
     "zeros for newcomers": (
         network(lambda miners: {miner.uid: 0 for miner in miners}, HIDDEN),
         miners_keep_joining,
         "ref are all zero",
     ),
-    "overtaken twice": (
-        network(both, HIDDEN),
-        lambda sim: (new_version_key(sim), new_version_key(sim)),
-        "ref were dropped.*IncorrectWeightVersionKey",
-    ),
     "failed check": (network(both), failed_check, "failed to check"),
     "overtaken once": (network(both, HIDDEN), new_version_key, None),
+    "overtaken after a recovery": (
+        network(both, HIDDEN),
+        lambda sim: (new_version_key(sim), new_version_key(sim)),
+        None,
+    ),
+    "several commits overtaken at once": (
+        network(both, HIDDEN | {"reveal_period": 3}),
+        lambda sim: (new_version_key(sim), epochs(sim)),
+        None,
+    ),
+    "winner takes all": (network(only_a, HIDDEN), epochs, None),
+    "waits for its rate limit": (network(both, HIDDEN | {"weights_set_rate_limit": 30}), epochs, None),
+    "empty, but killed": (network(lambda _: {}), lambda sim: (epochs(sim), sim.kill("ref")), None),
     "expired once": (network(both, HIDDEN), shorter_tempo, None),
     "empty at first": (network(then({}, {"a": 1})), epochs, None),
     "zeros at first": (network(then({"a": 0}, {"a": 1})), epochs, None),
@@ -166,12 +263,18 @@ def test_only_weights_that_do_not_count_warn(case):
         assert re.search(expected, str(warning.message)) and warning.filename == __file__
 
 
-def test_a_network_warns_of_the_weights_of_its_programs(taonet):
+def test_a_network_checks_the_weights_of_its_programs(taonet):
     net = taonet.up(network(None, HIDDEN))
     net.set_weights("ref", {"a": 1})
     net.set_param("min_allowed_weights", 2)
-    with pytest.warns(UserWarning, match="ref were dropped.*WeightVecLengthIsLow"):
+    net.checkpoint("committed")
+    with pytest.raises(TaonetError, match="ref were dropped.*WeightVecLengthIsLow"):
         net.epochs(2)
+
+    net.revert("committed")
+    net.may_lose_weights("ref")
+    net.epochs(2)
+    assert net.events("TimelockedWeightsDropped")
 
     net.add_validator("poor", tao=0, command="exec sleep 3600")
     with pytest.warns(UserWarning, match="poor is not setting weights"):

@@ -363,6 +363,10 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
 
                 let restored = self.own.as_mut().and_then(|own| own.restored.take());
                 let newest = weights.unwrap_or(None).or(restored);
+                if let Some(weights) = &newest {
+                    locked(&self.report).names_nobody =
+                        weights.keys().all(|hotkey| self.subnet.neuron(hotkey).is_none());
+                }
                 let scaled = newest.map(|weights| own::scaled(weights, &self.subnet));
                 if let Some(weights) = &scaled {
                     let validator = self.query.key.account();

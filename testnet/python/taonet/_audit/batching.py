@@ -60,6 +60,10 @@ class BatchingSim(Sim):
     def _check_weights(self, occasion: str) -> None:
         """Attacks cause useless weights on purpose, and the audit reports their effect itself."""
 
+    def _end_of_first_rounds(self) -> int:
+        """The audit's validators score only in a run."""
+        return 0
+
     def enroll(self, name: str, payer: str, netuid: int, serves: bool) -> None:
         """Like `add_miner`, but inside `one_block`."""
         uri = f"//{name}//hot"

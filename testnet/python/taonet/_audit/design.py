@@ -15,9 +15,10 @@ from pathlib import Path
 from types import MethodType
 from typing import Any
 
-from .._committers import accepts, takes_miner
+from .._committers import call_with, miner_parameter
 from .._coroutines import Loop, is_async
 from .._description import Function, invalid
+from .._late import patient, patient_async
 from .._program import TaonetError
 from .._sim import Miner, no_answer
 from .._units import is_number
@@ -197,9 +198,12 @@ class Design:
             raise invalid(f"`scoring` is {name_of(self.scoring)}, which cannot be called without arguments", hint)
 
         for miner in self.miners:
-            if not (accepts(miner) if inspect.isclass(miner) else callable(miner) or hasattr(miner, "commit")):
+            if not (accepts(miner) if inspect.isclass(miner) else callable(miner) or has_commit(miner)):
                 hint = "Pass a function, an object with `__call__` or `commit`, or a zero-argument class with either."
                 raise invalid(f"{name_of(miner)} is not a miner", hint)
+            if has_commit(miner):
+                # This refuses a signature with which the audit cannot call it.
+                miner_parameter(bound_commit(miner))
 
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
             hint = "Pass the cost per answer in TAO (0 or more), or a list with one cost per miner."
@@ -216,8 +220,7 @@ class Design:
     @cached_property
     def commit_takes_miner(self) -> bool:
         """Whether the method `commit` of some miner needs to know its hotkey or the block."""
-        committers = (one for one in self.miners if hasattr(one, "commit"))
-        return any(takes_miner(bound_commit(one)) for one in committers)
+        return any(miner_parameter(bound_commit(one)) for one in self.miners if has_commit(one))
 
     @cached_property
     def _copiers(self) -> list[Copier]:
@@ -245,6 +248,19 @@ class Design:
             return miner() if inspect.isclass(miner) else self._copiers[level].copy()
         except Exception as error:
             raise failed(f"creating or copying the miner {self.label(level)}", error) from error
+
+
+def accepts(function: Any) -> bool:
+    """Whether it can be called without arguments."""
+    try:
+        inspect.signature(function).bind()
+    except (TypeError, ValueError):
+        return False
+    return True
+
+
+def has_commit(miner: Any) -> bool:
+    return callable(getattr(miner, "commit", None))
 
 
 def bound_commit(miner: Any) -> Function:
@@ -337,7 +353,7 @@ def held_by(holder: Any) -> Iterator[Any]:
 class Calls:
     """Wraps miners and attacks, so that their exceptions are not blamed on the scoring function.
 
-    Checks and attacks always see plain functions. If any miner is async, async scoring code sees only async ones.
+    Checks and attacks always see plain functions. If any miner is async, an async scoring function awaits them all.
     """
 
     def __init__(self, design: Design, loop: Loop, loop_of_scorings: Loop) -> None:
@@ -381,7 +397,7 @@ class Calls:
         """
         miner = self._design.new_miner(level)
         what = f"the honest miner {self._design.label(level)}"
-        commit = self._commit_of(what, miner.commit) if hasattr(miner, "commit") else None
+        commit = self._commit_of(what, miner.commit) if has_commit(miner) else None
         if not callable(miner):
             return no_answer, commit
 
@@ -401,8 +417,8 @@ class Calls:
     def _commit_of(self, what: str, method: Function) -> Function:
         """A miner's method `commit`, in a form that takes no arguments."""
         commit = self.guarded(what, method)
-        if self._design.commit_takes_miner and takes_miner(method):
-            return lambda: commit(self.committing)
+        if self._design.commit_takes_miner and (parameter := miner_parameter(method)):
+            return lambda: call_with(commit, parameter, self.committing)
         return commit
 
     def lenient(self, answer: Function) -> Function:
@@ -416,18 +432,15 @@ class Calls:
 
         return or_nothing
 
-    def for_scoring(self, answer: Function) -> Function:
-        """A miner's function in the form that the scoring function expects: async if it can await, and any miner is."""
+    def ask_of(self, answer: Function, *, awaits: bool) -> Function:
+        """A miner's `ask` for a function that is async if it `awaits`."""
 
         async def awaited(*args: Any, **keywords: Any) -> Any:
             return answer(*args, **keywords)
 
-        if not self._async:
-            return answer
-
-        later: Function = self._async.get(answer, awaited)
-        loop = self._loop_of_scorings
-        return lambda *args, **keywords: loop.hand_out((later if loop.can_await() else answer)(*args, **keywords))
+        if not (awaits and self._async):
+            return patient(answer)
+        return patient_async(self._async.get(answer, awaited), self._loop_of_scorings)
 
     def _plain(self, function: Function) -> Function:
         if not is_async(function):

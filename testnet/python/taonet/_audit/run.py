@@ -20,8 +20,9 @@ from typing import Any, NamedTuple
 
 from .._api import by_uid, uids_of
 from .._chain import Neuron
+from .._coroutines import is_async
 from .._description import Function, invalid
-from .._late import Late, patient, unwrapped
+from .._late import Late, unwrapped
 from .._sim import Miner, Round, Stakes, miners_of, no_answer
 from .design import Attack, Ballot, Calls, Turn, described
 from .shapes import COMMITMENT, Question, Survey, attack_rng, copy_of, is_same
@@ -105,6 +106,7 @@ class Run:
         # The initial miners all come from the genesis. In a real subnet, their ages differ and do not follow the UIDs.
         self._registered_at = {name: block for block, name in enumerate(random.sample(world.incumbents, count), 1)}
         self._scorings = {name: self.design.new_scoring() for name in world.validators}
+        self._awaits = all(map(is_async, self._scorings.values()))
         world.reset(self._first_commitments())
 
     def reseed(self, occasion: str) -> None:
@@ -269,7 +271,7 @@ class Run:
         answer = no_answer if name in self.unserved else self.answers[name]
         known = self._asks.get(name)
         if not known or known[0] is not answer:
-            known = self._asks[name] = answer, patient(self.calls.for_scoring(answer))
+            known = self._asks[name] = answer, self.calls.ask_of(answer, awaits=self._awaits)
         return known[1]
 
     def _miners(self, round: Round) -> list[Miner]:

@@ -150,6 +150,20 @@ def fits_market(subnet: Mapping[str, Any]) -> bool:
     return is_on(subnet.get("started", True)) and subnet.keys().isdisjoint(("tao", "alpha", "shares_per_unit"))
 
 
+def add_owner(description: Mapping[str, Any], subnet: dict[str, Any]) -> None:
+    """Writes out the owner that the preset `mainnet` adds (`spec/mainnet.rs`), which a full subnet would not get."""
+    network, owner = description.get("network"), subnet.get("owner", "owner")
+    if not isinstance(network, dict) or network.get("preset") not in ("mainnet", "realistic"):
+        return
+
+    if not any(entry.get("uid") == 0 or is_owners(subnet, entry) for _, entry in entries(subnet)):
+        subnet["miners"] = [*subnet.get("miners", []), {"name": owner, "uid": 0, "command": False}]
+
+
+def is_owners(subnet: Mapping[str, Any], entry: Mapping[str, Any]) -> bool:
+    return subnet.get("owner", "owner") in (entry.get("name"), entry.get("coldkey"))
+
+
 def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str], list[str]]:
     """Fills a subnet with the audit's miners. Returns the names of the validators and of those miners.
 
@@ -160,10 +174,9 @@ def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str
     kept = []
     for role, entry in entries(subnet):
         bare = {key: value for key, value in entry.items() if key not in ("command", "function", "policy", "sdk")}
-        is_owner = subnet.get("owner", "owner") in (entry.get("name"), entry.get("coldkey"))
         if role == "validator":
             validators.append(bare)
-        elif is_owner or entry.get("command") is False:
+        elif is_owners(subnet, entry) or entry.get("command") is False:
             kept.append(bare | {"command": False})
 
     # A challenger faces at least three honest validators, which split the rest of the stake equally.
@@ -295,7 +308,9 @@ class ChainWorld(World):
         self.loop_of_miners = Loop()
 
         description = plain(design.description)
-        self.validators, self.incumbents = fill(audited(description, design.netuid), design, share)
+        subnet = audited(description, design.netuid)
+        add_owner(description, subnet)
+        self.validators, self.incumbents = fill(subnet, design, share)
         description["account"] = [*description.get("account", []), *({"name": n, "balance": 50_000} for n in PAYERS)]
         self._sim = sim = BatchingSim(
             description, functions=dict.fromkeys(self.validators + self.incumbents, no_answer)

@@ -105,6 +105,10 @@ impl Functions {
         }
     }
 
+    pub(super) fn validators(&self) -> impl Iterator<Item = &Member> {
+        self.validators.iter().map(|validator| &validator.member)
+    }
+
     /// The validators that run, and that no policy takes offline after `height`.
     pub(super) fn working(&self, height: u64) -> impl Iterator<Item = &Member> {
         let stays_online = move |validator: &&Validator| {

@@ -80,7 +80,7 @@ impl Node {
         }
     }
 
-    /// The warnings about weights that do not count.
+    /// Finds the weights that do not count.
     pub(super) fn uncounted(&mut self, check: &uncounted::Check) -> Answer {
         let names = &self.names.clone();
         let record = lookup::find(names.global().network.as_deref())?;
@@ -98,10 +98,10 @@ impl Node {
 
         self.with_client(|client| {
             let height = client.ask(Client::status)?.height;
-            let dropped = [EventKind::TimelockedWeightsDropped.number()];
+            let kinds = Vec::from_iter(check.event_kinds().iter().map(|kind| kind.number()));
             let mut events = Vec::new();
             if height > check.after {
-                (_, events) = client.ask(|client| client.past_events(check.after + 1..=height, &dropped))?;
+                (_, events) = client.ask(|client| client.past_events(check.after + 1..=height, &kinds))?;
             }
 
             let hotkeys = working_validators(&record, height);
@@ -112,9 +112,13 @@ impl Node {
             let working =
                 validators.filter_map(|neuron| Some((neuron.netuid, neuron.account().ok()?))).collect();
 
+            let automatic = record.neurons.iter().filter(|neuron| neuron.is_validator() && !neuron.is_idle());
+            let automatic =
+                automatic.filter_map(|neuron| Some((neuron.netuid, neuron.account().ok()?))).collect();
+
             let state = client.state_after(height);
-            let found =
-                check.run(&uncounted::Facts { state: &state, height, events, working, refusals }, names);
+            let facts = uncounted::Facts { state: &state, height, events, working, automatic, refusals };
+            let found = check.run(&facts, names);
             state.finish().map(|()| encode(found))
         })
     }

@@ -180,6 +180,9 @@ impl Get {
             }
             Get::Results { netuid } => chain.results(*netuid, names),
             Get::Events { name, since } => {
+                if let Some(sentence) = name.as_deref().and_then(event_names::warning) {
+                    return Err(ApiError::invalid(sentence, ""));
+                }
                 let events = chain.events(name.as_deref().map(event_names::kind), *since)?;
 
                 let mut rows = Vec::new();
@@ -191,8 +194,7 @@ impl Get {
                     }
                 }
 
-                let warning = name.as_deref().and_then(event_names::warning).or(events.missing);
-                Ok(encode(answers::Rows { rows, warning }))
+                Ok(encode(answers::Rows { rows, warning: events.missing }))
             }
             Get::State(get) => chain.state(get, names),
         }
@@ -240,7 +242,7 @@ impl OfState {
                 encode(validator.map(|own| dropped_weight(&neuron_name(&names.show(&own.hotkey)), *uid)))
             }
             OfState::WeightsVersion { netuid } => encode(roles::Rules::read(state, *netuid).weights_version),
-            OfState::Uncounted(sent) => encode(sent.warning(state, height, names)?),
+            OfState::Uncounted(sent) => encode(sent.finding(state, height, names)?),
             OfState::Owner { hotkey } => {
                 let owner = stakes::owner(state, &names.account(hotkey)?);
                 encode(owner.map(|address| answers::Owner { address, uri: names.uri_of_account(&address) }))

@@ -40,14 +40,15 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     os::unix::process::parent_id,
     sync::Arc,
+    time::Instant,
 };
 use taonet_chain::{
-    AccountId, Body, Call, CallError, Event, Hash, Keypair, check_execution,
+    AccountId, Body, Call, CallError, Code, Event, Hash, Keypair, check_execution,
     event::EventKind,
     ledger::{accounts, neurons, subnets},
     query, roles,
 };
-use taonet_node::ApiError;
+use taonet_node::{ApiError, ErrorName};
 use taonet_simulator::{
     HarnessError,
     explain::{
@@ -67,10 +68,14 @@ use taonet_subnets::{
 };
 
 /// The last block of a simulated network. The limit bounds the memory of its events and its journal.
+/// `_sim.py` has the same number, to refuse a longer run before it begins.
 const MAX_HEIGHT: u64 = 1_000_000;
 
 /// After this many blocks, a run checks whether the Python process has ended.
 const BLOCKS_PER_LOOK: u64 = 16;
+
+/// After this many blocks in one request, a run checks its timeout. Python checks it between requests.
+const BLOCKS_PER_TIME_CHECK: u64 = 32;
 
 /// A validator that is refused with one of these errors tries again in the next epoch.
 const PASSING_ERRORS: [CallError; 4] = [
@@ -118,6 +123,7 @@ pub(super) enum Control {
         until: Until,
         ask: bool,
         scores: Option<Vec<ValidatorScores>>,
+        seconds_left: Option<f64>,
     },
     Stop {
         name: String,
@@ -346,7 +352,9 @@ impl Simulation {
                 now.functions.remove(&name, netuid);
                 encode(())
             }
-            Control::Advance { until, ask, scores } => self.advance(until, ask, scores)?,
+            Control::Advance { until, ask, scores, seconds_left } => {
+                self.advance(until, ask, scores, seconds_left)?
+            }
             Control::Stop { name, stopped } => {
                 now.functions.set_stopped(&name, stopped);
                 now.sim.set_stopped(&name, stopped);
@@ -437,8 +445,16 @@ impl Simulation {
 
     /// Makes blocks until the goal is reached, and then returns null. Stops earlier if validators need scores from
     /// Python, and then returns the request for them. The next call brings these `scores`.
-    fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<ValidatorScores>>) -> Answer {
+    fn advance(
+        &mut self,
+        until: Until,
+        ask: bool,
+        scores: Option<Vec<ValidatorScores>>,
+        seconds_left: Option<f64>,
+    ) -> Answer {
         let now = &mut self.now;
+        let began = Instant::now();
+        let first_height = now.sim.height();
         if let Some(scores) = scores {
             let scores = scores.iter().map(|own| (own.number, own.scaled()));
             let votes = now.functions.answer(scores.collect());
@@ -453,6 +469,14 @@ impl Simulation {
             let height = now.sim.height();
             if height.is_multiple_of(BLOCKS_PER_LOOK) && parent_id() != self.parent {
                 return Err(ApiError::stopping());
+            }
+
+            if (height - first_height + 1).is_multiple_of(BLOCKS_PER_TIME_CHECK)
+                && seconds_left.is_some_and(|left| began.elapsed().as_secs_f64() > left)
+            {
+                let sentence = format!("timed out at block {height}");
+                let remedy = "Make fewer blocks, or raise the timeout.";
+                return Err(ApiError::named(Code::LimitExceeded, ErrorName::Timeout, sentence, remedy));
             }
 
             if std::mem::take(&mut now.must_serve) {
@@ -484,15 +508,25 @@ impl Simulation {
         Ok(encode(()))
     }
 
-    /// The warnings about weights that do not count.
+    /// Finds the weights that do not count.
     pub(super) fn uncounted(&self, check: &uncounted::Check) -> Answer {
         let World { sim, functions, .. } = &self.now;
         let height = sim.height();
+
+        let mut automatic =
+            Vec::from_iter(functions.validators().map(|member| (member.netuid, member.key.account())));
+        for (netuid, subnet) in sim.setup().numbered() {
+            let built_in = subnet.validators.iter().filter(|validator| validator.command.is_none());
+            let hotkeys = built_in.filter_map(|validator| keys::account(&validator.name, KeyName::Hot));
+            automatic.extend(hotkeys.map(|hotkey| (netuid, hotkey)));
+        }
+
         let facts = uncounted::Facts {
             state: sim.state(),
             height,
-            events: self.events(Some(EventKind::TimelockedWeightsDropped), Some(check.after + 1))?.items,
+            events: self.events(None, Some(check.after + 1))?.items,
             working: functions.working(height).map(|member| (member.netuid, member.key.account())).collect(),
+            automatic,
             refusals: Vec::new(),
         };
         Ok(encode(check.run(&facts, &self.names)))

@@ -1,8 +1,14 @@
-//! Finds weights that do not count, so that a test does not pass on older ones without a warning.
+//! Finds weights that do not count, so that a test does not pass on older ones.
 //!
-//! The same rules run on a node and on a simulated network. Python asks after each call that makes blocks or epochs,
-//! and shows each warning once. Dropped commits are read from the events. Everything else is judged by the latest
-//! state, so a validator whose first scores are all 0 gets no warning if it has done better since.
+//! The same rules run on a node and on a simulated network. Python asks after each call that makes blocks or epochs.
+//!
+//! Rules:
+//! 1. Weights that the chain has dropped or refused are lost, which fails the test. Dropped commits are read from the
+//!    events. A warp never fails, because validators cannot act during it.
+//! 2. A validator that commits on its own is excused if a change has overtaken its commits. The excuse is renewed when
+//!    its weights count again.
+//! 3. Everything else is a warning, and is judged by the latest state. So a validator whose first scores are all 0 gets
+//!    none if it has done better since.
 
 use super::{answers::neuron_name, function_neurons::scaled};
 use crate::cli::input::names::Names;
@@ -10,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use taonet_chain::{
     AccountId, CallError, Event, Reveal,
     calls::check_revealed,
+    event::EventKind,
     ledger::{
         epochs::{self, Mechanism},
         neurons, params,
@@ -33,6 +40,17 @@ pub(super) struct Check {
     pub(super) occasion: Occasion,
     /// The subnets that the test uses.
     netuids: Vec<u16>,
+    /// Those of the last check.
+    excuses: Vec<Excuse>,
+}
+
+/// A validator that has lost a commit in `block` through no fault of its own, and has set no weights since.
+#[derive(Clone, Deserialize, Serialize)]
+struct Excuse {
+    netuid: u16,
+    mechanism: u8,
+    hotkey: AccountId,
+    block: u64,
 }
 
 /// What the test has just done.
@@ -51,10 +69,12 @@ pub(super) enum Occasion {
 pub(super) struct Facts<'a> {
     pub(super) state: &'a dyn StateRead,
     pub(super) height: u64,
-    /// At least the dropped commits of the checked blocks.
+    /// At least the events of the checked blocks that [`Check::event_kinds`] names.
     pub(super) events: Vec<(u64, Event)>,
     /// The netuid and the hotkey of each running validator.
     pub(super) working: Vec<(u16, AccountId)>,
+    /// The same for each validator that has a program or a function, or is built in, even if it is stopped.
+    pub(super) automatic: Vec<(u16, AccountId)>,
     /// The programs whose latest weights were refused. The refusal of a function's weights is raised instead.
     pub(super) refusals: Vec<(Voter, ApiError)>,
 }
@@ -63,51 +83,63 @@ pub(super) struct Facts<'a> {
 pub(super) struct Findings {
     /// The last block that was checked.
     height: u64,
-    warnings: Vec<Warning>,
+    findings: Vec<Finding>,
+    excuses: Vec<Excuse>,
 }
 
 #[derive(Serialize)]
-pub(super) struct Warning {
-    /// Warnings with the same key have the same cause, and only the first is shown.
+pub(super) struct Finding {
+    /// Findings with the same key have the same cause.
     key: String,
     text: String,
-    /// The block of a cause that is harmless once. The warning is shown only if it recurs in another block.
-    excused_at: Option<u64>,
-    /// Whether the chain has accepted the weights. Then the warning does not fail a test under `-W error`.
-    is_advice: bool,
+    severity: Severity,
+}
+
+#[derive(Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+enum Severity {
+    /// The chain has accepted the weights, so this does not fail a test even under `-W error`.
+    Advice,
+    Warning,
+    /// The test fails, unless it has allowed this validator to lose weights.
+    Lost {
+        name: String,
+        hotkey: AccountId,
+    },
 }
 
 /// A validator on one subnet.
 pub(super) struct Voter {
     name: String,
+    hotkey: AccountId,
     netuid: u16,
 }
 
 impl Voter {
     pub(super) fn new(hotkey: &AccountId, netuid: u16, names: &Names) -> Voter {
-        Voter { name: neuron_name(&names.show(hotkey)), netuid }
+        Voter { name: neuron_name(&names.show(hotkey)), hotkey: *hotkey, netuid }
     }
 
-    fn warning(&self, cause: &str, sentence: &str) -> Warning {
-        let Voter { name, netuid } = self;
-        Warning {
+    fn warning(&self, cause: &str, sentence: &str) -> Finding {
+        let Voter { name, netuid, .. } = self;
+        Finding {
             key: format!("{netuid} {name} {cause}"),
             text: format!("on subnet {netuid}, {sentence}"),
-            excused_at: None,
-            is_advice: false,
+            severity: Severity::Warning,
         }
     }
 
     /// `fate` says what the chain does with the weights.
-    fn refused(&self, fate: &str, error: &ApiError) -> Warning {
+    fn lost(&self, fate: &str, error: &ApiError) -> Finding {
         let reason = error.sentence.trim_end_matches('.');
         let sentence =
             format!("the weights of {} {fate}: {}: {reason}. {}", self.name, error.name, error.remedy);
-        self.warning(&error.name, &sentence)
+        let severity = Severity::Lost { name: self.name.clone(), hotkey: self.hotkey };
+        Finding { severity, ..self.warning(&error.name, &sentence) }
     }
 
     /// The chain accepts zeros, but the official SDK omits them, and refuses to send too few weights.
-    fn zeros(&self, state: &dyn StateRead, weights: &[(Uid, u16)]) -> Option<Warning> {
+    fn zeros(&self, state: &dyn StateRead, weights: &[(Uid, u16)]) -> Option<Finding> {
         let name = &self.name;
         let positive = weights.iter().filter(|(_, weight)| *weight > 0).count();
         if positive == weights.len() {
@@ -119,7 +151,7 @@ impl Voter {
                 "the weights of {name} are all zero and reward no miner. SDK 11 refuses to send such weights, \
                  so any earlier ones would stay in effect. To pay nobody, put all weight on the subnet owner."
             );
-            return Some(Warning { is_advice: true, ..self.warning("all zero", &sentence) });
+            return Some(Finding { severity: Severity::Advice, ..self.warning("all zero", &sentence) });
         }
 
         let minimum = params::subnet(state, self.netuid).min_allowed_weights;
@@ -130,7 +162,7 @@ impl Voter {
             "{name} has fewer non-zero weights than min_allowed_weights = {minimum}, so SDK 11 would refuse to \
              send them. Give more miners a score above zero."
         );
-        Some(Warning { is_advice: true, ..self.warning("too few", &sentence) })
+        Some(Finding { severity: Severity::Advice, ..self.warning("too few", &sentence) })
     }
 }
 
@@ -145,12 +177,12 @@ pub(super) struct SentScores {
 
 impl SentScores {
     /// What can be said before the next epoch.
-    pub(super) fn warning(
+    pub(super) fn finding(
         &self,
         state: &dyn StateRead,
         height: u64,
         names: &Names,
-    ) -> Result<Option<Warning>, ApiError> {
+    ) -> Result<Option<Finding>, ApiError> {
         let hotkey = names.account(&self.hotkey)?;
         let voter = Voter::new(&hotkey, self.netuid, names);
         let weights = scaled(&self.scores);
@@ -164,30 +196,35 @@ impl SentScores {
             && let Err(error) = check_revealed(state, height + 1, &hotkey, mechanism, &reveal)
             && !TEMPORARY_ERRORS.contains(&error)
         {
-            return Ok(Some(voter.refused("will be dropped when revealed", &error.into())));
+            return Ok(Some(voter.lost("will be dropped when revealed", &error.into())));
         }
         Ok(voter.zeros(state, &weights))
     }
 }
 
 impl Check {
-    pub(super) fn run(&self, facts: &Facts<'_>, names: &Names) -> Findings {
-        let mut warnings = Vec::new();
-
-        for (block, event) in &facts.events {
-            if let Event::TimelockedWeightsDropped { netuid, hotkey, error, .. } = event
-                && let Some(voter) = known_voter(hotkey, *netuid, names)
-            {
-                let may_recover =
-                    dropped_commits::is_excused_once(*error) && facts.working.contains(&(*netuid, *hotkey));
-                let warning = voter.refused("were dropped when revealed", &(*error).into());
-                warnings.push(Warning { excused_at: may_recover.then_some(*block), ..warning });
-            }
+    /// The events that a check reads. A long warp has too many weights to read them all.
+    pub(super) fn event_kinds(&self) -> &'static [EventKind] {
+        match self.occasion {
+            Occasion::Warp => &[EventKind::TimelockedWeightsDropped],
+            Occasion::Blocks | Occasion::End => &[EventKind::TimelockedWeightsDropped, EventKind::WeightsSet],
         }
+    }
 
+    pub(super) fn run(&self, facts: &Facts<'_>, names: &Names) -> Findings {
+        // A revert may have undone the block of an excuse.
+        let mut excuses = self.excuses.clone();
+        excuses.retain(|excuse| excuse.block <= self.after);
+        let mut findings = self.dropped(facts, &mut excuses, names);
+
+        // A dropped commit is among the refusals too, so its excuse must hold here as well.
         for (voter, error) in &facts.refusals {
-            if TEMPORARY_ERRORS.iter().all(|temporary| temporary.name() != error.name) {
-                warnings.push(voter.refused("were refused", error));
+            let key = (voter.netuid, voter.hotkey);
+            let is_temporary = TEMPORARY_ERRORS.iter().any(|temporary| temporary.name() == error.name);
+            let is_excused = excuses.iter().any(|excuse| (excuse.netuid, excuse.hotkey) == key);
+            let has_uid = neurons::uid(facts.state, voter.netuid, &voter.hotkey).is_some();
+            if facts.working.contains(&key) && has_uid && !is_temporary && !is_excused {
+                findings.push(voter.lost("were refused", error));
             }
         }
 
@@ -195,15 +232,15 @@ impl Check {
         if self.occasion != Occasion::End {
             for &netuid in &self.netuids {
                 if query::epoch_info(facts.state, netuid).is_some_and(|clock| clock.last_block > self.after) {
-                    warnings.extend(stored_zeros(facts.state, netuid, names));
-                    warnings.extend(
+                    findings.extend(stored_zeros(facts.state, netuid, names));
+                    findings.extend(
                         unscored::mechanisms(facts.state, netuid)
                             .iter()
                             .map(|number| unscored(netuid, *number)),
                     );
 
                     let working = facts.working.iter().filter(|(own, _)| *own == netuid);
-                    warnings.extend(
+                    findings.extend(
                         working.filter_map(|(_, hotkey)| {
                             self.without_weights(facts.state, netuid, hotkey, names)
                         }),
@@ -212,7 +249,45 @@ impl Check {
             }
         }
 
-        Findings { height: facts.height, warnings }
+        // Weights may have counted again during a warp, whose events do not show that.
+        if self.occasion == Occasion::Warp {
+            excuses.retain(|excuse| excuse.block > self.after);
+        }
+        Findings { height: facts.height, findings, excuses }
+    }
+
+    /// The commits that the chain has dropped without an excuse.
+    fn dropped(&self, facts: &Facts<'_>, excuses: &mut Vec<Excuse>, names: &Names) -> Vec<Finding> {
+        let mut findings = Vec::new();
+
+        for (block, event) in &facts.events {
+            match *event {
+                Event::WeightsSet { netuid, mechanism, uid } => excuses.retain(|excuse| {
+                    (excuse.netuid, excuse.mechanism) != (netuid, mechanism)
+                        || neurons::uid(facts.state, netuid, &excuse.hotkey) != Some(uid)
+                }),
+                Event::TimelockedWeightsDropped { netuid, mechanism, hotkey, error, .. } => {
+                    let Some(voter) = known_voter(&hotkey, netuid, names) else { continue };
+
+                    let may_recover = dropped_commits::is_excused_once(error)
+                        && facts.automatic.contains(&(netuid, hotkey));
+                    let loss = Excuse { netuid, mechanism, hotkey, block: *block };
+                    if may_recover && loss.is_granted(facts.state, excuses) {
+                        continue;
+                    }
+
+                    // A deregistered validator has no older weights that could go on paying.
+                    let mut finding = voter.lost("were dropped when revealed", &error.into());
+                    let is_deregistered = neurons::uid(facts.state, netuid, &hotkey).is_none();
+                    if self.occasion == Occasion::Warp || is_deregistered {
+                        finding.severity = Severity::Warning;
+                    }
+                    findings.push(finding);
+                }
+                _ => {}
+            }
+        }
+        findings
     }
 
     /// A warning if a running validator has not been allowed to begin, or if a warp has let its weights expire.
@@ -222,7 +297,7 @@ impl Check {
         netuid: u16,
         hotkey: &AccountId,
         names: &Names,
-    ) -> Option<Warning> {
+    ) -> Option<Finding> {
         let uid = usize::from(neurons::uid(state, netuid, hotkey)?);
         let registered_at = neurons::neurons(state, netuid).get(uid)?.registered_at;
         let updates = epochs::indices(state, netuid)
@@ -265,13 +340,26 @@ impl Check {
     }
 }
 
+impl Excuse {
+    /// Whether this is the validator's first loss, or has the same cause. A first loss is added to `excuses`.
+    fn is_granted(self, state: &dyn StateRead, excuses: &mut Vec<Excuse>) -> bool {
+        let key = |excuse: &Excuse| (excuse.netuid, excuse.mechanism, excuse.hotkey);
+        if let Some(first) = excuses.iter().find(|earlier| key(earlier) == key(&self)) {
+            return dropped_commits::have_one_cause(state, self.netuid, first.block, self.block);
+        }
+
+        excuses.push(self);
+        true
+    }
+}
+
 /// Leaves out the validators that a fork has copied, which have no names.
 fn known_voter(hotkey: &AccountId, netuid: u16, names: &Names) -> Option<Voter> {
-    names.of_account(hotkey).map(|name| Voter { name: neuron_name(&name), netuid })
+    names.of_account(hotkey).map(|name| Voter { name: neuron_name(&name), hotkey: *hotkey, netuid })
 }
 
 /// The warnings about zeros among the current weights.
-fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Warning> {
+fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Finding> {
     let all = neurons::neurons(state, netuid);
     let mut warnings = Vec::new();
 
@@ -300,11 +388,11 @@ fn stored_zeros(state: &dyn StateRead, netuid: u16, names: &Names) -> Vec<Warnin
     warnings
 }
 
-fn unscored(netuid: u16, mechanism: u8) -> Warning {
+fn unscored(netuid: u16, mechanism: u8) -> Finding {
     let text = format!(
         "on subnet {netuid}, no validator scores mechanism {mechanism}, so no miner gets that mechanism's \
          share of the emission. Call set_weights with mechanism={mechanism}, let a Sim's scoring function \
          return a list with one dict for each mechanism, or lower mechanism_count."
     );
-    Warning { key: text.clone(), text, excused_at: None, is_advice: false }
+    Finding { key: text.clone(), text, severity: Severity::Warning }
 }

@@ -20,8 +20,7 @@ fn start(backend: Backend) -> Result<Testnet> {
 
 fn check_rewards(backend: Backend) -> Result<()> {
     let mut net = start(backend)?;
-    net.run_epochs(3)?; // sixty blocks
-    net.check_rounds()?; // fails if a round of a validator has failed
+    net.run_epochs(3)?; // sixty blocks; fails if a validator's weights are lost
 
     let neurons = net.metagraph()?;
     let [thinker, quick, flaky] = ["thinker", "quick", "flaky"].map(|name| neurons[name].incentive);
@@ -63,7 +62,6 @@ fn a_miner_that_goes_offline_is_no_longer_paid() -> Result<()> {
 
     net.kill("thinker")?;
     net.run_epochs(4)?;
-    net.check_rounds()?;
 
     let neurons = net.metagraph()?;
     assert!(neurons["thinker"].incentive < 0.1, "{neurons}");

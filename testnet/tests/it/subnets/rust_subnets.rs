@@ -86,6 +86,7 @@ fn delayed_scores_follow_the_hotkey(backend: Backend) -> Result<()> {
     assert_shares(&net, &[("bad", 0.0), ("good", 0.5), ("old", 0.5)]);
 
     let away = feed.with_extension("away");
+    net.may_lose_weights("judge")?;
     fs::rename(&feed, &away)?;
     net.run_blocks(3)?;
     fs::rename(&away, &feed)?;
@@ -254,6 +255,7 @@ fn mistakes_say_what_to_do() -> Result<()> {
         Subnet::new("s", validator).miner("m", miner),
         network("s").miner("ann", "m"),
     )?;
+    net.may_lose_weights("judge")?;
     net.run_epochs(1)?;
 
     assert!(net.log("judge")?.contains("is -1") && net.log("judge")?.contains("not support NaN"));

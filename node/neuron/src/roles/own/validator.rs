@@ -149,6 +149,8 @@ pub struct RoundReport {
     pub first_failure: Option<String>,
     /// The block since which all new weights have been unable to pay anybody.
     pub empty_since: Option<u64>,
+    /// Whether the newest weights name no registered hotkey, not even with a weight of 0.
+    pub names_nobody: bool,
 }
 
 impl RoundReport {

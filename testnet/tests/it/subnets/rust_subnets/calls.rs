@@ -173,7 +173,9 @@ fn exhaustive_a_built_in_validator_replaces_weights_that_became_invalid() -> Res
 
 fn refused_weights_fail_the_check(backend: Backend) -> Result<()> {
     let mut net = Testnet::start(backend, colours(), network().param("min_allowed_weights", 3))?;
-    net.run_epochs(2)?;
+    net.may_lose_weights("new")?;
+    let error = net.run_epochs(3).expect_err("too few weights").to_string();
+    assert!(error.starts_with("old: the chain keeps refusing its weights"), "{error}");
     let error = net.check_rounds().expect_err("too few weights").to_string();
     assert!(error.starts_with("old failed to set its weights"), "{error}");
 
@@ -239,7 +241,8 @@ fn a_failed_round_is_remembered() -> Result<()> {
     net.check_rounds()?;
 
     net.set_validator("new", Validator::new(async |_, _: &mut u64| Err("no feed".into())))?;
-    net.run_epochs(1)?;
+    let error = net.run_epochs(1).expect_err("a failed round").to_string();
+    assert!(error.contains("failed: no feed") && error.contains("may_lose_weights(\"new\")"), "{error}");
     net.set_validator("new", prefers("red"))?;
 
     let error = net.check_rounds().expect_err("a failed round").to_string();

@@ -198,6 +198,7 @@ fn compare(seed: u64) -> Result<()> {
     let mut sim = Testnet::start(Backend::Sim, subnet(), network(seed)?)?;
     let mut real = Testnet::start(nodes(), subnet(), network(seed)?)?;
     for net in [&mut sim, &mut real] {
+        VALIDATORS.into_iter().try_for_each(|name| net.may_lose_weights(name))?;
         net.run_blocks(START - net.view().height())?;
     }
 

@@ -84,6 +84,7 @@ fn the_newest_weights_are_set_after_none_after_errors_and_after_a_restart() -> R
     let network = network("s").param("activity_cutoff_factor", 2_000).miner("ann", "m").miner("ben", "m");
     let mut net = Testnet::start(Backend::Sim, subnet, network)?;
 
+    net.may_lose_weights("judge")?;
     net.run_epochs(7)?;
     assert_shares(&net, &[("ben", 1.0)]);
 

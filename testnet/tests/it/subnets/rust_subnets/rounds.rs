@@ -1,10 +1,11 @@
-//! `check_rounds` fails if weights do not count, and passes if a test only makes its neurons misbehave.
+//! A test fails if weights do not count, and passes if it only makes its neurons misbehave.
 
 use super::{network, nodes, on_both_backends};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use taonet_neuron::{Miner, Request, Result, Round, Subnet, Validator, Weights};
 use taonet_testkit::{Backend, Builder, Call, Testnet};
 
-on_both_backends!(weights_that_do_not_count_fail_the_check_until_they_do);
+on_both_backends!(weights_that_do_not_count_fail_the_check_until_they_do, dropped_weights_fail_the_run);
 
 fn returning(weights: fn(&Round) -> Weights) -> Validator {
     Validator::new(async move |round: Round, _: &mut ()| Ok(Some(weights(&round))))
@@ -35,6 +36,7 @@ fn assert_fails(net: &Testnet, says: &str) {
 
 fn weights_that_do_not_count_fail_the_check_until_they_do(backend: Backend) -> Result<()> {
     let mut net = start(backend, network("ping").param("max_allowed_uids", 64))?;
+    net.may_lose_weights("judge")?;
     net.run_epochs(1)?;
     assert_fails(&net, "judge has not run a round");
     net.add_miner("ann", "up")?;
@@ -79,6 +81,47 @@ fn weights_that_do_not_count_fail_the_check_until_they_do(backend: Backend) -> R
     Ok(net.check_rounds()?)
 }
 
+fn dropped_weights_fail_the_run(backend: Backend) -> Result<()> {
+    let mut net = start(backend, two_miners().param("commit_reveal_enabled", true))?;
+    net.set_validator("judge", returning(|round| [(round.miners()[0].hotkey, 1.0)].into()))?;
+    net.run_epochs(3)?;
+
+    net.set_param("ping", "min_allowed_weights", 2)?;
+    let error = net.run_epochs(3).expect_err("dropped weights").to_string();
+    assert!(
+        error.contains("WeightVecLengthIsLow") && error.contains("may_lose_weights(\"judge\")"),
+        "{error}"
+    );
+
+    assert!(net.may_lose_weights("ann").is_err());
+    net.may_lose_weights("judge")?;
+    Ok(net.run_epochs(2)?)
+}
+
+#[test]
+fn only_weights_that_are_empty_at_the_end_fail_the_test() -> Result<()> {
+    let fails = |last_code: Validator, before_the_end: fn(&mut Testnet) -> Result<()>| -> Result<bool> {
+        let mut net = start(Backend::Sim, two_miners())?;
+        net.set_validator("judge", returning(|_| Weights::new()))?;
+        net.run_epochs(1)?;
+        net.set_validator("judge", last_code)?;
+        net.run_epochs(1)?;
+
+        before_the_end(&mut net)?;
+        Ok(catch_unwind(AssertUnwindSafe(|| drop(net))).is_err())
+    };
+    let empty = || returning(|_| Weights::new());
+
+    assert!(fails(empty(), |_| Ok(()))?);
+    assert!(fails(returning(|round| [(round.miners()[0].coldkey, 1.0)].into()), |_| Ok(()))?);
+
+    assert!(!fails(pays_for_answers(), |_| Ok(()))?);
+    assert!(!fails(returning(|round| [(round.miners()[0].hotkey, 0.0)].into()), |_| Ok(()))?);
+    assert!(!fails(empty(), |net| Ok(net.may_lose_weights("judge")?))?);
+    assert!(!fails(empty(), |net| Ok(net.kill("judge")?))?);
+    Ok(())
+}
+
 #[test]
 fn a_validator_that_never_gets_a_permit_fails_the_check() -> Result<()> {
     let late = two_miners().param("max_validators", 1).validator("small", 1, "offline:0..12");
@@ -102,6 +145,8 @@ fn intended_misbehavior_passes_the_check_in_every_block() -> Result<()> {
         two_miners().validator("other", 900, "lazy:3"),
         two_miners().validator("other", 900, "honest").param("max_validators", 1),
         two_miners().param("commit_reveal_enabled", true),
+        two_miners().param("commit_reveal_enabled", true).param("reveal_period", 2),
+        two_miners().param("weights_set_rate_limit", 25),
         network("ping").miner("ann", "up+skips:2"),
     ] {
         let mut net = start(Backend::Sim, network.validator("killed", 1, "honest"))?;

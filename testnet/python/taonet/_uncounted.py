@@ -1,0 +1,67 @@
+"""Fails a test whose weights are lost, and warns of others that do not count.
+
+`cli/pipe/uncounted.rs` has the rules, and returns findings. A finding has a `key` for its cause, a `text`, and a
+`severity`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from ._program import TaonetError
+from ._warnings import advise, warn_user
+
+__tracebackhide__ = True
+
+# What the test has just done: made blocks in which validators could act, made blocks without them, or ended.
+Occasion = Literal["blocks", "warp", "end"]
+
+
+def lost(key: str, text: str, name: str, hotkey: str) -> dict[str, Any]:
+    """The finding that a validator's weights do not count."""
+    return {"key": key, "text": text, "severity": {"kind": "lost", "name": name, "hotkey": hotkey}}
+
+
+@dataclass
+class WeightCheck:
+    """What a network remembers between its checks."""
+
+    # The hotkeys of the validators that may lose weights.
+    allowed: set[str] = field(default_factory=set)
+    # The keys of the findings that the test has been told.
+    told: set[str] = field(default_factory=set)
+    # The dropped commits that the last check has excused. The next one gets them back.
+    excuses: list[Any] = field(default_factory=list)
+
+    # `allowed` as the first test of a module has found it.
+    _shared: set[str] | None = None
+
+    def reset(self) -> None:
+        """Runs before each test that shares this network."""
+        if self._shared is None:
+            self._shared = set(self.allowed)
+        self.allowed, self.told, self.excuses = set(self._shared), set(), []
+
+    def warn_once(self, key: str, text: str, *, is_advice: bool = False) -> None:
+        if key not in self.told:
+            self.told.add(key)
+            (advise if is_advice else warn_user)(text)
+
+    def report(self, findings: Iterable[Any], occasion: Occasion) -> None:
+        """Shows the warnings, and raises the losses. The end of a test does not repeat a loss that it has caught."""
+        losses = {}
+        for finding in findings:
+            key, severity = finding["key"], finding["severity"]
+            if severity["kind"] != "lost":
+                self.warn_once(key, finding["text"], is_advice=severity["kind"] == "advice")
+            elif severity["hotkey"] not in self.allowed and not (occasion == "end" and key in self.told):
+                losses[key] = finding
+        if not losses:
+            return
+
+        self.told.update(losses)
+        names = ", ".join(dict.fromkeys(f'"{one["severity"]["name"]}"' for one in losses.values()))
+        remedy = f"Fix the weights. If the test expects this, call may_lose_weights({names}) first."
+        raise TaonetError("WeightsLost", "\n".join(one["text"] for one in losses.values()), remedy)
