@@ -257,6 +257,9 @@ class Pair:
         self.read("stake", name, netuid=self.netuid)
 
     def compare_at_end(self):
+        # This catches the lost weights that would otherwise fail the test at its end.
+        self.do("blocks", 1)
+        self.leave_epoch()
         for method in "subnet", "stakes", "params", "scores", "results":
             self.read(method, self.netuid)
         for method in "weights", "bonds":
@@ -296,8 +299,11 @@ class Pair:
 
     def step_until(self):
         goal = self.sim.height + 2
-        for backend in self.sim, self.net:
-            assert self.call(backend, "until", lambda backend=backend: backend.height == goal).value
+        on_sim, on_network = (
+            self.call(backend, "until", lambda backend=backend: backend.height == goal)
+            for backend in (self.sim, self.net)
+        )
+        assert on_sim == on_network and self.sim.height == goal
 
     def step_warp(self):
         """It outlasts the activity cutoff."""

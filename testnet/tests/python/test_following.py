@@ -108,6 +108,9 @@ def test_a_wait_names_refused_weights_at_once_and_does_not_blame_a_sleep(taonet,
         net.until(lambda: False, timeout=1)
     assert "UidVecContainInvalidOne" in failed.value.remedy and "sleeps" not in failed.value.remedy
 
+    with pytest.raises(TaonetError, match="the weights of judge were refused: UidVecContainInvalidOne"):
+        net.check()
+
 
 def test_a_sleeping_validator_holds_up_no_transaction_and_its_timeout_has_a_remedy(taonet):
     net = taonet.up(network(f"{SET}; echo good night; sleep 600"), timeout=60)

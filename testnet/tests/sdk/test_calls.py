@@ -66,6 +66,7 @@ def test_outdated_weights_are_accepted_and_fail_in_their_block(net):
 
 def test_an_outdated_commit_succeeds_and_fails_at_its_reveal(net):
     net.set_param("commit_reveal_enabled", True)
+    net.may_lose_weights("judge")
     with bt.Subtensor(net.sdk_url) as client:
         for version_key in 3, 7:
             assert set_weights(client, net, version_key, wait=True)[0]
