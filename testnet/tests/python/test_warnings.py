@@ -191,7 +191,7 @@ def test_empty_scores_fail_the_test_itself_and_hide_no_other_failure(pytester):
     """)
     result = pytester.runpytest_subprocess("-rf")
     result.assert_outcomes(failed=3, passed=2)
-    result.stdout.fnmatch_lines(["FAILED*test_fails *", "FAILED*only_once*", "FAILED*no_longer_allowed*"])
+    result.stdout.fnmatch_lines(["FAILED*::test_fails*", "FAILED*only_once*", "FAILED*no_longer_allowed*"])
 
 
 def test_the_last_check_must_succeed_and_a_name_must_exist():
