@@ -71,8 +71,9 @@ def describe(
     # and already as the chain's integers.
     of_subnets, rows = {}, rows_of(params)
     is_raw = is_dump(rows)
+    overridden = [path for path, value in overrides.items() if value is not None]
     for name, value in rows.items():
-        if path := next((path for path in overrides if sets_parameter(path, name)), None):
+        if path := next((path for path in overridden if sets_parameter(path, name)), None):
             raise invalid(f"the override {path} has no effect, because `params` sets {name} too", "Omit one of them.")
 
         text, of_network = (plain(value), False) if is_raw else to_chain(pipe, name, value)
