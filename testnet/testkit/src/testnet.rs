@@ -42,7 +42,7 @@ const MAX_MINER_RUNTIMES: usize = 32;
 ///
 /// Weights that do not count fail the test, because older ones would go on paying. [`Testnet::run_blocks`] and
 /// [`Testnet::run_epochs`] fail if a round fails, or if the chain drops or keeps refusing a validator's weights.
-/// Dropping the `Testnet` panics if a validator's last weights are empty. [`Testnet::may_lose_weights`] allows all that.
+/// Dropping the `Testnet` panics if a validator's last weights are empty. [`Testnet::may_lose_weights`] allows this.
 ///
 /// Each validator, and each of the first 32 miners, has its own tokio runtime. The other miners share one, so a task
 /// that they spawn outlives [`Testnet::kill`], and logs only to the output of the test.
