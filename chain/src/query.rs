@@ -23,7 +23,7 @@ pub(crate) use subnets::at;
 pub use subnets::{
     CommitInfo, CommitsInfo, EmissionInfo, EpochInfo, LocksInfo, NeuronInfo, PoolInfo, Price, SubnetInfo,
     TimelockedInfo, epoch_info, mechanism_weights, metagraph, open_commits, subnet, subnet_locks, subnets,
-    weights,
+    subnets_named, weights,
 };
 
 #[cfg(test)]

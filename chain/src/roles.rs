@@ -131,7 +131,7 @@ impl Subnet {
         Some(Subnet {
             height,
             tempo: clock.tempo.into(),
-            next_epoch: clock.next_block.unwrap_or(u64::MAX),
+            next_epoch: clock.next_epoch(state, height).unwrap_or(u64::MAX),
             alpha_price: query::Price::from(subnets::state_of(state, netuid)?.pool.price()).rao,
             owner: subnet.owner_hotkey,
             neurons: all.collect(),
@@ -223,7 +223,7 @@ impl Subnet {
 /// [`Subnet::reveal_round`] with the network's timing, in the state after `height`. It reads no neurons.
 pub fn reveal_round(state: &dyn StateRead, height: u64, netuid: u16) -> Option<u64> {
     let clock = query::epoch_info(state, netuid)?;
-    let next_epoch = clock.next_block.unwrap_or(height);
+    let next_epoch = clock.next_epoch(state, height).unwrap_or(height);
     let subnet = Subnet { height, tempo: clock.tempo.into(), next_epoch, ..Subnet::default() };
 
     subnet.reveal_round(&Rules::read(state, netuid), RevealTiming::read(state))

@@ -358,6 +358,13 @@ pub(crate) fn update(state: &mut Overlay<'_>, netuid: u16, change: impl FnOnce(&
     }
 }
 
+/// Counts blocks towards a subnet's next epoch without running them. This is for forecasts on a copy of the state.
+pub fn skip_blocks(state: &mut Overlay<'_>, netuid: u16, blocks: u64) {
+    update(state, netuid, |subnet| {
+        subnet.clock.blocks_since_last_step = subnet.clock.blocks_since_last_step.saturating_add(blocks);
+    });
+}
+
 /// Counts TAO that a user put into a subnet.
 pub(crate) fn add_user_flow(state: &mut Overlay<'_>, netuid: u16, tao: Tao) {
     update(state, netuid, |subnet| subnet.user_flow = subnet.user_flow.saturating_add(signed(tao)));

@@ -6,7 +6,7 @@ use crate::{
     crypto::{AccountId, Hash},
     extensions::hooks,
     ledger::{
-        children,
+        added_params, children,
         commits::{self, HashCommit, Timelocked},
         epochs::{self, Mechanism},
         identities, locks, neurons, params, stakes,
@@ -21,6 +21,7 @@ use taonet_subnets::{
     fixed::U64F64,
     yuma::{
         mechanisms::{WHOLE, split_emission},
+        schedule::Counters,
         stake,
     },
 };
@@ -129,8 +130,20 @@ pub struct EpochInfo {
     pub ran: u64,
     /// The block of the last epoch that ran; 0 for none.
     pub last_block: u64,
-    /// The block in which the next epoch is due.
+    /// The block for which the next epoch is scheduled, as subtensor tells its clients. After a change of the tempo,
+    /// the epoch can come earlier, so use [`EpochInfo::next_epoch`] to wait for it.
     pub next_block: Option<u64>,
+    #[serde(skip)]
+    counters: Counters,
+}
+
+impl EpochInfo {
+    /// The block in which the next epoch runs, unless that block has no room for another epoch. `state` is the state
+    /// after block `height`, from which `self` was read.
+    pub fn next_epoch(&self, state: &dyn StateRead, height: u64) -> Option<u64> {
+        let overdue = self.counters.blocks_until_overdue(added_params::runtime(state).overdue_after_tempo);
+        Some(self.next_block?.clamp(height.saturating_add(1), height.saturating_add(overdue)))
+    }
 }
 
 /// The emission that a subnet received in one block.
@@ -197,6 +210,12 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> Option<SubnetInfo> {
     })
 }
 
+/// The subnets that have this name. An owner can choose any name, so there may be several.
+pub fn subnets_named(state: &dyn StateRead, name: &str) -> Vec<u16> {
+    let has_name = |netuid: &u16| identities::subnet_name(state, *netuid) == name;
+    subnets::netuids(state).into_iter().filter(has_name).collect()
+}
+
 /// Each mechanism's part of a subnet's emission, in 65,535ths.
 fn mechanism_split(state: &dyn StateRead, netuid: u16, count: u8) -> Vec<u16> {
     if netuid == ROOT {
@@ -228,6 +247,7 @@ fn epochs_of(netuid: u16, subnet: &subnets::SubnetState, tempo: u16) -> EpochInf
         ran: subnet.totals.epochs,
         last_block: subnet.clock.last_step_block,
         next_block: (netuid != ROOT && tempo != 0).then_some(next),
+        counters: subnet.clock.counters(tempo),
     }
 }
 

@@ -181,16 +181,16 @@ pub(super) fn authorities(
 pub(super) fn subnets(state: &StateAt<'_>, _: &proto::ListSubnetsRequest) -> Answer<proto::Subnets> {
     let height = state.height;
     // Leave out the subnets' identities, which would make the list too long. `GetSubnet` returns the identity.
-    let brief = |info| subnet_message(height, &SubnetInfo { identity: None, ..info });
+    let brief = |info| subnet_message(state, height, &SubnetInfo { identity: None, ..info });
     Ok(proto::Subnets { height, subnets: query::subnets(state).into_iter().map(brief).collect() })
 }
 
 pub(super) fn subnet(state: &StateAt<'_>, request: &proto::GetSubnetRequest) -> Answer<proto::Subnet> {
     let info = query::subnet(state, convert::netuid(request.netuid)?).ok_or(CallError::SubnetNotExists)?;
-    Ok(subnet_message(state.height, &info))
+    Ok(subnet_message(state, state.height, &info))
 }
 
-fn subnet_message(height: u64, info: &SubnetInfo) -> proto::Subnet {
+fn subnet_message(state: &dyn StateRead, height: u64, info: &SubnetInfo) -> proto::Subnet {
     let epochs = &info.epochs;
     message!(
         Subnet from info: netuid, name, symbol, owner, owner_hotkey, registered_at, started, emits,
@@ -201,7 +201,7 @@ fn subnet_message(height: u64, info: &SubnetInfo) -> proto::Subnet {
         epochs = epochs.ran,
         epoch_index = epochs.index,
         last_epoch_block = epochs.last_block,
-        next_epoch_block = epochs.next_block,
+        next_epoch_block = epochs.next_epoch(state, height),
         last_block = Some(info.last_block.to_proto()),
         pending = Some(info.pending.to_proto()),
         identity_json = info.identity.to_proto()
@@ -220,7 +220,7 @@ pub(super) fn metagraph(
 pub(super) fn metagraph_after(state: &dyn StateRead, height: u64, netuid: u16) -> Option<proto::Metagraph> {
     let mut neurons: Vec<proto::Neuron> = query::metagraph(state, netuid)?.to_proto();
 
-    let subnet = subnet_message(height, &query::subnet(state, netuid)?);
+    let subnet = subnet_message(state, height, &query::subnet(state, netuid)?);
     if subnet.mechanism_split.len() > 1 {
         for index in epochs::indices(state, netuid) {
             for (neuron, incentive) in neurons.iter_mut().zip(epochs::incentive(state, index)) {

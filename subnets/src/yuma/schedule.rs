@@ -130,6 +130,13 @@ impl Counters {
             .then(|| self.last_epoch_block.saturating_add(u64::from(self.tempo)).saturating_sub(block))
     }
 
+    /// In how many blocks an epoch is due because none has run for too long, whatever the schedule says. With
+    /// `after_tempo`, as under runtime 495, that is after more than a tempo.
+    pub fn blocks_until_overdue(&self, after_tempo: bool) -> u64 {
+        let limit = if after_tempo { self.tempo.into() } else { u64::MAX };
+        limit.min(MAX_BLOCKS_WITHOUT_STEP).saturating_sub(self.blocks_since_last_step) + 1
+    }
+
     /// Whether parameters are frozen in `block`. They are frozen when an automatic epoch is fewer than `window` blocks
     /// away, and while a triggered or deferred epoch is pending.
     pub fn frozen(&self, block: u64, window: u64) -> bool {

@@ -143,8 +143,11 @@ class AnyNetwork(ABC):
         """Reverts the chain to a checkpoint. Your neurons keep their own state."""
 
     @abstractmethod
-    def explain(self, netuid: int = 1, mechanism: int = 0) -> str:
-        """Explains the last epoch's numbers, with the weights of one mechanism. Use it as an assertion's message."""
+    def explain(self, netuid: int | str = 1, mechanism: int = 0) -> str:
+        """Explains the last epoch's numbers, with the weights of one mechanism. Use it as an assertion's message.
+
+        `netuid` may also be the subnet's name.
+        """
 
     @abstractmethod
     def kill(self, *names: str) -> None:
@@ -563,6 +566,11 @@ class AnyNetwork(ABC):
                     raise
                 return min(self._netuids)
         return netuid
+
+    def _netuid_or_name(self, subnet: int | str) -> int:
+        if isinstance(subnet, str) and not subnet.isdecimal():
+            return int(self._pipe.ask("get.state.netuid", name=subnet))
+        return self._netuid(int(subnet) if isinstance(subnet, str) else subnet)
 
     def _first_metagraph(self) -> Metagraph:
         """That of the default subnet, or else of the lowest one with neurons."""

@@ -202,8 +202,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The `last` calls of an account from the block `since` on. A neuron's name means both its keys."""
         return Calls(self.run("calls", account, "--since", since, "--last", last))
 
-    def explain(self, netuid: int = 1, mechanism: int = 0) -> str:
-        netuid = self._netuid(netuid)
+    def explain(self, netuid: int | str = 1, mechanism: int = 0) -> str:
+        netuid = self._netuid_or_name(netuid)
         self._check_mechanism(netuid, mechanism)
         return self._call(["explain", "epoch", "--netuid", netuid, "--mechanism", mechanism])
 

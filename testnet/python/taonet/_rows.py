@@ -10,6 +10,8 @@ from typing import Any
 class Subnet:
     """A subnet after the block `height`. Prices are TAO per alpha. `last_epoch` and `next_epoch` are blocks.
 
+    An epoch runs later than `next_epoch` only if that block has no room for another epoch.
+
     `share` is its share of the last block's TAO emission. If its TAO amounts are unrealistic, `note` says why.
     """
 

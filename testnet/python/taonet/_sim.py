@@ -306,8 +306,8 @@ class Sim(AnyNetwork):
         self._checked_height = min(self._checked_height, self.height)
         self._views.clear()
 
-    def explain(self, netuid: int = 1, mechanism: int = 0) -> str:
-        netuid = self._netuid(netuid)
+    def explain(self, netuid: int | str = 1, mechanism: int = 0) -> str:
+        netuid = self._netuid_or_name(netuid)
         self._check_mechanism(netuid, mechanism)
         return str(self._pipe.ask("sim.explain", netuid=netuid, mechanism=mechanism))
 

@@ -29,7 +29,7 @@ use taonet_chain::{AccountId, Call, Hash, Keypair, Sr25519Keypair, state::Memory
 use taonet_neuron::roles::chain::{GrpcChain, Pacing};
 use taonet_simulator::{
     HarnessError,
-    explain::Record,
+    explain::{Record, epoch::inherited},
     harness::{
         NetworkSpec, RemoteChain, SubnetSpec, View,
         keys::{KeyName, uri},
@@ -275,7 +275,14 @@ impl Ledger for Nodes {
         let height = self.view().last_epoch_height(subnet)?;
         let before = self.state_after(height - 1)?;
         let after = self.state_after(height)?;
-        self.view().explain_epoch(subnet, &self.record(height)?, &before, &after)
+
+        let first = inherited::first_block(&before, self.view().netuid(subnet)?, height);
+        let mut events = Vec::new();
+        if let Some(first) = first {
+            let asked = self.source.past_events(first..=height, &inherited::EVENTS);
+            events = self.requests.run(asked).map_err(failure)?.1;
+        }
+        self.view().explain_epoch(subnet, &self.record(height)?, &before, &after, &events)
     }
 
     fn apply(&mut self, fault: Fault<'_>) -> Result<(), HarnessError> {

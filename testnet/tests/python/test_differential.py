@@ -26,6 +26,7 @@ DIFFERENCES = {
     "the first block": "no program runs during the start",
     "when validators act": "the test sets all weights",
     "`policy`": "no neuron has one",
+    "inherited weight": "the test sets all weights",
     "`weights_set_rate_limit` above the tempo": "the limit is below the tempo",
     "addresses": "all neurons have `sdk = false`, and axons are compared only for their presence",
     "`issuance`": "the TAO of the SDK's accounts is subtracted",

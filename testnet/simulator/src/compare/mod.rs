@@ -173,7 +173,7 @@ pub fn fork(
 
     // The runs last until the subnet's next epoch, and one tempo more for each further epoch.
     let info = query::epoch_info(&first.state, netuid).ok_or(HarnessError::NoEpochs)?;
-    let next = info.next_block.ok_or(HarnessError::NoEpochs)?;
+    let next = info.next_epoch(&first.state, genesis.height).ok_or(HarnessError::NoEpochs)?;
     let later = epochs.saturating_sub(1).saturating_mul(info.tempo.into());
     let blocks = next.saturating_sub(genesis.height).max(1).saturating_add(later);
     if blocks > MAX_FORK_BLOCKS {

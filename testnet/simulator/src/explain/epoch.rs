@@ -10,6 +10,7 @@ mod causes;
 pub mod change;
 mod commits;
 mod compute;
+pub mod inherited;
 pub(super) mod paid_as;
 pub mod pay;
 pub mod rate_limit;
@@ -222,6 +223,9 @@ pub struct Neuron {
     pub ignored: Vec<Ignored>,
     /// Notes on why the epoch did not see the neuron's newest weights, or saw no weights at all.
     pub notes: Vec<String>,
+    /// The weights for the neuron that were meant for its predecessor. Only [`inherited::add`] finds them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inherited: Option<inherited::Inherited>,
     /// What the neuron earned, and the main reason.
     pub summary: String,
 }

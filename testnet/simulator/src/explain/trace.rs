@@ -139,7 +139,7 @@ fn run(
 /// left out, and the epochs of other subnets pay no neuron. Returns `None` if no epoch is scheduled.
 pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Option<BlockTrace> {
     let next = height.saturating_add(1);
-    let due = query::subnet(state, netuid)?.epochs.next_block?.max(next.saturating_add(1));
+    let due = query::epoch_info(state, netuid)?.next_epoch(state, height)?.max(next.saturating_add(1));
 
     let mut copy = Overlay::new(state);
     let ran = RefCell::new(Vec::new());
@@ -150,6 +150,10 @@ pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Opt
     // An overdue epoch runs at once, and each other subnet can defer an epoch by a block.
     let later = due..=due.saturating_add(subnets::netuids(state).len() as u64);
     for number in [next].into_iter().chain(later) {
+        if number == due {
+            subnets::skip_blocks(&mut copy, netuid, due.saturating_sub(next).saturating_sub(1));
+        }
+
         let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
         let mut step_events = Vec::new();
         let events = step_observed(&mut copy, &block, &run_epoch, &mut step_events);

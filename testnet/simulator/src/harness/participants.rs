@@ -45,6 +45,7 @@ use taonet_chain::{
     call::Voucher,
     ledger::channels::Channel,
     params::revisions::Correction,
+    query,
     roles::{
         Ballot, Neuron, RevealTiming, Rules, Subnet, axon_info,
         payments::{ChannelView, DEFAULT_MAX_PRICE, SPARE_MINERS, Seller, customer_key, order_budget},
@@ -458,7 +459,10 @@ impl Market<'_> {
             return;
         }
 
-        let Some(subnet) = Subnet::read(view.state, view.height, netuid) else { return };
+        let Some(mut subnet) = Subnet::read(view.state, view.height, netuid) else { return };
+        // Like programs on mainnet, simulated neurons go by the schedule, even if an overdue epoch comes earlier.
+        let scheduled = query::epoch_info(view.state, netuid).and_then(|clock| clock.next_block);
+        subnet.next_epoch = scheduled.unwrap_or(u64::MAX);
         let rules = Rules::read(view.state, netuid);
 
         for (actor, is_idle) in actors {

@@ -184,8 +184,9 @@ impl Sim {
                 return Ok(());
             }
 
-            let next = subnets.iter().filter_map(|subnet| subnet.epochs.next_block);
-            let next = next.filter(|next| *next > self.height()).min().ok_or(HarnessError::NoEpochs)?;
+            let next =
+                subnets.iter().filter_map(|subnet| subnet.epochs.next_epoch(self.state(), self.height()));
+            let next = next.min().ok_or(HarnessError::NoEpochs)?;
             self.run_blocks(next - self.height());
         }
     }
@@ -342,9 +343,9 @@ impl Sim {
         self.now.history.explain_epoch(&self.view(), subnet)
     }
 
-    /// Like [`Sim::explain_epoch`], with the weights and shares of one mechanism.
-    pub fn explain_mechanism(&self, subnet: &str, mechanism: u8) -> Result<String, HarnessError> {
-        self.now.history.explain_mechanism(&self.view(), subnet, mechanism)
+    /// Like [`Sim::explain_epoch`], for a netuid, and with the weights and shares of one mechanism.
+    pub fn explain_mechanism(&self, netuid: u16, mechanism: u8) -> Result<String, HarnessError> {
+        self.now.history.explain_mechanism(&self.view(), netuid, mechanism)
     }
 
     /// The explanation of [`Sim::explain_epoch`] as data.

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::explain::{
     self, BlockTrace, Names, Record,
-    epoch::{Epoch, epoch, pay::Pay},
+    epoch::{Epoch, epoch, inherited, pay::Pay},
     screen, share_of_u16, whole,
 };
 use std::{
@@ -26,7 +26,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, Call, Event, Genesis, Hash, Keypair, Network, Receipt,
-    ledger::{accounts, params::settings, stakes, subnets},
+    ledger::{accounts, identities, params::settings, stakes, subnets},
     query::{self, NeuronInfo, PoolInfo},
     state::{Changes, Overlay, StateRead},
     violations,
@@ -53,12 +53,16 @@ impl<'a> View<'a> {
         self.state
     }
 
-    /// The number of a subnet.
+    /// The number of a subnet, by its name in the description, or else by the name that it has on the chain.
     ///
     /// # Errors
-    /// The subnet does not exist.
+    /// The subnet does not exist, or several have this name.
     pub fn netuid(&self, subnet: &str) -> Result<u16, HarnessError> {
-        self.directory.netuid(subnet)
+        self.directory.netuid(subnet).or_else(|unknown| match query::subnets_named(self.state, subnet)[..] {
+            [netuid] => Ok(netuid),
+            [] => Err(unknown),
+            _ => Err(HarnessError::backend(format!("several subnets are named `{subnet}`; rename one"))),
+        })
     }
 
     /// The coldkey of a participant, or the hotkey for names like `alice.hot`.
@@ -330,29 +334,49 @@ impl History {
 
     /// Explains a subnet's most recent epoch, as of the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
-        let EpochBlock { record, before, after } = self.epoch_block(view, subnet)?;
-        View { state: &after, height: record.block.header.height, ..*view }.epoch(subnet, record, &before)
+        let netuid = view.netuid(subnet)?;
+        let EpochBlock { record, before, after } = self.epoch_block(view, netuid, subnet)?;
+        let then = View { state: &after, height: record.block.header.height, ..*view };
+
+        let (mut epoch, trace) = then.traced(netuid, 0, record, &before)?;
+        inherited::add(&mut epoch, &trace, self.events(), &view.directory.names);
+        Ok(epoch)
     }
 
     /// The text of `taonet explain epoch`, as of the block of `view`.
     pub(super) fn explain_epoch(&self, view: &View<'_>, subnet: &str) -> Result<String, HarnessError> {
-        self.explain_mechanism(view, subnet, 0)
+        self.explain(view, view.netuid(subnet)?, subnet, 0)
     }
 
     /// The same with `--mechanism`.
     pub(super) fn explain_mechanism(
         &self,
         view: &View<'_>,
-        subnet: &str,
+        netuid: u16,
         mechanism: u8,
     ) -> Result<String, HarnessError> {
-        let EpochBlock { record, before, after } = self.epoch_block(view, subnet)?;
-        view.explain_mechanism(subnet, mechanism, record, &before, &after)
+        self.explain(view, netuid, &identities::subnet_name(view.state, netuid), mechanism)
     }
 
-    /// The block of a subnet's most recent epoch.
-    fn epoch_block<'s>(&'s self, view: &View<'s>, subnet: &str) -> Result<EpochBlock<'s>, HarnessError> {
-        let height = view.last_epoch_height(subnet)?;
+    fn explain(
+        &self,
+        view: &View<'_>,
+        netuid: u16,
+        name: &str,
+        mechanism: u8,
+    ) -> Result<String, HarnessError> {
+        let EpochBlock { record, before, after } = self.epoch_block(view, netuid, name)?;
+        view.explain_mechanism(netuid, mechanism, record, &before, &after, self.events())
+    }
+
+    /// The block of a subnet's most recent epoch. Errors call the subnet `name`.
+    fn epoch_block<'s>(
+        &'s self,
+        view: &View<'s>,
+        netuid: u16,
+        name: &str,
+    ) -> Result<EpochBlock<'s>, HarnessError> {
+        let height = view.epoch_height(netuid, name)?;
         let forgotten = || HarnessError::Forgotten(height, KEPT);
 
         Ok(EpochBlock {
@@ -385,40 +409,48 @@ impl View<'_> {
     /// # Errors
     /// The subnet does not exist, or it had no epoch in this block.
     pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
-        self.traced(subnet, 0, block, before).map(|(epoch, _)| epoch)
+        self.traced(self.netuid(subnet)?, 0, block, before).map(|(epoch, _)| epoch)
     }
 
     /// The height of a subnet's most recent epoch.
     pub fn last_epoch_height(&self, subnet: &str) -> Result<u64, HarnessError> {
-        let dissolved = || HarnessError::Dissolved(subnet.to_owned());
-        match subnets::state_of(self.state, self.netuid(subnet)?).ok_or_else(dissolved)?.clock.last_step_block
-        {
-            0 => Err(HarnessError::NoEpochYet(subnet.to_owned())),
+        self.epoch_height(self.netuid(subnet)?, subnet)
+    }
+
+    fn epoch_height(&self, netuid: u16, name: &str) -> Result<u64, HarnessError> {
+        let dissolved = || HarnessError::Dissolved(name.to_owned());
+        match subnets::state_of(self.state, netuid).ok_or_else(dissolved)?.clock.last_step_block {
+            0 => Err(HarnessError::NoEpochYet(name.to_owned())),
             height => Ok(height),
         }
     }
 
-    /// The text of `taonet explain epoch`, from the block of that epoch and the states around it.
+    /// The text of `taonet explain epoch`, from the block of that epoch and the states around it. `events` are
+    /// those that [`inherited::first_block`] asks for, with the heights of their blocks.
     pub fn explain_epoch(
         &self,
         subnet: &str,
         record: &Record,
         before: &dyn StateRead,
         after: &dyn StateRead,
+        events: &[(u64, Event)],
     ) -> Result<String, HarnessError> {
-        self.explain_mechanism(subnet, 0, record, before, after)
+        let events = events.iter().map(|(height, event)| (*height, event));
+        self.explain_mechanism(self.netuid(subnet)?, 0, record, before, after, events)
     }
 
-    fn explain_mechanism(
+    fn explain_mechanism<'e>(
         &self,
-        subnet: &str,
+        netuid: u16,
         mechanism: u8,
         record: &Record,
         before: &dyn StateRead,
         after: &dyn StateRead,
+        events: impl Iterator<Item = (u64, &'e Event)>,
     ) -> Result<String, HarnessError> {
         let then = View { state: after, height: record.block.header.height, ..*self };
-        let (epoch, trace) = then.traced(subnet, mechanism, record, before)?;
+        let (mut epoch, trace) = then.traced(netuid, mechanism, record, before)?;
+        inherited::add(&mut epoch, &trace, events, &self.directory.names);
 
         let last = Some((&epoch, &trace, before));
         let pay = Pay::new(epoch.netuid, last, (self.state, self.height), &self.directory.names);
@@ -428,7 +460,7 @@ impl View<'_> {
     /// Like [`View::epoch`], and also returns the trace of the block.
     fn traced(
         &self,
-        subnet: &str,
+        netuid: u16,
         mechanism: u8,
         block: &Record,
         before: &dyn StateRead,
@@ -447,7 +479,7 @@ impl View<'_> {
 
         let network = Network { genesis: settings(self.state).genesis, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
-        Ok((epoch(&trace, before, self.netuid(subnet)?, mechanism.into(), &self.directory.names)?, trace))
+        Ok((epoch(&trace, before, netuid, mechanism.into(), &self.directory.names)?, trace))
     }
 }
 

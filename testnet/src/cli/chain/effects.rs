@@ -64,6 +64,9 @@ fn remark_finders(call: &Call) -> [Option<RemarkFinder>; 2] {
         SetChildren { .. } | RootRegister { .. } | JoinAuthorities { .. } => (None, Some(delegations)),
         SetWeights { .. } | SetMechanismWeights { .. } | ServeAxonTls { .. } => (None, Some(publications)),
         RegisterNetwork { .. } | RegisterNetworkWithIdentity { .. } => (None, Some(new_subnet)),
+        SetParam { param: ParamId::tempo, .. } | DevSetParam { param: ParamId::tempo, .. } => {
+            (None, Some(new_tempo))
+        }
         SetParam { .. } | DevSetParam { .. } | SetAlphaValues { .. } => (None, Some(unused_parameter)),
         _ => (None, None),
     };
@@ -170,13 +173,10 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
         Call::TrimNullUids { .. } => {
             "the neurons with the highest UIDs moved to the freed UIDs, and all pending commits were cancelled"
         }
-        Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
-            ParamId::tempo => "the countdown to the next epoch has restarted",
-            ParamId::mechanism_count => {
-                "if the mechanism count changed, all mechanisms now have equal shares"
-            }
-            _ => return None,
-        },
+        Call::SetParam { param: ParamId::mechanism_count, .. }
+        | Call::DevSetParam { param: ParamId::mechanism_count, .. } => {
+            "if the mechanism count changed, all mechanisms now have equal shares"
+        }
         _ => return None,
     })
 }
@@ -189,6 +189,13 @@ fn new_subnet(_: &dyn StateRead, ExecutedCall { actor, names, executed, .. }: &E
         format!("trading and emissions are disabled until the subnet's owner runs `{start}`")
     };
     added.filter_map(|event| event.netuid).map(remark).collect()
+}
+
+/// Says when the next epoch runs after a change of the tempo.
+fn new_tempo(state: &dyn StateRead, ExecutedCall { call, executed, .. }: &ExecutedCall) -> Vec<String> {
+    let (Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. }) = *call else { return Vec::new() };
+    let next = netuid.and_then(|netuid| query::epoch_info(state, netuid)?.next_epoch(state, executed.height));
+    Vec::from_iter(next.map(|block| format!("the next epoch is now due in block {}", grouped(block))))
 }
 
 /// Remarks on a parameter whose new value has no effect.

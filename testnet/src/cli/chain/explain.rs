@@ -44,7 +44,7 @@ use taonet_simulator::{
     explain::{
         self, BlockTrace, Record, baskets, collateral,
         epoch::{
-            Epoch, Neuron, epoch,
+            Epoch, Neuron, epoch, inherited,
             pay::{self, Role},
             rate_limit::waiting_validators,
         },
@@ -271,13 +271,19 @@ impl<'c> Executed<'c> {
     ) -> Result<Executed<'c>, CliError> {
         let (before, trace) = execute(client, block)?;
         let explained = epoch(&trace, &before, netuid, mechanism, names);
+        let first = inherited::first_block(&before, netuid, block);
         // A failed read of the state would be the real cause of any error, so it is reported first.
         before.finish()?;
 
-        let epoch = explained.map_err(|error| match error {
+        let mut epoch = explained.map_err(|error| match error {
             HarnessError::NoMechanism(..) => CliError::new(error, "Omit --mechanism to use mechanism 0."),
             _ => disagreement(error),
         })?;
+
+        if let Some(first) = first {
+            let (_, events) = client.ask(|client| client.past_events(first..=block, &inherited::EVENTS))?;
+            inherited::add(&mut epoch, &trace, events.iter().map(|(block, event)| (*block, event)), names);
+        }
         Ok(Executed { epoch, trace, before })
     }
 }
@@ -412,7 +418,10 @@ impl Node {
             let shortfalls = in_role(miner, Role::Miner).chain(in_role(validator, Role::Validator));
             (pay.weight_since(validator.uid, miner.uid), Vec::from_iter(shortfalls))
         })?;
-        let sentences = Vec::from_iter(since.into_iter().chain(screen::told(&shortfalls)));
+        let is_inherited =
+            miner.inherited.as_ref().is_some_and(|weights| weights.validators.contains(&validator.name));
+        let inheritance = miner.inheritance().filter(|_| is_inherited);
+        let sentences = Vec::from_iter(inheritance.into_iter().chain(since).chain(screen::told(&shortfalls)));
 
         let value = json!({
             "block": epoch.block, "netuid": epoch.netuid, "rules": epoch.rules, "validator": validator, "miner": miner,

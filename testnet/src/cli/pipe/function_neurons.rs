@@ -54,7 +54,7 @@ struct Validator {
     member: Member,
     /// `None` for a validator without a policy.
     role: Option<ValidatorRole<Quality, Quality>>,
-    /// The block of the last epoch for which it was asked.
+    /// The index of the last epoch for which it was asked. An epoch keeps its index if it moves to another block.
     asked_for: u64,
     /// While its scores are awaited: the number of the round, and the UIDs that the role asks about.
     round: Option<(u64, Vec<Uid>)>,
@@ -160,7 +160,7 @@ impl Functions {
                     let subnet = Subnet::read(sim.state(), sim.height(), netuid).unwrap_or_default();
                     (subnet, Rules::read(sim.state(), netuid))
                 });
-                votes.extend(validator.on_block(sim, subnet, rules));
+                votes.extend(validator.on_block(sim, next, subnet, rules));
             }
         }
         votes
@@ -189,16 +189,18 @@ impl Functions {
     }
 }
 
-/// The block of the next epoch, if built-in validators would set their weights for it now.
+/// The index of the next epoch, if built-in validators would set their weights for it now.
 fn imminent_epoch(sim: &Sim, netuid: u16) -> Option<u64> {
     let clock = query::epoch_info(sim.state(), netuid)?;
-    clock.next_block.filter(|next| sim.height().saturating_add(lead(clock.tempo.into())) >= *next)
+    let block = clock.next_epoch(sim.state(), sim.height())?;
+    let is_imminent = sim.height().saturating_add(lead(clock.tempo.into())) >= block;
+    is_imminent.then_some(clock.index.saturating_add(1))
 }
 
 impl Validator {
-    /// Lets the validator act shortly before an epoch. It either opens a round, in which Python is asked for scores, or
-    /// returns weights that need no scores.
-    fn on_block(&mut self, sim: &Sim, subnet: &Subnet, rules: &Rules) -> Option<Vote> {
+    /// Lets the validator act shortly before the epoch with the index `epoch`. It either opens a round, in which Python
+    /// is asked for scores, or returns weights that need no scores.
+    fn on_block(&mut self, sim: &Sim, epoch: u64, subnet: &Subnet, rules: &Rules) -> Option<Vote> {
         let reads_others = self.role.as_ref().is_some_and(|role| role.policy().reads_others());
         let others = if reads_others { roles::rows(sim.state(), self.member.netuid) } else { Vec::new() };
         let mut view = subnet.validator_view(rules, &self.member.key.account(), sim.root(), others);
@@ -208,7 +210,7 @@ impl Validator {
 
         // Without a policy there is no state machine, and Python's scores become the weights.
         let Some(role) = &mut self.role else {
-            self.asked_for = subnet.next_epoch;
+            self.asked_for = epoch;
             self.round = Some((0, Vec::new()));
             return None;
         };
@@ -218,7 +220,7 @@ impl Validator {
             for neuron in &mut view.neurons {
                 neuron.serves = true;
             }
-            self.asked_for = subnet.next_epoch;
+            self.asked_for = epoch;
         }
 
         self.step(ValidatorEvent::Committed(view))

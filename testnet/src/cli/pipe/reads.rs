@@ -84,6 +84,10 @@ pub(super) enum OfState {
     Subnet {
         netuid: u16,
     },
+    /// The netuid of the subnet that has this name now.
+    Netuid {
+        name: String,
+    },
     Weights {
         netuid: u16,
         mechanism: u8,
@@ -213,8 +217,8 @@ impl OfState {
                 let SubnetInfo { name, pool, epochs, burn, neurons, max_neurons, .. } = subnet(netuid)?;
                 encode(json!({
                     "netuid": netuid, "name": name, "height": height, "tempo": epochs.tempo, "epochs": epochs.ran,
-                    "last_epoch": epochs.last_block, "next_epoch": epochs.next_block, "neurons": neurons,
-                    "max_neurons": max_neurons, "registration_cost": whole(burn.units()),
+                    "last_epoch": epochs.last_block, "next_epoch": epochs.next_epoch(state, height),
+                    "neurons": neurons, "max_neurons": max_neurons, "registration_cost": whole(burn.units()),
                     "price": whole(pool.price.rao), "moving_price": whole(pool.moving_price.rao),
                     "pool_tao": whole(pool.tao.units()), "pool_alpha": whole(pool.alpha.units()),
                     "share": worth::share(state, *netuid), "note": worth::note(state, *netuid).unwrap_or_default(),
@@ -247,6 +251,7 @@ impl OfState {
                 let owner = stakes::owner(state, &names.account(hotkey)?);
                 encode(owner.map(|address| answers::Owner { address, uri: names.uri_of_account(&address) }))
             }
+            OfState::Netuid { name } => encode(netuid_of(state, name)?),
             OfState::FirstSubnet { hotkey } => encode(first_subnet(state, &names.account(hotkey)?)),
             OfState::Address { account } => encode(names.account(account)?),
             OfState::Balance { account } => {
@@ -270,6 +275,20 @@ impl OfState {
                 encode(Vec::from_iter(rows))
             }
         })
+    }
+}
+
+/// Answers [`OfState::Netuid`].
+fn netuid_of(state: &dyn StateRead, name: &str) -> Result<u16, ApiError> {
+    match query::subnets_named(state, name)[..] {
+        [netuid] => Ok(netuid),
+        [] => {
+            let all = query::subnets(state).into_iter().filter(|subnet| subnet.netuid != subnets::ROOT);
+            let names = Vec::from_iter(all.map(|subnet| subnet.name));
+            let remedy = format!("Pass a netuid, or one of these names: {:.500}.", names.join(", "));
+            Err(ApiError::not_found(format!("no subnet is named `{name}`"), &remedy))
+        }
+        _ => Err(ApiError::invalid(format!("several subnets are named `{name}`"), "Pass the netuid.")),
     }
 }
 

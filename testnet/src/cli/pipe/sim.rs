@@ -404,8 +404,8 @@ impl Simulation {
                 encode(())
             }
             Control::Explain { netuid, mechanism } => {
-                let subnet = query::subnet(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
-                encode(now.sim.explain_mechanism(&subnet.name, mechanism).map_err(of_harness)?)
+                query::epoch_info(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
+                encode(now.sim.explain_mechanism(netuid, mechanism).map_err(of_harness)?)
             }
             Control::Pay { netuid } => {
                 let last = now.epochs_of(netuid).next();

@@ -209,6 +209,7 @@ impl<'e> Causes<'e> {
             let of_role = shortfalls.iter().filter(|shortfall| shortfall.role == role);
             sentences.extend(of_role.map(|shortfall| shortfall.told_of(subject)));
         }
+        sentences.extend(neuron.inheritance());
         sentences.join(" ")
     }
 

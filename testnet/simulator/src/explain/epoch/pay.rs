@@ -140,6 +140,11 @@ impl<'s> Pay<'s> {
         self.last.iter().flat_map(|last| last.shortfalls(role, &|who| self.shortfall(who))).collect()
     }
 
+    /// A sentence for each neuron whose weights were meant for its predecessor.
+    pub(crate) fn inheritances(&self) -> Vec<String> {
+        self.last.iter().flat_map(|last| &last.epoch.neurons).filter_map(Neuron::inheritance).collect()
+    }
+
     /// Each new validator that the rate limit holds back, with a sentence about that.
     pub(crate) fn waiting_validators(&self) -> Vec<(AccountId, String)> {
         let mechanism = self.last.map_or(0, |last| last.epoch.mechanism);

@@ -319,7 +319,11 @@ impl FailedCall<'_> {
                     return None;
                 }
                 let is_frozen = error_of(self.state, self.next, self.origin, self.call) == Some(self.error);
-                let block = if is_frozen { epochs.next_block? } else { self.next };
+                let block = if is_frozen {
+                    epochs.next_epoch(self.state, self.next.saturating_sub(1))?
+                } else {
+                    self.next
+                };
                 (block, "admin_freeze_window".into())
             }
             _ => (self.first_block()?, self.limit()),

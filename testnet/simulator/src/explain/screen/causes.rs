@@ -43,9 +43,11 @@ pub fn with_causes(text: &str, sentences: &[String]) -> String {
     format!("{first}{}{rest}", page.finish())
 }
 
-/// The sentences that lead the text about a whole epoch: all shortfalls, and the validators that must wait.
+/// The sentences that lead the text about a whole epoch: inherited weights, all shortfalls, and the validators that
+/// must wait.
 pub fn told_of_epoch(pay: &Pay<'_>) -> Vec<String> {
-    let mut sentences = told(&pay.shortfalls(None));
+    let mut sentences = pay.inheritances();
+    sentences.extend(told(&pay.shortfalls(None)));
     sentences.extend(pay.waiting_validators().into_iter().take(MAX_ENTRIES).map(|(_, sentence)| sentence));
     sentences
 }

@@ -281,3 +281,12 @@ fn a_child_passes_on_what_its_parent_receives_while_a_mechanism_has_no_weights()
     net.says("explain epoch -u 1", &[&passed_on]);
     net.says("explain neuron val-a -u 1", &[&passed_on]);
 }
+
+#[test]
+fn a_change_of_the_tempo_says_when_the_next_epoch_is_due() {
+    let net = Net::new();
+    net.run("dev mine 9");
+    net.says("dev set-param tempo 40 -u 1", &["the next epoch is now due in block 41"]);
+    net.epoch();
+    assert_eq!(net.0.height(), 41);
+}
