@@ -73,8 +73,8 @@ def describe(
     is_raw = is_dump(rows)
     overridden = [path for path, value in overrides.items() if value is not None]
     for name, value in rows.items():
-        if path := next((path for path in overridden if sets_parameter(path, name)), None):
-            raise invalid(f"the override {path} has no effect, because `params` sets {name} too", "Omit one of them.")
+        if unused := [path for path in overridden if sets_parameter(path, name)]:
+            raise invalid(f"the override {unused[0]} has no effect, because `params` sets {name} too", "Omit either.")
 
         text, of_network = (plain(value), False) if is_raw else to_chain(pipe, name, value)
         if of_network:
