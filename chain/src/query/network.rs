@@ -210,10 +210,14 @@ pub fn parameters(state: &dyn StateRead, netuid: Option<u16>) -> Option<Vec<Para
         let Some(value) = added_params::value(state, netuid, param.id) else { continue };
 
         // On a subnet, the range and the rights can differ from those in the table of parameters.
-        let param = match netuid {
+        let mut param = match netuid {
             Some(netuid) => terms(state, netuid, param),
             None => *param,
         };
+        if added_params::runtime(state).has_retired(param.id) {
+            param.who = WhoMaySet::Fixed;
+            param.doc = "Retired: the subnet's split has replaced it. See `taonet explain split`.";
+        }
         infos.push(param_info(&param, value));
     }
     Some(infos)

@@ -25,6 +25,7 @@ use clap::{
 use clap_complete::Shell;
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode};
+use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
 use taonet_simulator::{layout, scenario::file::nearest};
 
 const FIRST: &str = "\
@@ -67,7 +68,38 @@ const REPEATS: [&str; 8] = [
     "stake process-claim",
 ];
 
+const FAUCET: &str =
+    "`taonet dev fund ACCOUNT AMOUNT` creates TAO. `taonet accounts` lists the funded accounts.";
+
 const UNSTAKE: &str = "`taonet stake remove --help` shows how to unstake alpha and receive TAO.";
+
+/// Commands of older guides whose features Bittensor has retired, and what has replaced them.
+const RETIRED: [(&[&str], &str); 4] = [
+    (
+        &["root weights", "root set-weights", "root get-weights", "root boost", "root slash"],
+        ROOT_WEIGHTS_RETIRED,
+    ),
+    (
+        &["root senate", "root senate-vote", "root proposals", "senate"],
+        "Bittensor has retired the senate. `taonet explain governance` says who governs a network now.",
+    ),
+    (
+        &[
+            "root nominate",
+            "root delegate",
+            "root delegate-stake",
+            "root undelegate",
+            "root undelegate-stake",
+        ],
+        "Bittensor has retired separate delegation: every hotkey accepts stake. Use `taonet stake add` and `taonet \
+         stake remove`, with -u 0 for root.",
+    ),
+    (
+        &["root list-delegates", "root my-delegates"],
+        "Bittensor has retired separate delegation. `taonet subnets show -u 0` lists root's validators, and `taonet \
+         stake list` your stakes.",
+    ),
+];
 
 /// Words of other tools, and the commands that they mean here.
 const TIPS: [(&str, &str); 14] = [
@@ -79,7 +111,7 @@ const TIPS: [(&str, &str); 14] = [
     ("sell", UNSTAKE),
     ("buy", "`taonet stake add --help` shows how to buy alpha and stake it."),
     ("mint", "`taonet dev fund ACCOUNT AMOUNT` creates TAO."),
-    ("faucet", "`taonet dev fund ACCOUNT AMOUNT` creates TAO. `taonet accounts` lists the funded accounts."),
+    ("faucet", FAUCET),
     ("explorer", "`taonet page` prints the address of the live page, which has an explorer."),
     ("dashboard", "`taonet page` prints the address of the live page. `taonet top` is the terminal version."),
     ("stop", "`taonet down --keep` stops a network. `taonet down` stops and deletes it."),
@@ -275,12 +307,19 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
     }
     let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
 
+    let typed = format!("{path}{word}");
+    let sentence = format!("there is no command `{typed}`");
+    if let Some((_, hint)) = RETIRED.iter().find(|(old, _)| old.contains(&typed.replace('_', "-").as_str())) {
+        return Some(CliError::usage(sentence, hint));
+    }
+
     // The candidates are the group's commands. At the top, so are the words of other tools, and all commands one level
     // down.
     let is_top = path.is_empty();
     let tips: &[(&str, &str)] = match group.get_name() {
         _ if is_top => &TIPS,
         "stake" | "tx" => &[("unstake", UNSTAKE), ("sell", UNSTAKE)],
+        "wallet" => &[("faucet", FAUCET)],
         _ => &[],
     };
     let own = group.get_subcommands().filter(|command| !(is_top && command.is_hide_set()));
@@ -302,7 +341,7 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
         format!("`{}` lists the commands.", format!("taonet help {path}").trim_end())
     };
 
-    Some(CliError::usage(format!("there is no command `{path}{word}`"), &hint))
+    Some(CliError::usage(sentence, &hint))
 }
 
 /// The error for a stray word in a command that signs, as in `wallet transfer me bob 5`. Clap's usage hides `-k` among

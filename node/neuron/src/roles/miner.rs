@@ -24,7 +24,7 @@ use super::{
     customer::Customer,
     own,
     protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, Job, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
-    work::Work,
+    work::{Work, built_in_task, task_name, tasks_with},
 };
 use axum::response::IntoResponse;
 use futures::{StreamExt, stream::FuturesUnordered};
@@ -50,7 +50,8 @@ pub struct MinerArgs {
     /// The arguments of every role.
     #[command(flatten)]
     pub role: RoleArgs,
-    /// The mining method, such as `sides` for subnet `text`, `nearest` for `see`, or `two-opt` for `tour`.
+    /// The mining method, such as `sides` for the task `text`, `perceptron` for `see`, or `two-opt` for `tour`. The
+    /// subnet's name selects the built-in task: text, hear, see, health or see-hear, and tour for any other name.
     #[arg(long, env = "TAONET_METHOD", value_name = "METHOD")]
     pub method: Option<String>,
     /// Mine with your own model, served by the chat-completions server at this URL, such as
@@ -83,7 +84,7 @@ impl MinerArgs {
         work: Work,
         hotkey: AccountId,
     ) -> Result<(MinerPolicy, Source), Error> {
-        let MinerArgs { mut policy, method, endpoint, model, .. } = self;
+        let MinerArgs { role, mut policy, method, endpoint, model, .. } = self;
 
         // A language model answers.
         if endpoint.is_some() || model.is_some() {
@@ -125,7 +126,11 @@ impl MinerArgs {
             policy.method = method.unwrap_or_default();
         }
         let task = match work {
-            Work::BuiltIn => AnyTask::of_subnet(subnet, None).unwrap_or_else(|_| AnyTask::tour()),
+            Work::BuiltIn => {
+                check_task(&policy, subnet, role.netuid)?;
+                tracing::info!("{}", built_in_task(subnet));
+                AnyTask::of_subnet(subnet, None).unwrap_or_else(|_| AnyTask::tour())
+            }
             Work::Task(task) => task,
             Work::Own { subnet, .. } => return own_source(&subnet, policy, hotkey).await,
         };
@@ -169,6 +174,27 @@ pub(super) async fn own_source(
         }
     }
     Ok((policy, Source::Own(subnet.name, started)))
+}
+
+/// Refuses a method that belongs to another built-in task than that of the subnet with this name.
+fn check_task(policy: &MinerPolicy, subnet: &str, netuid: u16) -> Result<(), Error> {
+    let own = task_name(subnet);
+    for method in policy.methods() {
+        let tasks = tasks_with(method);
+        let Some(other) = tasks.first().filter(|_| !tasks.contains(&own)) else { continue };
+
+        let sentence = format!(
+            "`{method}` is a method for `{}`, but subnet {netuid} runs the task `{own}`",
+            tasks.join("`, `")
+        );
+        let remedy = format!(
+            "Use one of: {}. The subnet's name selects its task, so its owner can choose another: `taonet subnets \
+             set-identity -u {netuid} --subnet-name {other}`.",
+            AnyTask::methods_of(subnet).1.join(", ")
+        );
+        return Err(invalid(sentence, &remedy));
+    }
+    Ok(())
 }
 
 fn unknown_method<'m>(method: &str, known: impl Iterator<Item = &'m str>) -> Error {

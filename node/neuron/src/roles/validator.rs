@@ -30,7 +30,7 @@ use super::{
     protocol::{self, HttpRequest, Question},
     query::{MAX_ERROR, Query, Response},
     questions::Questions,
-    work::Work,
+    work::{Work, built_in_task},
 };
 use axum::{http::header::CONTENT_TYPE, response::IntoResponse};
 use futures::{
@@ -117,8 +117,13 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, work: Work) -> Res
     let validator = match work {
         Work::BuiltIn => {
             let task = match args.questions.zip(text) {
-                Some((file, text)) => with_questions(&name, &file, &text)?,
+                Some((file, text)) => {
+                    let task = with_questions(&name, &file, &text)?;
+                    tracing::info!("the task is to answer the questions of {}", file.display());
+                    task
+                }
                 None => {
+                    tracing::info!("{}", built_in_task(&name));
                     AnyTask::of_subnet(&name, None).map_err(|error| Error::Internal(error.to_string()))?
                 }
             };

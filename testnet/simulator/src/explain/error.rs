@@ -14,6 +14,10 @@ use fix::Attempt;
 use serde::Serialize;
 use taonet_chain::{AccountId, Call, CallError, state::StateRead};
 
+/// The hint for weights on root, which many older guides still set.
+pub const ROOT_WEIGHTS_RETIRED: &str = "Bittensor has retired weights on root: the price of a subnet's alpha now \
+    decides its share of the new TAO. Stake on a subnet to raise its share; `taonet explain emission` shows how.";
+
 /// An explained error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Explained {
@@ -53,7 +57,10 @@ fn explained(error: CallError) -> Explained {
         name: error.name(),
         code: error.code().to_string(),
         sentence: error.sentence(),
-        remedy: error.remedy(),
+        remedy: match error {
+            CallError::CanNotSetRootNetworkWeights => ROOT_WEIGHTS_RETIRED,
+            _ => error.remedy(),
+        },
     }
 }
 

@@ -338,7 +338,8 @@ fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, Api
     let no_examples = || {
         ApiError::invalid(
             "taonet has no example input for these subnets",
-            "Pass an input, or try the built-in subnets: `taonet ask see+hear`.",
+            "Pass an input, or try the built-in subnets: `taonet ask see+hear`. A subnet's name selects its built-in \
+             task; see `taonet explain task`.",
         )
     };
     let sets: Option<Vec<_>> =

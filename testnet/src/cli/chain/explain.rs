@@ -59,6 +59,8 @@ pub(crate) struct Explain {
     what: Option<Topic>,
     /// A term to explain, such as vtrust, or the name of a parameter, error, neuron, account or subnet
     term: Vec<String>,
+    #[command(flatten)]
+    epoch: EpochOptions,
     /// Explain as of this block: one of the last 1,000, or one in which an epoch ran [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
     block: Option<u64>,
@@ -135,7 +137,7 @@ enum Topic {
     },
 }
 
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Default, PartialEq, Args)]
 struct EpochOptions {
     /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
@@ -177,10 +179,14 @@ impl Explain {
 
         // Without a subcommand, the words are the name of a neuron, an account or a subnet, or else a term to define.
         let term = self.term.join(" ");
-        let mut what = self.what;
-        if what.is_none() {
-            what = terms::topic_of_name(&term, names)?;
-        }
+        let what = match self.what {
+            None => terms::topic_of_name(&term, self.epoch, names)?,
+            Some(topic) if self.epoch == EpochOptions::default() => Some(topic),
+            Some(_) => {
+                let hint = "Put the options after the topic, as in `taonet explain epoch -u 1`.";
+                return Err(CliError::usage("an option stands before its topic", hint));
+            }
+        };
         let Some(what) = what else { return terms::explain(&term, global.into()) };
 
         match what {

@@ -30,8 +30,9 @@ pub(super) fn hotkey_flag(command: &Command, matches: &ArgMatches) -> Option<&'s
     HOTKEY_ARGUMENTS.into_iter().find(|(id, _)| is_omitted(id)).map(|(_, flag)| flag)
 }
 
-/// The error to report instead of sending `call`, if its dry run has failed with `error` for lack of an argument.
-/// `actor` makes the call, and `hotkey_flag` is the result of [`hotkey_flag`].
+/// The error to report instead of sending `call`, if its dry run has failed with `error` for lack of an argument,
+/// or because the runtime has retired the call. `actor` makes the call, and `hotkey_flag` is the result of
+/// [`hotkey_flag`].
 ///
 /// The result keeps the name and the number of the chain's error, on which programs may rely.
 pub(super) async fn explain(
@@ -42,6 +43,13 @@ pub(super) async fn explain(
     error: &ApiError,
 ) -> Result<Option<ApiError>, ApiError> {
     let account = session.names.argument(&actor);
+
+    if error.name == CallError::Deprecated.name() {
+        let sentence = format!("{} Nothing was sent.", CallError::Deprecated.sentence());
+        return Ok(Some(
+            session.with_advice(ApiError { sentence, ..error.clone() }, actor, call.clone()).await,
+        ));
+    }
 
     let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
     if is_claim_without_subnets && error.name == CallError::InvalidSubnetNumber.name() {

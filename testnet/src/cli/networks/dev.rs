@@ -92,16 +92,44 @@ pub(crate) enum Dev {
     /// Show or set the block production mode
     Blocks {
         /// The mode: interval (a block in every slot), manual (blocks only from `taonet dev mine` and `warp`), or
-        /// instant (a block whenever a transaction is pending)
-        #[arg(value_parser = production)]
-        mode: Option<Production>,
+        /// instant (a block whenever a transaction is pending). The network's block time, such as 250ms, means interval
+        #[arg(value_parser = BlockMode::parse)]
+        mode: Option<BlockMode>,
     },
 }
 
-fn production(name: &str) -> Result<Production, &'static str> {
-    let mut all = [Production::Interval, Production::Manual, Production::Instant].into_iter();
-    all.find(|production| mode_name(*production).eq_ignore_ascii_case(name))
-        .ok_or("expected interval, manual or instant")
+/// The argument of `dev blocks`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum BlockMode {
+    Named(Production),
+    /// A block time in milliseconds, as `up --blocks` takes it.
+    Timed(u64),
+}
+
+impl BlockMode {
+    fn parse(text: &str) -> Result<BlockMode, &'static str> {
+        let mut all = [Production::Interval, Production::Manual, Production::Instant].into_iter();
+        if let Some(named) = all.find(|production| mode_name(*production).eq_ignore_ascii_case(text)) {
+            return Ok(BlockMode::Named(named));
+        }
+        let millis = taonet_subnets::values::millis(text, None);
+        millis.map(BlockMode::Timed).map_err(|_| "expected interval, manual, instant or a block time")
+    }
+
+    /// The mode on a network with this block time.
+    fn production(self, slot_ms: u64) -> Result<Production, CliError> {
+        match self {
+            BlockMode::Named(production) => Ok(production),
+            BlockMode::Timed(millis) if millis == slot_ms => Ok(Production::Interval),
+            BlockMode::Timed(millis) => Err(CliError::usage(
+                format!("this network's block time is {slot_ms}ms, and its genesis has fixed that"),
+                &format!(
+                    "`taonet dev blocks interval` makes blocks at that pace. For another pace, start a new network \
+                     with `--blocks {millis}ms`."
+                ),
+            )),
+        }
+    }
 }
 
 impl Dev {
@@ -225,7 +253,10 @@ impl Dev {
                 };
                 Ok((json!(all), text))
             }
-            Dev::Blocks { mode } => blocks(time_control, mode, screen).await,
+            Dev::Blocks { mode } => {
+                let mode = mode.map(|mode| mode.production(record.slot_ms)).transpose()?;
+                blocks(time_control, mode, screen).await
+            }
         }
     }
 }

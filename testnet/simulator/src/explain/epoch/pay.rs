@@ -11,7 +11,13 @@
 
 pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
 
-use super::{Epoch, Neuron, causes::Causes, epoch, rate_limit::waiting_validators, root_advice::root_advice};
+use super::{
+    Epoch, Neuron,
+    causes::Causes,
+    epoch,
+    rate_limit::waiting_validators,
+    root_advice::{outvoted_advice, root_advice},
+};
 use crate::{
     HarnessError,
     explain::{BlockTrace, Names, grouped, trace::next_epoch},
@@ -126,6 +132,13 @@ impl<'s> Pay<'s> {
             Ok(next) => next.map(|next| self.changes(who, &found, &next)).unwrap_or_default(),
             Err(error) => vec![format!("Failed to check whether this still applies: {error}.")],
         };
+
+        if let (Role::Miner, Some(last)) = (who.role, &self.last)
+            && let Some(miner) = last.neuron(who.hotkey)
+        {
+            let is_paid_next = self.next().ok().flatten().is_some_and(|next| next.paid(who) > 0);
+            found.since.extend(outvoted_advice(last.epoch, miner, is_paid_next, self.now, self.names));
+        }
         Some(found)
     }
 

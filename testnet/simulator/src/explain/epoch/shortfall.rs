@@ -74,7 +74,7 @@ pub struct Shortfall {
     /// For each cause of low rewards, what it is measured against. Empty if there were no rewards at all.
     #[serde(skip)]
     pub(super) baselines: Vec<Baseline>,
-    /// Sentences about what has changed since the epoch.
+    /// Sentences about what has changed since the epoch, and what to do now.
     pub since: Vec<String>,
 }
 

@@ -167,6 +167,14 @@ impl FailedCall<'_> {
             (CallDisabled, Call::SetParam { param, .. } | Call::DevSetParam { param, .. }) => {
                 self.why_fixed(*param)
             }
+            (CanNotSetRootNetworkWeights, _) => super::ROOT_WEIGHTS_RETIRED.into(),
+            (Deprecated, Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. }) => {
+                let subnet = netuid.map_or_else(|| "SUBNET".to_owned(), |netuid| netuid.to_string());
+                format!(
+                    "The owner's cut is now a part of each subnet's split. Its owner sets it with `taonet subnets \
+                     set-split -u {subnet} --owner PERCENT`."
+                )
+            }
             (UidVecContainInvalidOne, _) => {
                 format!("Use UIDs below {}.", self.netuid.map_or(0, |netuid| neurons::count(state, netuid)))
             }

@@ -55,12 +55,32 @@ fn spells(typed: &str, word: &str) -> bool {
         || word.strip_suffix('y').is_some_and(|stem| typed == format!("{stem}ies"))
 }
 
+/// Whether `typed` is another form of `word`, such as `jailed` of `jail`, or one of its two words, such as `cut` of
+/// `owner cut`.
+fn resembles(typed: &str, word: &str) -> bool {
+    let word = word.to_lowercase();
+    let stem = word.strip_suffix('e').unwrap_or(&word);
+    let is_form = ["ed", "ing"].iter().any(|ending| spells(typed, &format!("{stem}{ending}")));
+    is_form || word.split_once(' ').is_some_and(|(first, last)| spells(typed, first) || spells(typed, last))
+}
+
 /// A row of the glossary.
 struct GlossaryEntry {
     spellings: Vec<&'static str>,
     meaning: &'static str,
     /// A command that shows more, or an empty string.
     command: &'static str,
+}
+
+impl GlossaryEntry {
+    fn to_meaning(&self) -> Meaning {
+        Meaning {
+            term: self.spellings.join(", "),
+            kind: "word",
+            meaning: self.meaning.to_owned(),
+            see: (!self.command.is_empty()).then(|| self.command.replace('`', "")),
+        }
+    }
 }
 
 /// Parses the Markdown tables of the glossary, without their headers.
@@ -83,15 +103,11 @@ fn meanings(term: &str) -> Vec<Meaning> {
     let wanted = normalized(term);
     let is_wanted = |name: &str| spells(term, name);
 
-    let mut found = Vec::new();
+    let entries = words().filter(|entry| entry.spellings.iter().any(|name| is_wanted(name)));
+    let mut found = Vec::from_iter(entries.map(|entry| entry.to_meaning()));
     let mut add = |term: &str, kind, meaning: String, see: Option<String>| {
         found.push(Meaning { term: term.to_owned(), kind, meaning, see });
     };
-
-    for entry in words().filter(|entry| entry.spellings.iter().any(|name| is_wanted(name))) {
-        let see = (!entry.command.is_empty()).then(|| entry.command.replace('`', ""));
-        add(&entry.spellings.join(", "), "word", entry.meaning.to_owned(), see);
-    }
 
     for param in Param::all().filter(|param| is_wanted(param.name) || param.name == names::own(term)) {
         let subnet = if param.scope == Scope::Network { "" } else { " -u SUBNET" };
@@ -163,7 +179,15 @@ fn has_network(global: &Global) -> bool {
 
 /// The topic for the name of a neuron, an account or a subnet. A term with the same spelling comes first, except
 /// that a URI such as `//Alice` names an account whenever there is a network.
-pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, CliError> {
+pub(super) fn topic_of_name(
+    name: &str,
+    epoch: EpochOptions,
+    names: &Names,
+) -> Result<Option<Topic>, CliError> {
+    if name.is_empty() && epoch.netuid.is_some() {
+        return Ok(Some(Topic::Epoch { uid: None, epoch }));
+    }
+
     let is_account = name.starts_with("//") && has_network(names.global());
     let is_term = !is_account && !meanings(name).is_empty();
     if is_term || !name.contains(char::is_alphabetic) {
@@ -172,20 +196,31 @@ pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, 
 
     if names.find_account(name).is_some() {
         let name = name.to_owned();
-        let epoch = EpochOptions::default();
-        return Ok(Some(match Node::connect(names, None)?.find(None, Some(&name))? {
+        return Ok(Some(match Node::connect(names, None)?.find(epoch.netuid, Some(&name))? {
             (Some(_), _) => Topic::Neuron { neuron: name, epoch },
             (None, _) => Topic::Stake { account: Some(name) },
         }));
     }
 
-    let epoch = |netuid| EpochOptions { netuid: Some(netuid), ..EpochOptions::default() };
-    Ok(names.subnet(name).ok().map(|netuid| Topic::Epoch { uid: None, epoch: epoch(netuid) }))
+    let Ok(netuid) = names.subnet(name) else { return Ok(None) };
+    if let Some(other) = epoch.netuid.filter(|other| *other != netuid) {
+        return Err(CliError::usage(
+            format!("`{name}` is subnet {netuid}, but -u names subnet {other}"),
+            "Omit -u.",
+        ));
+    }
+    Ok(Some(Topic::Epoch { uid: None, epoch: EpochOptions { netuid: Some(netuid), ..epoch } }))
 }
 
 /// Prints all meanings of a term.
 pub(super) fn explain(term: &str, output: Output) -> CommandResult {
-    let found = meanings(term);
+    // Words that only resemble the term come last, so that they hide no name of the network.
+    let mut found = meanings(term);
+    if found.iter().all(|meaning| meaning.kind == "fact") {
+        let entries = words().filter(|entry| entry.spellings.iter().any(|word| resembles(term, word)));
+        found.extend(entries.map(|entry| entry.to_meaning()));
+    }
+
     if found.is_empty() {
         let topics = topics();
         let topics = topics.get_subcommands().map(Command::get_name);

@@ -209,6 +209,10 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
         .drop_first(&["MISSED", "ROOT STAKE(τ)"]);
 
     let mut text = format!("{}\n{table}", lines.0);
+    text += &legend(match max_missed_slots {
+        0 => "\nMissed slots are not counted, because max_missed_slots is 0.\n",
+        _ => "\nNobody misses a slot in blocks from `dev mine` or `dev warp`.\n",
+    });
     if answer.accounts.iter().any(|account| account.jail.is_some()) {
         text += &legend("\nTo release a jailed authority: taonet authorities unjail -k ACCOUNT\n");
     }

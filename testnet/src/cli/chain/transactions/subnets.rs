@@ -62,7 +62,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("root-register", |hotkey: Hotkey, signer, names| {
             Ok(Call::RootRegister { hotkey: hotkey.or(signer, names)? })
         })
-        .about("Register a hotkey on the root network")
+        .about("Register a hotkey on root; by default, it then lends its stake weight to subnet owners")
         .also("root register"),
         plan_tx("register|register-pow", register_pow)
             .about("Register the signer as a hotkey by proof of work")

@@ -42,6 +42,7 @@ use taonet_chain::{
 };
 use taonet_node::{ApiError, ErrorName, proto};
 use taonet_orchestrator::network::record::Home;
+use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
 use taonet_subnets::yuma::{
     mechanisms::storage_index,
     submission::{Commitment, WeightsPayload},
@@ -103,7 +104,11 @@ async fn find_uids(session: &Session, netuid: u16, neurons: &mut [String]) -> Re
 /// Sets the weights directly, or commits them with a time lock if the subnet requires commit-reveal.
 async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Plan {
     let netuid = weights.subnet.netuid();
-    if netuid != ROOT && uses_commit_reveal(session, netuid).await? {
+    if netuid == ROOT {
+        let remedy = ROOT_WEIGHTS_RETIRED.to_owned();
+        return Err(ApiError { remedy, ..CallError::CanNotSetRootNetworkWeights.into() });
+    }
+    if uses_commit_reveal(session, netuid).await? {
         return commit_timelocked(session, Timelocked { weights, round: None }, signer).await;
     }
 
