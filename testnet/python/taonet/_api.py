@@ -345,20 +345,24 @@ class AnyNetwork(ABC):
         return {row["name"]: from_chain(row["unit"], row["one"], row["text"]) for row in rows}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
-        """The events from block `since` onwards, optionally only those with this name. An unknown name fails."""
-        return [Event(**row) for row in self._past("get.events", name=name, since=since)]
+        """The events from block `since` onwards, optionally only those with this name. An unknown name is an error.
+
+        So is a past that the node no longer keeps, as for `history` and `payments`.
+        """
+        return [Event(**row) for row in self._pipe.ask("get.events", name=name, since=since)]
 
     def history(self, netuid: int = 1, epochs: int | None = None, mechanism: int = 0) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps about a day."""
         netuid = self._netuid(netuid)
-        return [EpochRow(**row) for row in self._past("get.history", netuid=netuid, epochs=epochs, mechanism=mechanism)]
+        rows = self._pipe.ask("get.history", netuid=netuid, epochs=epochs, mechanism=mechanism)
+        return [EpochRow(**row) for row in rows]
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
         """The rewards of the last epochs, oldest first. Those marked `received` became stake at once.
 
         Under runtime 495, the total stake grows by more than these, because `root_dividends` become a basket's stake.
         """
-        return [Payment(**row) for row in self._past("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
+        return [Payment(**row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:
         """What each coldkey has paid and earned, by name. After a day or so, a `Network` needs `--archive`."""
@@ -535,13 +539,6 @@ class AnyNetwork(ABC):
 
         self._checked_height, check.excuses = found["height"], found["excuses"]
         check.report(found["findings"], occasion)
-
-    def _past(self, request: str, /, **arguments: object) -> Any:
-        """The rows of an answer about the past. Warns the caller of the public method if some are missing."""
-        answer = self._pipe.ask(request, **arguments)
-        if answer["warning"]:
-            warnings.warn(answer["warning"], stacklevel=3)
-        return answer["rows"]
 
     def _wait_for(self, what: str, timeout: float) -> Wait:
         return Wait(timeout, what)

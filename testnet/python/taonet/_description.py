@@ -7,7 +7,9 @@ parameters. The program `taonet` validates the result later, so this module chec
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import is_dataclass
 from datetime import timedelta
 from numbers import Integral
@@ -66,16 +68,17 @@ def describe(
 
     for path, value in overrides.items():
         override(description, path, plain(value))
+        # If the subnet has its own key `tempo`, that would win over the parameter.
+        if path.startswith("subnet.") and path.endswith(".params.tempo") and value is not None:
+            with suppress(TaonetError):
+                override(description, path.removesuffix("params.tempo") + "tempo", None)
 
     # Sort the parameters into those of the network and those of every subnet. A dump of the SDK has only the latter,
     # and already as the chain's integers.
     of_subnets, rows = {}, rows_of(params)
+    check_distinct(pipe, rows, overrides)
     is_raw = is_dump(rows)
-    overridden = [path for path, value in overrides.items() if value is not None]
     for name, value in rows.items():
-        if unused := [path for path in overridden if sets_parameter(path, name)]:
-            raise invalid(f"the override {unused[0]} has no effect, because `params` sets {name} too", "Omit either.")
-
         text, of_network = (plain(value), False) if is_raw else to_chain(pipe, name, value)
         if of_network:
             description.setdefault("network", {}).setdefault("params", {})[name] = text
@@ -94,8 +97,15 @@ def describe(
     return description, folder
 
 
-def sets_parameter(path: str, name: str) -> bool:
-    return path.endswith(f".params.{name}") or name == "tempo" and path.endswith(".tempo")
+def check_distinct(pipe: Pipe, params: Mapping[str, Any], overrides: Mapping[str, Any]) -> None:
+    """Refuses an override of a parameter that `params` would replace."""
+    for path, value in overrides.items() if params else ():
+        parameter = re.fullmatch(r"(?:subnet\.[^.]+|network)\.(?:params\.[^.]+|tempo)", path)
+        if parameter and value is not None:
+            own, *others = pipe.ask("own_names", names=[path.rpartition(".")[2], *params])
+            if own in others:
+                sentence = f"the override {path} has no effect, because `params` sets it too"
+                raise invalid(sentence, "Set it only in `params`.")
 
 
 def rows_of(params: Any) -> dict[str, Any]:

@@ -43,6 +43,9 @@ __tracebackhide__ = True
 # The checkpoint of a network that the tests of a module share.
 SHARED = "taonet-module"
 
+# The states of a process that has not ended.
+ALIVE = ("running", "paused")
+
 # By how many seconds the program's own limit for a neuron exceeds the timeout of a test.
 LIMIT_MARGIN = 60
 
@@ -199,7 +202,10 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return [Score(name, names.get(one["uid"], str(one["uid"])), one["score"], one["why"]) for name, one in rows]
 
     def calls(self, account: str, since: int = 0, last: int = 1000) -> Calls:
-        """The `last` calls of an account from the block `since` on. A neuron's name means both its keys."""
+        """The `last` calls of an account from the block `since` on. A neuron's name means both its keys.
+
+        It is an error if the node no longer keeps a block that may have one of them.
+        """
         return Calls(self.run("calls", account, "--since", since, "--last", last))
 
     def explain(self, netuid: int | str = 1, mechanism: int = 0) -> str:
@@ -436,7 +442,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """Returns the new neuron's hotkey."""
         state = self._states().get(name) if name in self._neurons else None
         # A neuron that has ended, or whose UID a newcomer or a revert has taken, makes room for its successor.
-        if state and (state not in ("running", "paused") or name not in self):
+        if state and (state not in ALIVE or name not in self):
             if self._saved and name in self._saved.states:
                 sentence = f"cannot replace {name}, which this module's tests share"
                 raise invalid(sentence, "Use a new name, or call `register` and `restart`.")
@@ -485,31 +491,27 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files)
             return
         saved, now, self.timeout = self._saved, self._states(), self._saved.timeout
-        lost = [name for name, state in now.items() if state != saved.states.get(name) == "running"]
-
-        def bring_back(names: Iterable[str]) -> None:
-            for name in names:
-                (self.resume if now[name] == "paused" else self.restart)(name)
 
         # A revert needs all nodes, and only those. A neuron that starts must find the reverted chain.
-        bring_back([name for name in lost if name in self._nodes])
+        for name in self._nodes:
+            if now[name] != saved.states.get(name) == "running":
+                (self.resume if now[name] == "paused" else self.restart)(name)
         self.remove(*(name for name in now if name not in saved.states))
-        # A program for mainnet does not expect the chain to go back, and would keep the scores of the last test.
-        dead = self.crashed()
-        running = (name for name, state in saved.states.items() if state == "running" and name in saved.neurons)
-        stale = [name for name in running if name in dead or saved.neurons[name].get("sdk")]
-        if alive := [name for name in stale if now[name] in ("running", "paused")]:
+
+        # A neuron does not expect the chain to go back, and would keep the scores of the last test.
+        states = {name: state for name, state in saved.states.items() if name in saved.neurons}
+        if alive := [name for name in states if now[name] in ALIVE]:
             self.run("kill", *alive)
-        programs = {name for name, neuron in saved.neurons.items() if neuron.get("program")}
-        continuing = {name for name in programs.difference(stale) if now.get(name) in ("running", "paused")}
-        # A program that goes on running may have files open in the home that all programs share.
-        saved.files.restore(programs - continuing, with_common_home=not continuing)
+        saved.files.restore()
         self.revert(SHARED)
         if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
             self.heal(*faulty)
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()
-        bring_back(name for name in lost if name not in self._nodes and name not in stale)
+
         # As at the start, a validator's first round finds the miners.
+        stale = [name for name, state in states.items() if state in ALIVE]
         for role in ("miner", "validator"):
             if names := [name for name in stale if saved.neurons[name]["role"] == role]:
                 self.restart(*names)
+        if paused := [name for name in stale if states[name] == "paused"]:
+            self.pause(*paused)

@@ -26,38 +26,39 @@ def share_options(folder: Path, share: Paths) -> list[str]:
 class ProgramFiles:
     """A snapshot of the folders in which programs save files. The program `taonet` names them.
 
-    All programs share the `common` folders. The `untouched` entries keep their contents: downloads and keys.
+    All programs share the `common` folders. The `untouched` entries keep their contents: downloads and keys. The
+    `scores` are the files in which validators report theirs.
     """
 
-    def __init__(self, snapshot: str, common: list[str], neurons: Mapping[str, str], untouched: list[str]) -> None:
+    def __init__(
+        self, snapshot: str, common: list[str], neurons: list[str], untouched: list[str], scores: list[str]
+    ) -> None:
         self._common = [Path(folder) for folder in common]
-        self._neurons = {name: Path(folder) for name, folder in neurons.items()}
         self._untouched = {Path(entry) for entry in untouched}
+        self._scores = {Path(file) for file in scores}
 
-        folders = [*self._common, *self._neurons.values()]
+        folders = [*self._common, *map(Path, neurons)]
         self._snapshots = {folder: Path(snapshot, str(number)) for number, folder in enumerate(folders)}
         for folder, saved in self._snapshots.items():
             saved.mkdir(parents=True)
             for entry in self._entries(folder):
                 copy(entry, saved / entry.name)
 
-    def restore(self, neurons: Iterable[str], with_common_home: bool) -> None:
-        """Puts back the files of neurons whose programs do not run."""
-        # A neuron that was removed before the snapshot has no folder.
-        folders = [self._neurons[name] for name in neurons if name in self._neurons]
-        for folder in folders + (self._common if with_common_home else []):
+    def restore(self) -> None:
+        """Puts back the files. No program may run."""
+        for folder, saved in self._snapshots.items():
             for entry in self._entries(folder):
                 if is_folder(entry):
                     shutil.rmtree(entry)
                 else:
                     entry.unlink()
-            for entry in self._snapshots[folder].iterdir():
+            for entry in saved.iterdir():
                 copy(entry, folder / entry.name)
 
     def _entries(self, folder: Path) -> list[Path]:
-        """What programs can have saved in a folder. The files directly in a neuron's folder are taonet's own."""
+        """What programs can have saved in a folder. Other files directly in a neuron's folder are taonet's own."""
         entries = [entry for entry in folder.iterdir() if entry not in self._untouched] if folder.is_dir() else []
-        return entries if folder in self._common else [entry for entry in entries if is_folder(entry)]
+        return [entry for entry in entries if folder in self._common or is_folder(entry) or entry in self._scores]
 
 
 @contextmanager

@@ -13,7 +13,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import sys
 from collections.abc import Iterable, Mapping
 from contextlib import ExitStack, closing
 from pathlib import Path
@@ -23,7 +22,7 @@ from ._audit import Auditor
 from ._awaited import NetworkWait
 from ._commands import Commands
 from ._committers import SupportsCommit
-from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
+from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, names_of, with_market
 from ._drill import Driller
 from ._home import inherited, temporary_home
 from ._network import SHARED, Network, for_waiting
@@ -35,14 +34,21 @@ from ._proxy import bypassing_proxy
 from ._shim import guarding, shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
-from ._warnings import advise
 
 __tracebackhide__ = True
 
 # The paths of overrides that change the genesis, and so have no effect on a saved network.
 OF_GENESIS = re.compile(
-    r"(network|account)\b|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|.+\.(stake|root)$)"
+    r"(network|account)\b"
+    r"|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|netuid|market\.(share|price|tao))\b"
+    r"|subnet\.[^.]+\.(validators|miners)\.[^.]+\.(stake|root|uid|coldkey)$"
 )
+
+# The paths of overrides that only a simulation follows.
+OF_SIMULATION = re.compile(r"network\.link\b|account\.[^.]+\.trades\b|subnet\.[^.]+\.miners\.[^.]+\.joins$")
+
+# The path of an override that describes one neuron.
+OF_NEURON = re.compile(r"subnet\.[^.]+\.(?:validators|miners)\.(?P<name>[^.]*[^.\d][^.]*)")
 
 
 class Taonet(Auditor, Driller):
@@ -105,7 +111,7 @@ class Taonet(Auditor, Driller):
         `market` makes the first subnet share emissions with others: pass `True`, or a dict such as `{"share": 0.01}`.
 
         `state` is a file written by `Network.save`. The chain then continues from that state: `file` supplies only the
-        programs, `market` supplies only the sellers, and `params` and `runtime` are refused.
+        programs, `market` supplies only the sellers, and `params`, `runtime` and overrides of the genesis are refused.
         `may_crash` names neurons that are allowed to crash, even during startup.
         With `sync`, nodes flush their writes to disk, as they must to survive a power cut.
         `max_sleep` limits each sleep of your Python programs to this duration.
@@ -113,6 +119,7 @@ class Taonet(Auditor, Driller):
         """
         overrides = with_market(overrides, market)
         is_saved = state is not None or any(str(option).partition("=")[0] == "--state" for option in options)
+        check_for_processes(overrides)
         if is_saved:
             check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
@@ -179,6 +186,7 @@ class Taonet(Auditor, Driller):
 
         if is_saved:
             network._continue_saved()
+            check_saved_neurons(network, overrides)
         elif file is not None:
             for neuron in record["neurons"]:
                 check_policy(pipe, neuron, record["neurons"])
@@ -217,7 +225,7 @@ class Taonet(Auditor, Driller):
 
 
 def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]) -> None:
-    """Refuses or points out the arguments that would change the genesis of a saved network."""
+    """Refuses the arguments that would change the genesis of a saved network."""
     if params:
         raise invalid("cannot override the parameters of a saved network", "Call `set_param` after it has started.")
 
@@ -225,9 +233,26 @@ def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]
         if rules := re.fullmatch(r"(?:network\.(?:params\.)?)?(runtime|revision)", path):
             raise invalid(f"cannot override a saved network's {rules[1]}", "Omit either the override or `state`.")
         if OF_GENESIS.match(path):
-            note = f"the override {path} has no effect on a saved network"
-            print(f"note: {note}", file=sys.stderr)
-            advise(note)
+            remedy = "Omit it, and change the running network instead, for example with `set_param` or `add_stake`."
+            raise invalid(f"the override {path} has no effect on a saved network", remedy)
+
+
+def check_saved_neurons(network: Network, overrides: Mapping[str, Any]) -> None:
+    """Refuses an override that describes a neuron which the saved network does not have."""
+    for path, entry in overrides.items():
+        if isinstance(entry, Mapping) and (neuron := OF_NEURON.fullmatch(path)):
+            missing = [name for name in names_of({"name": neuron["name"], **entry}) if name not in network._neurons]
+            if missing:
+                sentence = f"the override {path} has no effect, because the saved network has no neuron {missing[0]}"
+                raise invalid(sentence, "Call `add_miner` or `add_validator` after it has started.")
+
+
+def check_for_processes(overrides: Mapping[str, Any]) -> None:
+    """Refuses the overrides that a network of processes would ignore."""
+    for path, value in overrides.items():
+        if value is not None and OF_SIMULATION.match(path):
+            remedy = "Omit it, and call `link`, `add_stake` or `add_miner` when the test needs that."
+            raise invalid(f"the override {path} has no effect on a network of processes", remedy)
 
 
 def listed(names: Iterable[str]) -> list[str]:
@@ -236,4 +261,6 @@ def listed(names: Iterable[str]) -> list[str]:
 
 
 def with_runtime(overrides: Mapping[str, Any] | None, runtime: int | str | None) -> dict[str, Any]:
+    if runtime and (overrides or {}).get("runtime", runtime) != runtime:
+        raise invalid("the override runtime has no effect, because `runtime` sets it too", "Pass only one of them.")
     return {**(overrides or {}), **({"runtime": runtime} if runtime else {})}

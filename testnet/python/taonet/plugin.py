@@ -63,9 +63,9 @@ def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
 def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     """Starts networks that a module's tests share, and resets them before each test.
 
-    A reset reverts the chain, clears faults, and removes added nodes and neurons. Programs that use the official SDK
-    are restarted with the files that they had before the first test. Other programs and functions keep their state and
-    their files. See [the example](python-recipes.md#one-network-for-several-tests).
+    A reset reverts the chain, clears faults, and removes added nodes and neurons. Every program is restarted with the
+    files that it had before the first test, and so is every built-in neuron. Functions belong to the test, and keep
+    their state. See [the example](python-recipes.md#one-network-for-several-tests).
     """
     with _starter(request) as starter:
         yield starter

@@ -42,13 +42,18 @@ def test_weights_bonds_scores_and_history(net):
     assert subnet.price == pytest.approx(subnet.pool_tao / subnet.pool_alpha)
 
 
-@pytest.mark.filterwarnings("error")
 def test_an_unknown_event_name_is_refused(net):
     for name, hint in [("EpochRun", "`EpochRan`"), ("kappaset", "`KappaSet`"), ("ParamSet", "its own"), ("", "all")]:
-        with pytest.raises(TaonetError, match=f"there is no event named `{name}`.*{hint}"):
+        with pytest.raises(TaonetError, match=f"there is no event named `{name}`\n.*{hint}"):
             net.events(name)
 
     assert net.events("EpochRan") and net.events("NetworkPruned") == net.events("TempoSet") == []
+
+
+def test_root_has_no_history(net):
+    for read in (net.history, net.payments):
+        with pytest.raises(TaonetError, match="root has no epochs"):
+            read(0)
 
 
 def test_counts_and_netuids_may_come_from_numpy(net):

@@ -25,8 +25,9 @@ def test_a_saved_network_continues_elsewhere_with_the_programs_of_a_network_file
         taonet.up("subnet.toml", state=file, params={"kappa": 0.3})
 
 
-def test_a_saved_network_ignores_no_argument(taonet, tmp_path, capsys):
-    description = {"network": {"authorities": 1}, "subnet": [{"name": "s"}]}
+def test_a_saved_network_ignores_no_argument(taonet, tmp_path):
+    subnet = {"name": "s", "miners": [{"name": "one", "command": False}]}
+    description = {"network": {"authorities": 1}, "subnet": [subnet]}
     file = taonet.up(description).save(tmp_path / "s.taonet")
     for source, options, arguments, says in [
         (description, [], {"state": file, "runtime": 495}, "saved network's runtime"),
@@ -37,8 +38,31 @@ def test_a_saved_network_ignores_no_argument(taonet, tmp_path, capsys):
     ]:
         with pytest.raises(TaonetError, match=says):
             taonet.up(source, *options, **arguments)
-    taonet.up(description, state=file, overrides={"subnet.0.tempo": 77})
-    assert "the override subnet.0.tempo has no effect" in capsys.readouterr().err
+
+    ignored = {"tempo": 77, "netuid": 5, "params.kappa": 0.3, "miners.one.uid": 3, "miners.two": {"command": False}}
+    for key, value in ignored.items():
+        with pytest.raises(TaonetError, match=f"the override subnet.0.{key} has no effect"):
+            taonet.up(description, state=file, overrides={f"subnet.0.{key}": value})
+
+    overrides = {"subnet.0.max_sleep": "1s", "subnet.0.miners.one": {"command": "sleep 600", "wait": False}}
+    assert taonet.up(description, state=file, overrides=overrides).run("status")["neurons"][0]["state"] == "running"
+
+
+def test_an_override_of_a_new_network_has_its_effect_or_is_refused(taonet):
+    subnet = {"name": "s", "tempo": 10, "miners": [{"name": "one", "command": False}]}
+    description = {"network": {"authorities": 1}, "subnet": [subnet]}
+    for path, value in [("network.link.latency_ms", 500), ("subnet.0.miners.one.joins", 5)]:
+        with pytest.raises(TaonetError, match=f"the override {path} has no effect on a network of processes"):
+            taonet.up(description, overrides={path: value})
+    for path, value, arguments in [
+        ("subnet.0.tempo", 50, {"params": {"tempo": 30}}),
+        ("runtime", 495, {"runtime": 425}),
+    ]:
+        with pytest.raises(TaonetError, match=f"the override {path} has no effect, because"):
+            taonet.up(description, overrides={path: value}, **arguments)
+
+    net = taonet.up(description, overrides={"subnet.0.params.tempo": 50}, params={"kappa": 0.3})
+    assert net.subnet().tempo == 50
 
 
 def test_nodes_and_authorities_join_and_leave_a_running_network(taonet):

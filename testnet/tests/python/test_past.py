@@ -1,14 +1,16 @@
-"""An answer about the past equals that of an archive, or says what is missing."""
+"""An answer about the past equals that of an archive, or is refused."""
 
 import json
+import re
 import socket
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 from urllib.request import Request, urlopen
 
 import pytest
-from taonet import Event, Network, Taonet, TaonetError
+from taonet import Network, Taonet, TaonetError
 
 pytestmark = pytest.mark.filterwarnings("error::UserWarning")
 
@@ -86,6 +88,13 @@ def post(url: str, method: str, *params: object) -> Any:
         return json.load(answer)
 
 
+def hinted(pattern: str, read: Callable[[], object]) -> int:
+    """The number in the error with which a read is refused."""
+    with pytest.raises(TaonetError, match=f"(?s){pattern}.*--archive") as refused:
+        read()
+    return int(re.findall(pattern, str(refused.value))[0])
+
+
 def whole_answers(net: Network) -> dict[str, Any]:
     """What every reader says that needs only the epochs and the blocks with transactions."""
     [staked] = net.events("StakeAdded", since=1)
@@ -126,15 +135,11 @@ def test_every_reader_of_a_pruned_node_agrees_with_an_archive_or_says_what_is_mi
     assert len({row.height for row in pruned.history()}) == net.subnet().epochs
 
     # Only the events that nearly every block has are lost with the empty blocks.
-    def without_routine(events: list[Event]) -> list[Event]:
-        return [event for event in events if event.name not in ("RootClaimed", "BasketDeposited")]
-
-    with pytest.warns(UserWarning, match="RootClaimed.* and all others from block 1\\."):
-        assert without_routine(pruned.events()) == without_routine(archive.events())
-    with pytest.warns(UserWarning, match="the events are only available from block"):
+    for since in (None, 1):
+        with pytest.raises(TaonetError, match="(?s)RootClaimed.* all others from block 1\n.*or specify an event"):
+            pruned.events(since=since)
+    with pytest.raises(TaonetError, match="(?s)the events are only available from block.*--archive"):
         pruned.events("RootClaimed")
-    with pytest.raises(TaonetError, match="or specify an event"):
-        pruned.events(since=1)
     assert pruned.events(since=200) == archive.events(since=200)
     assert net.events() == archive.events()
 
@@ -174,10 +179,9 @@ def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taone
     net.epochs(2, wait=False)
 
     for read in (late.history, late.payments):
-        with pytest.warns(UserWarning, match="the epochs up to block"):
-            assert read()
-    with pytest.warns(UserWarning, match="the events are only available from block"):
-        assert late.events("StakeAdded") == []
+        with pytest.raises(TaonetError, match="the epochs up to block"):
+            read()
+    assert late.events("StakeAdded", since=hinted(r"since=(\d+)", lambda: late.events("StakeAdded"))) == []
     with pytest.raises(TaonetError, match="results requires all blocks"):
         late.results()
     assert late.history(epochs=1) == net.history(epochs=1)
@@ -186,11 +190,19 @@ def test_the_other_nodes_answer_for_one_that_has_caught_up_from_a_snapshot(taone
     assert whole_answers(net) == expected
     assert net.run("calls", "//zoe")["first_block"] <= 1
 
+    for _ in range(2):
+        net.transfer("zoe", "one", 1)
+
     # A stopped node is a source too, as long as it has the last block.
     net.kill("n1", "n2", "n3")
     file = tmp_path / "whole.taonet"
     assert "history" not in taonet_says(net, f"save {file}").stderr
     assert taonet.up(None, state=file).payments()[: len(expected["payments"])] == expected["payments"]
+
+    # Only the late node runs now. The newest call needs no old block.
+    first = hinted(r"calls are only available from block (\d+)", lambda: net.calls("//zoe"))
+    assert len(net.calls("//zoe", since=first)) == len(net.run("calls", "//zoe")["calls"]) == 2
+    assert len(net.calls("//zoe", last=1)) == 1
 
 
 def test_a_state_file_says_where_its_history_begins(taonet: Taonet, tmp_path: Path) -> None:
@@ -200,5 +212,16 @@ def test_a_state_file_says_where_its_history_begins(taonet: Taonet, tmp_path: Pa
 
     saved = taonet_says(net, f"save {tmp_path / 'cut.taonet'}")
     assert saved.returncode == 0 and "complete only from block" in " ".join(saved.stderr.split())
-    with pytest.warns(UserWarning, match="the epochs up to block"):
-        assert net.history()[0].epoch > 1
+
+
+def test_a_past_that_is_no_longer_kept_is_refused_and_the_hint_gets_the_rest(taonet: Taonet) -> None:
+    net = start(taonet, ("history = 1000", "history = 1"))
+    net.blocks(3_000, wait=False)
+
+    kept = hinted(r"only the last (\d+)", net.history)
+    assert len({row.epoch for row in net.history(epochs=kept)}) == kept
+    assert hinted(r"only the last (\d+)", lambda: net.run("history", "--epochs", kept + 1)) == kept
+    assert len(net.run("history", "--epochs", kept)["epochs"]) == kept
+
+    # Without a number, the command shows what there is.
+    assert net.run("history")["epochs"]

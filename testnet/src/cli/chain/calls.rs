@@ -6,7 +6,11 @@
 //! call that is in no block, such as one that a node refused. Only that node knows of it, which is why all are asked.
 //! `is_cut` means that the list has left out older calls. `taonet explain neuron` uses `first_refusal`.
 
-use super::{screens, session::Session};
+use super::{
+    history::reader::{KEEP_ALL, genesis_height},
+    screens,
+    session::Session,
+};
 use crate::cli::{
     input::{lookup, names::Names},
     output::{rounded, table::Table},
@@ -29,9 +33,9 @@ pub(crate) struct Arguments {
     /// A name or an address. A neuron's name selects both its keys; use NAME.hot or NAME.cold to select only one
     #[arg(value_name = "ACCOUNT")]
     account: String,
-    /// The first block to search
-    #[arg(long, value_name = "HEIGHT", default_value_t = 0)]
-    since: u64,
+    /// The first block to search [default: the first that the node keeps]
+    #[arg(long, value_name = "HEIGHT")]
+    since: Option<u64>,
     /// The last block to search [default: the next block]
     #[arg(long, value_name = "HEIGHT")]
     until: Option<u64>,
@@ -43,7 +47,11 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), ApiError> {
     let names = &session.names;
-    let Arguments { account, since, until, last } = arguments;
+    let Arguments { account, since: required, until, last } = arguments;
+    let since = required.unwrap_or(0);
+    if until.is_some_and(|until| until < since) {
+        return Err(ApiError::invalid("--since is after --until", "Pass the lower height as --since."));
+    }
 
     let mut accounts = vec![names.account(&account)?];
     // The name of a neuron also stands for its coldkey.
@@ -52,6 +60,14 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
     let mut calls =
         list(names, &session.client, Wanted { accounts: accounts.clone(), since, until, last: last.into() })
             .await?;
+
+    // A list that is cut has all the calls that were requested.
+    let first = calls.first_block;
+    let is_short = required.is_some() && !calls.is_cut && first > since.max(1);
+    if is_short && first - 1 > genesis_height(&session.client).await? {
+        let sentence = format!("the calls are only available from block {first}");
+        return Err(ApiError::not_found(sentence, &format!("Request them since that block. {KEEP_ALL}")));
+    }
 
     let failed = calls.calls.iter_mut().filter(|row| row.result == CallOutcome::Failed);
     for row in failed.rev().take(MAX_ADVISED) {

@@ -2,6 +2,7 @@
 
 use crate::cli::output::printable;
 use taonet_chain::{event::EventKind, params::Param};
+use taonet_node::ApiError;
 use taonet_simulator::scenario::file::nearest;
 
 /// The kind of the events that may have this name. Only `ParamSet` appears under other names than its own.
@@ -9,22 +10,22 @@ pub(crate) fn kind(name: &str) -> EventKind {
     EventKind::ALL.iter().copied().find(|kind| kind.name() == name).unwrap_or(EventKind::ParamSet)
 }
 
-/// A warning if no event has this name. It is not an error, because a node of a later release may have more events.
-pub(crate) fn warning(name: &str) -> Option<String> {
+/// Fails if no event has this name.
+pub(crate) fn check(name: &str) -> Result<(), ApiError> {
     // `ParamSet` appears under a name of its own for each parameter.
     let kinds = EventKind::ALL.iter().filter(|kind| **kind != EventKind::ParamSet);
     let mut known = Vec::from_iter(kinds.map(|kind| kind.name().to_owned()));
     known.extend(Param::all().map(Param::event_name));
     if known.iter().any(|known| known == name) {
-        return None;
+        return Ok(());
     }
 
     let hint = if name == EventKind::ParamSet.name() {
-        "each parameter has its own event, such as `TempoSet`".to_owned()
+        "Each parameter has its own event, such as `TempoSet`.".to_owned()
     } else if let Some(right) = nearest(name, known.iter().map(String::as_str)) {
-        format!("did you mean `{right}`?")
+        format!("Did you mean `{right}`?")
     } else {
-        "omit the name to see all events".to_owned()
+        "Omit the name to see all events.".to_owned()
     };
-    Some(format!("there is no event named `{}`; {hint}", printable(name)))
+    Err(ApiError::invalid(format!("there is no event named `{}`", printable(name)), &hint))
 }

@@ -1,7 +1,8 @@
 //! `taonet history`: shows how the statistics of a subnet or a neuron changed over the last epochs.
 //!
 //! Rules:
-//! 1. The history ends with the latest epoch, and reaches back only as far as the node has every epoch.
+//! 1. The history ends with the latest epoch, and reaches back only as far as the node has every epoch. It is an
+//!    error if `--epochs` asks for more.
 //! 2. The history of a neuron follows its hotkey, not its UID. Epochs in which the hotkey had no UID are left out.
 //! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
 //! 4. Both also say how much alpha became stake (`received`), and how much of `mined` did not (`withheld`).
@@ -26,6 +27,9 @@ use taonet_simulator::explain::{
 };
 use taonet_subnets::amount::Tao;
 
+/// How many epochs are shown by default, if the node has that many.
+const USUAL_EPOCHS: u32 = 20;
+
 #[derive(Args)]
 pub(crate) struct History {
     /// The name or UID of a neuron [default: the whole subnet]
@@ -34,9 +38,9 @@ pub(crate) struct History {
     /// The subnet [default: the neuron's subnet, or the forked subnet, or the first one]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
-    /// The number of epochs to show
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
-    epochs: u32,
+    /// The number of epochs to show [default: 20]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    epochs: Option<u32>,
     /// Print CSV
     #[arg(long)]
     csv: bool,
@@ -92,7 +96,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     }
 
     let now = client.subnet(netuid).await?;
-    let Series { rows, lost } = read(session, now.clone(), hotkey, wanted.epochs as usize).await?;
+    let count = wanted.epochs.unwrap_or(USUAL_EPOCHS) as usize;
+    let Series { rows, lost } = read(session, now.clone(), hotkey, count).await?;
     let hotkey = hotkey.map(|hotkey| hotkey.to_string());
 
     if let Some(block) = lost {
@@ -101,6 +106,9 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
             let remedy =
                 "This node only has more recent blocks. Query another node, or wait for the next epoch.";
             return Err(ApiError::not_found(format!("the epoch at block {block} is no longer kept"), remedy));
+        }
+        if wanted.epochs.is_some() && block > reader::genesis_height(client).await? {
+            return Err(reader::epochs_not_kept(block, rows.len()));
         }
         session.output.note(format!(
             "history is only available after block {block}; `taonet up --archive` keeps all epochs"

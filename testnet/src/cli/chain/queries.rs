@@ -368,9 +368,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     // `--block N` is short for `--from N --to N`.
     let wanted = Events { from: wanted.block.or(wanted.from), to: wanted.block.or(wanted.to), ..wanted };
 
-    for warning in wanted.names.iter().filter_map(|name| event_names::warning(name)) {
-        session.output.warn(format!("warning: {warning}"));
-    }
+    wanted.names.iter().try_for_each(|name| event_names::check(name))?;
 
     let is_wanted = |event: &proto::Event| {
         let name_matches = if wanted.names.is_empty() {
@@ -385,7 +383,11 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
 
     let last = wanted.to.unwrap_or(u64::MAX);
     if wanted.from.is_some_and(|first| first > last) {
-        return Ok(());
+        return Err(ApiError::invalid("--from is after --to", "Pass the lower height as --from."));
+    }
+    if wanted.from.is_none() && last <= session.client.status().await?.height {
+        let sentence = format!("block {last} has passed, and only new blocks are shown by default");
+        return Err(ApiError::invalid(sentence, "Add --from with the first block to show."));
     }
     session.warn_if_no_block_comes(last).await;
 

@@ -95,14 +95,6 @@ pub(super) struct Stake {
     pub(super) note: &'static str,
 }
 
-/// An answer about the past.
-#[derive(Serialize)]
-pub(super) struct Rows<T> {
-    pub(super) rows: Vec<T>,
-    /// Set if rows are missing, or if the request names an event that does not exist.
-    pub(super) warning: Option<String>,
-}
-
 #[derive(Serialize)]
 pub(super) struct Event {
     pub(super) height: u64,

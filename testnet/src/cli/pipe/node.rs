@@ -15,7 +15,7 @@
 use super::{
     answers::{Answer, encode},
     mechanisms, neuron_details, past,
-    reads::{Chain, Get, Metagraph, OfState, Span, advice, participant},
+    reads::{Chain, Get, Metagraph, OfState, advice, participant},
     report, uncounted,
 };
 use crate::cli::{
@@ -305,11 +305,11 @@ impl Chain for BlockingClient {
         state.finish().map(|()| encode(rows))
     }
 
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Span<(Metagraph, Payout)>, ApiError> {
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
         past::epochs(self, netuid, epochs)
     }
 
-    fn events(&self, kind: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError> {
+    fn events(&self, kind: Option<EventKind>, since: Option<u64>) -> Result<Vec<(u64, Event)>, ApiError> {
         past::events(self, kind, since)
     }
 

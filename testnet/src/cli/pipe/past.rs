@@ -1,34 +1,23 @@
 //! Reads long spans of a node's past: epochs, events and results.
 //!
 //! Rules:
-//! 1. An answer is whole, or says what the node no longer has.
+//! 1. An answer is whole. If the node no longer has a part of it, the request fails.
 //! 2. A read that takes some seconds shows its progress on stderr.
 
-use super::{
-    profit_and_loss::Results,
-    reads::{Metagraph, Span},
+use super::{profit_and_loss::Results, reads::Metagraph};
+use crate::cli::chain::history::reader::{
+    KEEP_ALL, Progress, epoch_blocks, epochs_not_kept, for_each_epoch, genesis_height, if_kept,
 };
-use crate::cli::chain::history::reader::{Progress, epoch_blocks, for_each_epoch, if_kept};
-use taonet_chain::{Code, Event, Genesis, event::EventKind};
+use taonet_chain::{Code, Event, event::EventKind};
 use taonet_node::{ApiError, Client, client::BlockingClient, store::ROUTINE_EVENTS};
 use taonet_simulator::explain::{Record, payout::Payout};
 
 /// The number of blocks between two reports of the progress.
 const BLOCKS_PER_REPORT: u64 = 1_000;
 
-const KEEP_ALL: &str = "Start the network with --archive to keep all history.";
-
 pub(super) fn record(client: &BlockingClient, height: u64) -> Result<Record, ApiError> {
     let raw = client.raw_block(height)?;
     Ok(Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events })
-}
-
-/// The height of the genesis, which is above 0 in a fork.
-fn genesis_height(client: &BlockingClient) -> Result<u64, ApiError> {
-    let genesis = Genesis::from_toml(&client.ask(Client::genesis)?.toml);
-    Ok(genesis
-        .map_err(|error| ApiError::invalid(error, "Use the same version of taonet as the node."))?
-        .height)
 }
 
 /// The last `count` epochs of a subnet.
@@ -36,24 +25,17 @@ pub(super) fn epochs(
     client: &BlockingClient,
     netuid: u16,
     count: usize,
-) -> Result<Span<(Metagraph, Payout)>, ApiError> {
+) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
     let subnet = client.ask(|client| client.subnet(netuid))?;
     let blocks = epoch_blocks(client, &subnet, count)?;
     let mut items = Vec::new();
     let lost =
         for_each_epoch(client, netuid, &blocks, |epoch| items.push((epoch.metagraph.into(), epoch.payout)))?;
 
-    let missing = match lost {
-        Some(block) if block > genesis_height(client)? => {
-            format!("the epochs up to block {block} are no longer kept")
-        }
-        _ => return Ok(Span::whole(items)),
-    };
-
-    if items.is_empty() {
-        return Err(ApiError::not_found(missing, KEEP_ALL));
+    match lost {
+        Some(block) if block > client.ask(genesis_height)? => Err(epochs_not_kept(block, items.len())),
+        _ => Ok(items),
     }
-    Ok(Span { items, missing: Some(format!("{missing}. {KEEP_ALL}")) })
 }
 
 /// The events of one kind or of all, each with its block. Fails if some are missing from the block `since` on.
@@ -61,23 +43,21 @@ pub(super) fn events(
     client: &BlockingClient,
     kind: Option<EventKind>,
     since: Option<u64>,
-) -> Result<Span<(u64, Event)>, ApiError> {
+) -> Result<Vec<(u64, Event)>, ApiError> {
     let first = since.unwrap_or(1).max(1);
     let search = |last: u64, numbers: &[u8]| client.ask(|client| client.past_events(first..=last, numbers));
 
     let mut numbers = kind.map_or_else(|| Vec::from_iter(0..=u8::MAX), |kind| vec![kind.number()]);
-    let (complete_from, mut items) = search(client.ask(Client::status)?.height, &numbers)?;
-    if complete_from <= first || (since.is_none() && complete_from - 1 <= genesis_height(client)?) {
-        return Ok(Span::whole(items));
+    let (complete_from, items) = search(client.ask(Client::status)?.height, &numbers)?;
+    if complete_from <= first || complete_from - 1 <= client.ask(genesis_height)? {
+        return Ok(items);
     }
 
     // A search for routine events ends at the first deleted block. The other kinds reach further back.
     let mut others_from = complete_from;
     if kind.is_none() {
         numbers.retain(|number| !ROUTINE_EVENTS.contains(number));
-        let (from, older) = search(complete_from - 1, &numbers)?;
-        items = older.into_iter().chain(items).collect();
-        others_from = from;
+        (others_from, _) = search(complete_from - 1, &numbers)?;
     }
 
     let routine = EventKind::ALL.iter().filter(|kind| ROUTINE_EVENTS.contains(&kind.number()));
@@ -90,11 +70,8 @@ pub(super) fn events(
         )
     };
 
-    if since.is_none() {
-        return Ok(Span { items, missing: Some(format!("{sentence}. {KEEP_ALL}")) });
-    }
     let or_name = if others_from <= first { ", or specify an event" } else { "" };
-    Err(ApiError::not_found(sentence, &format!("Request later blocks{or_name}. {KEEP_ALL}")))
+    Err(ApiError::not_found(sentence, &format!("Pass since={complete_from}{or_name}. {KEEP_ALL}")))
 }
 
 /// What each coldkey has paid and earned from the genesis up to the block `last`.
@@ -104,7 +81,7 @@ pub(super) fn results(client: &BlockingClient, netuid: u16, last: u64) -> Result
         ApiError::not_found(sentence, "Start the network with --archive.")
     };
 
-    let first = genesis_height(client)?;
+    let first = client.ask(genesis_height)?;
     let mut results = Results::default();
     let start = client.state_after(first);
     results.add_genesis(&start, netuid);

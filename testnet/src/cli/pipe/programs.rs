@@ -4,7 +4,7 @@ use super::answers::{Answer, encode};
 use crate::cli::output::block_on;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, path::Path};
+use std::path::Path;
 use taonet_node::{ApiError, config::OF_SDK};
 use taonet_orchestrator::network::{
     blocks::block_driver::Follower,
@@ -15,7 +15,7 @@ use taonet_orchestrator::network::{
         isolation::{self, file_kinds::CACHE},
         missing_shim,
     },
-    record::NetworkRecord,
+    record::{NetworkRecord, NeuronRecord},
     stored::accounts,
     waits::{IF_IT_SLEEPS, program_warnings, refused_weights, wait_report::Awaited},
 };
@@ -96,13 +96,14 @@ fn neuron(name: &str, uri: &str) -> Value {
 /// Answers [`Ask::Files`], with the fields of `ProgramFiles` in Python.
 fn files(record: &NetworkRecord) -> Value {
     let copies = record.folder().isolation();
-    let neurons = record.neurons.iter().map(|neuron| (&neuron.name, neuron.log.parent()));
+    let neurons = record.neurons.iter().map(|neuron| neuron.log.parent());
     let keys = record.neurons.iter().map(|neuron| neuron.folder().hotkeys());
 
     json!({
         "snapshot": record.folder().program_snapshot(),
         "common": [copies.home(), copies.workdir()],
-        "neurons": BTreeMap::from_iter(neurons),
+        "neurons": Vec::from_iter(neurons),
+        "scores": Vec::from_iter(record.neurons.iter().map(NeuronRecord::scores_file)),
         "untouched": Vec::from_iter(keys.chain([copies.home().join(CACHE)])),
     })
 }

@@ -67,7 +67,7 @@ pub(super) enum Get {
     Results {
         netuid: u16,
     },
-    /// The events from the block `since` on, or all that are kept.
+    /// The events from the block `since` on, or all.
     Events {
         name: Option<String>,
         since: Option<u64>,
@@ -131,27 +131,14 @@ pub(super) enum OfState {
     },
 }
 
-/// Epochs or events, oldest first.
-pub(super) struct Span<T> {
-    pub(super) items: Vec<T>,
-    /// Says what is left out because the node no longer has it.
-    pub(super) missing: Option<String>,
-}
-
-impl<T> Span<T> {
-    pub(super) fn whole(items: Vec<T>) -> Span<T> {
-        Span { items, missing: None }
-    }
-}
-
 /// A node, or a simulated network.
 pub(super) trait Chain {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError>;
     /// The metagraph after each of the last `epochs`, with the payments of that epoch.
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Span<(Metagraph, Payout)>, ApiError>;
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError>;
     fn results(&self, netuid: u16, names: &Names) -> Answer;
     /// The events from the block `since` on. Those that are not of this `kind` may be left out.
-    fn events(&self, kind: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError>;
+    fn events(&self, kind: Option<EventKind>, since: Option<u64>) -> Result<Vec<(u64, Event)>, ApiError>;
     fn state(&self, get: &OfState, names: &Names) -> Answer;
 }
 
@@ -166,6 +153,9 @@ impl Get {
             Get::Metagraph { netuid, mechanism } => {
                 Ok(encode(chain.metagraph(*netuid)?.of_mechanism(*mechanism)?.into_answer(names)))
             }
+            Get::History { netuid: subnets::ROOT, .. } | Get::Payments { netuid: subnets::ROOT, .. } => {
+                Err(ApiError::not_found("root has no epochs", "Pass another netuid."))
+            }
             Get::History { netuid, mechanism, epochs } => {
                 if *mechanism > 0 {
                     // Fail if the mechanism does not exist.
@@ -174,31 +164,28 @@ impl Get {
 
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
                 let rows =
-                    all.items.iter().flat_map(|(after, payout)| epoch_rows(after, payout, *mechanism, names));
-                Ok(encode(answers::Rows { rows: Vec::from_iter(rows), warning: all.missing }))
+                    all.iter().flat_map(|(after, payout)| epoch_rows(after, payout, *mechanism, names));
+                Ok(encode(Vec::from_iter(rows)))
             }
             Get::Payments { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                let rows = all.items.iter().flat_map(|(after, payout)| payments(after, payout, names));
-                Ok(encode(answers::Rows { rows: Vec::from_iter(rows), warning: all.missing }))
+                let rows = all.iter().flat_map(|(after, payout)| payments(after, payout, names));
+                Ok(encode(Vec::from_iter(rows)))
             }
             Get::Results { netuid } => chain.results(*netuid, names),
             Get::Events { name, since } => {
-                if let Some(sentence) = name.as_deref().and_then(event_names::warning) {
-                    return Err(ApiError::invalid(sentence, ""));
-                }
+                name.as_deref().map(event_names::check).transpose()?;
                 let events = chain.events(name.as_deref().map(event_names::kind), *since)?;
 
                 let mut rows = Vec::new();
-                for (height, event) in &events.items {
+                for (height, event) in &events {
                     let (event_name, fields) = name_and_fields(event);
                     if name.as_ref().is_none_or(|wanted| *wanted == event_name) {
                         let fields = readable(&event_name, fields, names);
                         rows.push(answers::Event { height: *height, name: event_name, fields });
                     }
                 }
-
-                Ok(encode(answers::Rows { rows, warning: events.missing }))
+                Ok(encode(rows))
             }
             Get::State(get) => chain.state(get, names),
         }

@@ -23,7 +23,7 @@ use super::{
     neuron_details::{self, Commitment},
     of_harness,
     profit_and_loss::Results,
-    reads::{self, Chain, Metagraph, OfState, Snapshot, Span},
+    reads::{self, Chain, Metagraph, OfState, Snapshot},
     report, uncounted,
 };
 use crate::cli::{
@@ -524,7 +524,7 @@ impl Simulation {
         let facts = uncounted::Facts {
             state: sim.state(),
             height,
-            events: self.events(None, Some(check.after + 1))?.items,
+            events: self.events(None, Some(check.after + 1))?,
             working: functions.working(height).map(|member| (member.netuid, member.key.account())).collect(),
             automatic,
             refusals: Vec::new(),
@@ -776,7 +776,7 @@ impl Chain for Simulation {
         ))
     }
 
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Span<(Metagraph, Payout)>, ApiError> {
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
         let all = self.now.epochs_of(netuid).take(epochs);
         let mut all: Vec<_> = all.map(|(after, payout)| (after.metagraph(), payout.clone())).collect();
         if all.is_empty() {
@@ -785,14 +785,14 @@ impl Chain for Simulation {
         }
 
         all.reverse();
-        Ok(Span::whole(all))
+        Ok(all)
     }
 
-    fn events(&self, _: Option<EventKind>, since: Option<u64>) -> Result<Span<(u64, Event)>, ApiError> {
+    fn events(&self, _: Option<EventKind>, since: Option<u64>) -> Result<Vec<(u64, Event)>, ApiError> {
         let first = self.now.events.partition_point(|(height, _)| Some(*height) < since);
         let blocks = self.now.events[first..].iter();
         let events = blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone())));
-        Ok(Span::whole(events.collect()))
+        Ok(events.collect())
     }
 
     fn state(&self, get: &OfState, names: &Names) -> Answer {

@@ -21,16 +21,24 @@ fn every_way_to_move_stake_blames_collateral() {
 }
 
 #[test]
-fn a_filter_warns_of_each_unknown_event() {
+fn a_filter_that_can_match_nothing_is_refused() {
     let home = Home::new();
     home.up(&["--bare"]);
     run(&home, "dev mine 1");
 
-    let line = "query events --block 1 --name EpochRan --name Trasnfer --name KappaSet";
-    let output = home.taonet(&Vec::from_iter(line.split(' ')));
-    let text = said(&output);
-    assert!(output.status.success() && text.contains("`Trasnfer`; did you mean `Transfer`?"), "{text}");
-    assert_eq!(text.matches("there is no event named").count(), 1, "{text}");
+    for (line, reason) in [
+        ("query events --block 1 --name EpochRan --name Trasnfer", "Did you mean `Transfer`?"),
+        ("query events --from 2 --to 1", "--from is after --to"),
+        ("query events --to 1", "Add --from"),
+        ("calls //Alice --since 2 --until 1", "--since is after --until"),
+    ] {
+        let output = home.taonet(&Vec::from_iter(line.split(' ')));
+        let text = said(&output);
+        assert!(!output.status.success() && text.contains(reason), "{line}: {text}");
+    }
+
+    let known = ["query", "events", "--block", "1", "--name", "EpochRan", "--name", "KappaSet"];
+    assert!(home.taonet(&known).status.success());
 }
 
 #[test]

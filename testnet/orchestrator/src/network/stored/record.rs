@@ -215,7 +215,7 @@ impl NeuronRecord {
     }
 
     /// The file in which a custom validator reports its scores.
-    pub(crate) fn scores_file(&self) -> PathBuf {
+    pub fn scores_file(&self) -> PathBuf {
         self.folder().scores()
     }
 

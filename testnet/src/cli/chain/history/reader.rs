@@ -2,9 +2,9 @@
 //!
 //! A node of an earlier release cannot send them in bulk. It is asked for the state of each epoch instead.
 
-use taonet_chain::Code;
+use taonet_chain::{Code, Genesis};
 use taonet_node::{
-    ApiError,
+    ApiError, Client,
     client::{BlockingClient, history::PastEpoch},
     proto,
 };
@@ -13,6 +13,23 @@ use taonet_simulator::explain::{grouped, payout::Payout};
 
 /// How long a read may take before it shows its progress, in seconds.
 const SILENT_SECONDS: f64 = 2.0;
+
+/// The hint for a past that the node no longer has.
+pub(crate) const KEEP_ALL: &str = "Start the network with --archive to keep all history.";
+
+/// The height of the genesis, which is above 0 in a fork.
+pub(crate) async fn genesis_height(client: &Client) -> Result<u64, ApiError> {
+    let genesis = Genesis::from_toml(&client.genesis().await?.toml);
+    Ok(genesis
+        .map_err(|error| ApiError::invalid(error, "Use the same version of taonet as the node."))?
+        .height)
+}
+
+/// The error for a request that needs the epoch in the block `lost`. `kept` epochs come after it.
+pub(crate) fn epochs_not_kept(lost: u64, kept: usize) -> ApiError {
+    let fewer = if kept > 0 { format!("Request only the last {kept}. ") } else { String::new() };
+    ApiError::not_found(format!("the epochs up to block {lost} are no longer kept"), &(fewer + KEEP_ALL))
+}
 
 /// A status line, which disappears when this value is dropped.
 pub(crate) struct Progress(Screen);
