@@ -16,7 +16,7 @@ import bittensor as bt
 
 # The limit for a question and for an answer, in bytes.
 MAX_BODY = 32 * 1024
-# A public node allows about one request a second. There, these blocks take one minute and five minutes.
+# A public node allows each IP address about one request a second. There, these blocks take one minute and five minutes.
 STEP_BLOCKS = 5
 LONGEST_PAUSE_BLOCKS = 25
 # After this time without an answer or a new block, the program reconnects.
@@ -53,6 +53,11 @@ class Retry(Exception):
         self.seconds = seconds
 
 
+def is_refusal(error: Exception) -> bool:
+    """Whether the chain or a rate limit has answered on an open connection. A new one would cost more requests."""
+    return isinstance(error, bt.ChainError) or (isinstance(error, bt.RpcPolicyError) and error.status_code is None)
+
+
 def within(seconds: float, work: Callable[[], T]) -> T:
     """Returns the result of `work`. After a timeout, its thread is abandoned."""
     result: Future[T] = Future()
@@ -79,13 +84,14 @@ class Chain:
         self.last_height, self.last_change = 0, time.monotonic()
 
     def ask(self, request: Callable[[bt.Subtensor], T]) -> T:
-        """Turns each failure into `Retry`, after which the next request reconnects."""
+        """Turns each failure into `Retry`. The next request reconnects, unless the node has only refused this one."""
         try:
             # The SDK would wait for ever for a transaction to become final.
             return within(STALL_SECONDS, partial(request, self.client))
         except Exception as error:
-            self.client.close()
-            self.client = bt.Subtensor(self.network)
+            if not is_refusal(error):
+                self.client.close()
+                self.client = bt.Subtensor(self.network)
             retry_after = getattr(error, "retry_after", None) or ""
             seconds = min(float(retry_after), 3600) if retry_after.isdecimal() else 0
             raise Retry(f"{type(error).__name__}: {error}", seconds) from error

@@ -210,6 +210,22 @@ def test_the_programs_read_once_a_minute_back_off_and_stay_away_when_told(follow
     assert follow(raising(bt.RpcPolicyError("429", retry_after="60")))[0][:4] == [60, 60, 60, 96]
 
 
+def test_the_programs_keep_their_connection_after_a_refusal(taonet):
+    net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy": None})
+    net.epochs(1)
+    connections = net.traffic("judge").connections
+
+    for fault, hit in [({"fail_next": 1}, "failed"), ({"limit": 1, "per": "2s"}, "limited")]:
+        retries = net.logs("judge", lines=999).count("trying again")
+        net.link("judge", **fault)
+        net.until(lambda retries=retries: net.logs("judge", lines=999).count("trying again") > retries, timeout=180)
+        assert getattr(net.traffic("judge").hits, hit) > 0
+
+        net.heal("judge")
+        net.until(lambda healed=net.height: net["judge"].last_update > healed, timeout=180)
+        assert net.traffic("judge").connections == connections
+
+
 def test_the_programs_leave_a_node_that_stands_still_or_never_answers(follow, monkeypatch, caplog):
     assert follow(lambda _: None, block=lambda _: 7, count=6)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
     monkeypatch.setattr("chain.STALL_SECONDS", 0.5)
