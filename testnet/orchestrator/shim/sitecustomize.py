@@ -24,13 +24,16 @@ def run_hidden() -> None:
 # Only the program of a neuron has this variable.
 if notes := os.environ.get("TAONET_FAILURE_FILE"):
     import taonet_failures
+    import taonet_pacing
     import taonet_sleeps
     import taonet_tasks
 
     folder = os.path.dirname(notes)
     taonet_failures.install(notes)
     taonet_tasks.install(folder)
-    taonet_sleeps.install(folder, os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
+    taonet_pacing.MISSED_BLOCKS.install(folder)
+    if limit := os.environ.get("TAONET_MAX_SLEEP_MS") or os.environ.get("TAONET_HIDDEN_MAX_SLEEP_MS"):
+        taonet_sleeps.install(folder, limit, os.environ.get("TAONET_MAX_SLEEP_FILE"))
 
 if copy := os.environ.get("TAONET_PROJECT_COPY"):
     import taonet_editable

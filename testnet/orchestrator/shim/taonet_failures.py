@@ -1,15 +1,17 @@
-"""Tells a neuron's wrapper whether the program has outlived its last traceback (see `programs/watchdog.rs`).
+"""Tells a neuron's wrapper that an exception has ended a thread or a task (see `programs/watchdog.rs`).
 
 A *worker* is a thread, or an asyncio task that nothing awaits.
 
 Rules:
 1. The shim notes which workers talk to the chain: through the SDK, the package `taonet` or the program `taonet`.
-2. It notes the worker in which a traceback is formatted, whether the error was handled or not.
+2. It notes the worker in which a traceback is formatted, whether the error was handled or not. A worker that talks to
+   the chain afterwards has survived that error.
 3. That worker has *ended* if it has talked to the chain and is gone, nobody has called its `join` or `is_alive`, and no
    other worker has run the same function. It was surely the program's loop if it has sent the last transaction, or if
    no other worker has talked to the chain.
-4. The program is *alive* while that worker lives. If the worker never talked to the chain, one that did counts too.
-5. Otherwise the shim says nothing, and the wrapper has only the log.
+4. As long as no worker has talked to the chain, one that an uncaught exception has ended counts in the same way. The
+   program may use a client that the shim does not know.
+5. Otherwise the shim says nothing.
 
 `sitecustomize.py` calls `install`, only in the program of a neuron. Read `install` first: its patches lead to
 `Program.talk` (rule 1) and `Program.fail` (rule 2), which run in the program's own threads. The first traceback starts
@@ -69,8 +71,8 @@ class Worker:
         # Whether it has talked to the chain, and whether the program has called its `join` or `is_alive`.
         self.has_talked = self.is_watched = False
 
-        #: When its current `time.sleep` ends, in Unix time. `taonet_sleeps` sets this.
-        self.wakes_at: float | None = None
+        #: Whether an exception that it has not caught has ended it.
+        self.has_died = False
 
     def is_alive(self) -> bool:
         runner = self.runner()
@@ -114,8 +116,7 @@ class Program:
         #: How many workers have run each function and talked to the chain.
         self.jobs: dict[object, int] = {}
 
-        #: Who has talked last, and who has sent the last transaction.
-        self.talker: Worker | None = None
+        #: Who has sent the last transaction.
         self.sender: Worker | None = None
 
         #: The last `TracebackException` of each worker, oldest first.
@@ -126,7 +127,8 @@ class Program:
 
     def talk(self, sends: bool) -> None:
         """Records that the current worker talks to the chain. `sends` means that it submits a transaction."""
-        self.talker = worker = current()
+        worker = current()
+        self.failures.pop(worker, None)
         if not worker.has_talked:
             worker.has_talked = True
             if worker.job in self.jobs or len(self.jobs) < MAX_JOBS:
@@ -154,33 +156,24 @@ class Program:
                 _thread.start_new_thread(self.follow, ())
 
     def has_ended(self, worker: Worker) -> bool:
-        """Whether a worker that talked to the chain is gone, with no sign that the program expects that (rule 3)."""
-        return worker.has_talked and not (worker.is_alive() or worker.is_watched or self.jobs.get(worker.job, 0) > 1)
+        """Whether a worker that matters is gone, with no sign that the program expects that (rules 3 and 4)."""
+        matters = worker.has_talked or (worker.has_died and not self.jobs)
+        return matters and not (worker.is_alive() or worker.is_watched or self.jobs.get(worker.job, 0) > 1)
 
     def was_the_loop(self, worker: Worker) -> bool:
         """Whether it was surely the program's main loop: it sent the last transaction, or no other job has talked."""
         return worker is self.sender or len(self.jobs) <= 1
 
     def note(self) -> dict[str, Any] | None:
-        """What the wrapper is told, or `None` for nothing. The keys must match `Note` in `programs/watchdog.rs`.
-
-        A note with `ended` names a worker that has died (rule 3). One without says that the program is alive (rule 4).
-        """
+        """The worker that has ended, or `None`. The keys and kinds must match `Trouble` in `programs/watchdog.rs`."""
         # The program's threads may add failures meanwhile.
         failures = self.failures.copy()
-
-        if ended := [worker for worker in failures if self.has_ended(worker)]:
-            worker = next(filter(self.was_the_loop, ended), ended[0])
-            lines = "".join(failures[worker].format()).splitlines()
-            return {"ended": worker.name, "is_unsure": not self.was_the_loop(worker), "traceback": lines}
-
-        if not failures:
+        if not (ended := [worker for worker in failures if self.has_ended(worker)]):
             return None
 
-        last = list(failures)[-1]
-        talker = self.talker or last
-        is_alive = last.is_alive() or (not last.has_talked and talker.is_alive())
-        return {"wakes_at": talker.wakes_at} if is_alive else None
+        worker = next(filter(self.was_the_loop, ended), ended[0])
+        kind = "Silent" if not worker.has_talked else "Ended" if self.was_the_loop(worker) else "Unsure"
+        return {"kind": kind, "worker": worker.name, "traceback": "".join(failures[worker].format()).splitlines()}
 
     def follow(self) -> None:
         """Keeps the note in the file up to date."""
@@ -251,8 +244,11 @@ def on_uncaught(error: BaseException | None, runner: Any = None) -> None:
     import traceback
 
     if error and not isinstance(error, (SystemExit, KeyboardInterrupt)):
+        worker = worker_of(runner or threading.current_thread())
+        worker.has_died = True
+
         # Building the `TracebackException` is enough: its patched constructor records it for the worker in `CALLER`.
-        token = CALLER.set(worker_of(runner or threading.current_thread()))
+        token = CALLER.set(worker)
         traceback.TracebackException.from_exception(error)
         CALLER.reset(token)
 

@@ -1,7 +1,7 @@
 """Tells a test when a client waits for the block of an extrinsic, or for the next block, so that it can make it.
 
 The test is also told when a thread enters and exits a blocking wait of the SDK, such as `wait_for_block`. `tell_tests`
-describes the protocol.
+describes the protocol. In a neuron, `MissedBlocks` notes that a program polls too slowly for the blocks.
 """
 
 from __future__ import annotations
@@ -14,10 +14,13 @@ from typing import TYPE_CHECKING, Any
 
 from taonet_chains import CHAINS
 from taonet_patches import methods
-from taonet_stacks import Polls
+from taonet_stacks import WAITING_PACKAGES, Polls, package_of, reader_of_height
 
 if TYPE_CHECKING:
     from taonet_patches import Function, Patches
+
+#: A program may miss this many blocks without a warning, as it would on mainnet while it sends a transaction.
+FEW_BLOCKS = 10
 
 
 def tell_tests(*words: object) -> None:
@@ -51,6 +54,49 @@ def announce_extrinsics(request: str) -> None:
             tell_tests("sends", digits)
 
 
+class MissedBlocks:
+    """Keeps a marker file while a program that has never subscribed has missed most blocks (`program_warnings.rs`)."""
+
+    def __init__(self) -> None:
+        self.file = ""
+        self.has_subscribed = self.is_marked = False
+
+        #: For each line that reads the height: the last height, and how many blocks it has seen and missed.
+        self.lines: dict[object, tuple[int, int, int]] = {}
+
+    def install(self, folder: str) -> None:
+        self.file = os.path.join(folder, "missed-blocks")
+        # The marker of an earlier run stays until this one has done better.
+        self.is_marked = os.path.exists(self.file)
+
+    def note(self, height: int) -> None:
+        reader = reader_of_height()
+        if not self.file or package_of(reader) in WAITING_PACKAGES:
+            return
+
+        line = reader.f_code, reader.f_lineno
+        last, seen, missed = self.lines.get(line, (height, 1, 0))
+        self.lines[line] = height, seen + (height > last), missed + max(height - last - 1, 0)
+
+        # The line that has seen the most blocks is the one that polls. Others may run once in a round.
+        _, seen, missed = max(self.lines.copy().values(), key=lambda counts: counts[1])
+        if max(seen, missed) > FEW_BLOCKS:
+            self.mark(missed > seen and not self.has_subscribed)
+
+    def mark(self, has_missed: bool) -> None:
+        if has_missed != self.is_marked:
+            self.is_marked = has_missed
+            # The neuron's folder may have been removed.
+            with suppress(OSError):
+                if has_missed:
+                    open(self.file, "wb").close()
+                else:
+                    os.remove(self.file)
+
+
+MISSED_BLOCKS = MissedBlocks()
+
+
 class Subscriber:
     """A subscription to headers. It waits for a block when it has dealt with one header and wants another."""
 
@@ -58,6 +104,8 @@ class Subscriber:
         self.port = ""
 
     def __enter__(self) -> Subscriber:
+        MISSED_BLOCKS.has_subscribed = True
+        MISSED_BLOCKS.mark(False)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -78,6 +126,7 @@ _HEIGHT_POLLS = Polls()
 
 def note_height(height: int) -> int:
     """Passes on a height that the program has read, and tells the tests if the program seems to poll for the next."""
+    MISSED_BLOCKS.note(height)
     if "TAONET_TEST_PIPES" in os.environ and _HEIGHT_POLLS.is_waiting(height):
         is_main = threading.current_thread() is threading.main_thread()
         tell_tests("polls" if is_main else "waits", "loop", CHAINS.port(), height)

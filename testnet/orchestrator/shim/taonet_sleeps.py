@@ -24,14 +24,12 @@ import math
 import os
 import sys
 import threading
-import time
 from contextlib import suppress
 from functools import wraps
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary, ref
 
-from taonet_failures import current
 from taonet_patches import apply_patches, imported, methods
 
 if TYPE_CHECKING:
@@ -117,7 +115,7 @@ class Sleeps:
     def __init__(self, limit: float, file: str | None, folder: str) -> None:
         self.longest = LongestSleep(folder)
 
-        #: The longest sleep in seconds. It is infinite if the user has set none.
+        #: The longest sleep in seconds.
         self.limit = limit
 
         #: If there is a file, the limit applies only while it exists. taonet removes it to lift the limit.
@@ -160,15 +158,7 @@ class Sleeps:
         # which the built-in one does not. A callable object behaves like the built-in.
         class Sleep:
             def __call__(self, seconds: Any, /) -> None:
-                seconds = sleeps.shortened(seconds, sys._getframe(1))
-
-                # `taonet_failures` reports when a program that sleeps after a traceback will wake up.
-                worker = current()
-                worker.wakes_at = time.time() + seconds if isinstance(seconds, (int, float)) else None
-                try:
-                    real(seconds)
-                finally:
-                    worker.wakes_at = None
+                real(sleeps.shortened(seconds, sys._getframe(1)))
 
             def __reduce__(self) -> str:
                 """Lets `pickle` pass it to another process by its name."""
@@ -216,16 +206,12 @@ class Sleeps:
         return wait_for
 
 
-def install(folder: str, milliseconds: str | None, file: str | None) -> None:
-    """`folder` is the neuron's. Without a limit, it only notes when each sleep ends.
-
-    A limit that is stored in a `file` applies only while that exists.
-    """
-    sleeps = Sleeps(int(milliseconds) / 1000 if milliseconds else math.inf, file, folder)
-
-    patches = {"time": [imported("sleep", sleeps.blocking_sleep)]}
-    if milliseconds:
-        patches["threading"] = [methods("Event", "wait", sleeps.blocking_wait)]
-        patches["asyncio"] = [imported("sleep", sleeps.async_sleep), imported("wait_for", sleeps.async_wait)]
-
+def install(folder: str, milliseconds: str, file: str | None) -> None:
+    """`folder` is the neuron's. A limit that is stored in a `file` applies only while that exists."""
+    sleeps = Sleeps(int(milliseconds) / 1000, file, folder)
+    patches = {
+        "time": [imported("sleep", sleeps.blocking_sleep)],
+        "threading": [methods("Event", "wait", sleeps.blocking_wait)],
+        "asyncio": [imported("sleep", sleeps.async_sleep), imported("wait_for", sleeps.async_wait)],
+    }
     apply_patches(patches)

@@ -51,6 +51,14 @@ def waiting_call(thread: int) -> FrameType | None:
     return call
 
 
+def reader_of_height() -> FrameType:
+    """The code that wants the height which is being read. This skips the shim's wrappers and the SDK's getters."""
+    frame = sys._getframe(1)
+    while frame.f_back and (is_shim(frame) or frame.f_code.co_name in GETTERS):
+        frame = frame.f_back
+    return frame
+
+
 class Polls(threading.local):
     """Finds the loops of a thread that read the height until it changes (case 2)."""
 
@@ -61,10 +69,7 @@ class Polls(threading.local):
 
     def is_waiting(self, height: int) -> bool:
         """Notes that the caller of the SDK has read this height, and says whether it waits for the next."""
-        # Skip the shim's wrappers and the SDK's getters, to reach the code that wants the height.
-        frame = sys._getframe(1)
-        while frame.f_back and (is_shim(frame) or frame.f_code.co_name in GETTERS):
-            frame = frame.f_back
+        frame = reader_of_height()
 
         # The event loop of a blocking client runs the reads of all its callers. They are noted in the caller's thread.
         if package_of(frame) == "asyncio":

@@ -5,8 +5,8 @@ Python's manual advises, therefore prints nothing.
 
 Rules:
 1. A task counts while it exists and nobody has retrieved its exception. The program may still do so later.
-2. So the shim writes to a file (see `programs/failed_tasks.rs`), and not to the log, in which a traceback could make a
-   healthy program look dead.
+2. So the shim writes to a file (see `programs/failed_tasks.rs`), and not to the log, from which nothing can be taken
+   back.
 
 `sitecustomize.py` calls `install`, only in the program of a neuron. The first task that fails starts one background
 thread, `FailedTasks.follow`.

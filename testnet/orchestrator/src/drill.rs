@@ -23,6 +23,7 @@ mod long_sleep;
 mod miners;
 mod newcomers;
 mod program_output;
+mod request_limit;
 mod scoring;
 mod slow_rpc;
 mod trial;

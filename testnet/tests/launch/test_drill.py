@@ -15,7 +15,7 @@ from taonet import Taonet, TaonetError
 PROGRAMS = Path(__file__).parents[1] / "python/drilled"
 # The weakness of each row, and what the row says about it.
 WEAK = {
-    "request-limit": "more than the allowed 60 in its second",
+    "request-limit": "requests within a minute (limit: about 60)",
     "half-dead-rpc": "it has set no weights in",
     "silent-miner": "has not stopped waiting for silent miner",
     "dropped-rpc": "connections that the drill closed or refused",
@@ -29,10 +29,12 @@ WEAK = {
     "garbage-answers": "its program exited",
     "restart": "a restart resets its scores",
 }
-# Changes that leave no evidence of a failure.
-SOUND = {
+# Other changes, each with its row, the result, and what the row says.
+HABITS = {
+    "reads-much-for-weights": ("request-limit", "failed", "requests within a minute"),
+    "sleeps-first": ("request-limit", "passed", "in a minute in which it set weights"),
     "is-starved": ("request-limit", "not_tried", "often starved of CPU time"),
-    "has-a-helper": ("request-limit", "passed", "requests in its first minute"),
+    "has-a-helper": ("request-limit", "passed", "in a minute in which it set weights"),
     "is-hasty": ("request-limit", "not_tried", "faster than it would on mainnet"),
     "reads-the-archive": ("pruned-state", "passed", "of its reads of old state"),
 }
@@ -61,9 +63,9 @@ miners = [{ name = "one", command = false }]
 """
 
 
-def network(name, validator, miners=("one", "two")):
+def network(name, validator, miners=("one", "two"), tempo=10):
     """Writes the generated network file with another validator, and with miners that start quickly."""
-    head = Path("subnet.toml").read_text().split("validators =")[0]
+    head = Path("subnet.toml").read_text().split("validators =")[0].replace("tempo = 10", f"tempo = {tempo}")
     judge = f'{{ name = "judge", stake = "10000", sdk = true, command = "{validator}" }}'
     light = (f'{{ name = "{one}", sdk = false, command = "python3 {PROGRAMS}/light_miner.py" }}' for one in miners)
     Path(f"{name}.toml").write_text(f"{head}validators = [{judge}]\nminers = [{', '.join(light)}]\n")
@@ -82,8 +84,10 @@ def drills(subnet):
         Path("follower.py").write_text(start + FOLLOWER)
         Path("follower.toml").write_text(FOLLOWER_NETWORK)
         started["follower"] = pool.submit(taonet.drill, "follower.toml", only="slow-rpc", timeout=300)
-        for name, (row, *_) in SOUND.items():
-            file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips")
+        for name, (row, *_) in HABITS.items():
+            # At mainnet's pace, such an epoch takes longer than the check.
+            tempo = 100 if name == "reads-much-for-weights" else 10
+            file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips", tempo=tempo)
             started[name] = pool.submit(taonet.drill, file, only=row)
         for row in WEAK:
             file = network(row, f"python3 {PROGRAMS}/weak.py {row} --allow-private-ips")
@@ -123,9 +127,9 @@ def test_lost_scores_are_reported_as_a_lead_that_shrinks(drills):
     assert leads and float(leads[1]) > float(leads[2]), sentence
 
 
-@pytest.mark.parametrize("name", SOUND)
-def test_a_row_does_not_fail_without_evidence(name, drills):
-    (row, result, words), drill = SOUND[name], drills[name].result()
+@pytest.mark.parametrize("name", HABITS)
+def test_a_row_follows_its_evidence(name, drills):
+    (row, result, words), drill = HABITS[name], drills[name].result()
     assert drill[row].result == result and words in drill[row].sentence, str(drill)
 
 

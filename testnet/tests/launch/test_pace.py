@@ -5,6 +5,7 @@ from itertools import pairwise
 
 import pytest
 from conftest import until
+from taonet import Taonet
 
 START = """
 import os, threading, time
@@ -118,6 +119,42 @@ def notes_of(taonet, tmp_path, tmp_path_factory):
 def test_a_program_that_polls_sees_every_window(notes_of, role, pause, window):
     heights, last = notes_of(role, POLLS.format(pause=pause), 4 * window)
     assert max(later - earlier for earlier, later in pairwise([*heights, last])) <= window, heights
+
+
+WATCHES = """
+while True:
+    height = int(client.block)
+    with open("new", "w") as file:
+        print(height, file=file)
+    os.replace("new", "seen")
+    {wait}
+"""
+
+
+@pytest.mark.parametrize(
+    ("wait", "max_sleep", "misses"),
+    [
+        ("time.sleep(0.5)", None, True),
+        ("time.sleep(0.5)", "20ms", False),
+        ("client.wait_for_block(height + 15)", None, False),
+    ],
+)
+def test_a_program_that_misses_most_blocks_is_named_once(tmp_path, recwarn, wait, max_sleep, misses):
+    (tmp_path / "watch.py").write_text(START + "weigh()" + WATCHES.format(wait=wait))
+    validators = [{"name": "judge", "stake": 10_000, "command": "python3 watch.py"}]
+    subnet = {"name": "s", "tempo": 1_000, "validators": validators, "miners": [{"name": "one", "command": False}]}
+
+    with Taonet(tmp_path) as taonet:
+        net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]}, max_sleep=max_sleep)
+        seen = net.folder("judge") / "workdir/seen"
+        until(seen.exists)
+        for count in (20, 20, 40):
+            net.blocks(count)
+        until(lambda: int(seen.read_text()) > net.height - 15)
+        notes = net.run("status")["notes"]
+
+    for said in (notes, [str(one.message) for one in recwarn]):
+        assert sum("judge polls the chain, and has missed most blocks" in text for text in said) == misses, said
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells that a program is asleep")

@@ -195,6 +195,16 @@ ALIVE = {
                 logging.exception("the round has failed")
                 time.sleep(600)
     """,
+    "outlives-an-error": """
+        def helper():
+            try:
+                1 / 0
+            except ZeroDivisionError:
+                logging.exception("the first attempt has failed")
+            weigh()
+        threading.Thread(target=helper).start()
+        time.sleep(600)
+    """,
     "uploads": """
         while not os.path.exists("break"):
             weigh()
@@ -229,7 +239,7 @@ ALIVE = {
 
 def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
     programs = {name: python(name, code) for name, code in (DEAD | ALIVE).items()}
-    # Without the shim, there is only the log.
+    # Without the shim, there is only the log, which decides nothing.
     programs["plain"] = python("plain", DEAD["uncaught"]).replace("python3", "python3 -I")
     net = taonet.up(network(**programs))
     Path("break").touch()
@@ -238,12 +248,11 @@ def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
         # A transaction of the programs needs its block.
         net.blocks(1, wait=False)
         status = net.run("status")
-        said = " ".join(status["notes"] + [one["sentence"] for one in status["problems"]])
-        return set(net.crashed()) >= set(DEAD) and "plain is running" in said and "backs-off: " in said and status
+        return set(net.crashed()) >= set(DEAD) and status
 
     status = eventually(reported)
     assert sorted(net.crashed()) == sorted(DEAD) and not status["well"]
-    assert sorted(one["sentence"].split()[2] for one in status["problems"]) == sorted([*DEAD, "plain"])
+    assert sorted(one["sentence"].split()[2] for one in status["problems"]) == sorted(DEAD)
     # Just before an epoch, the weights of backs-off are missing too. In every block, the crash must be reported first.
     for _ in range(22):
         net.blocks(1, wait=False)
@@ -252,20 +261,34 @@ def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
     for wait in (net.check, lambda: net.epochs(1), lambda: net.until(lambda: False)):
         with pytest.raises(TaonetError, match=r"(?s)caught: .*exited with a traceback.*the node is gone"):
             wait()
-    net.may_crash(*DEAD, "plain")
+    net.may_crash(*DEAD)
     net.until(lambda start=net.height: net.height > start + 2)
-    # A block does not wait for a program that will not wake in time.
-    with pytest.raises(TaonetError, match=r"backs-off: .*is sleeping for another \d+ s"):
-        net.epochs(2)
+    # A program that waits for long after an error gets the whole time limit, whose error shows the traceback.
+    net.kill(*(set(programs) - {"backs-off"}))
+    with pytest.raises(TaonetError, match=r"(?s)backs-off: .*its last traceback.*the node is gone.*\[Timeout\]"):
+        net.epochs(2, timeout=2)
     Path("break").unlink()
     net.restart(*programs)
     net.check()
     assert net.run("status")["well"]
 
 
-def test_a_start_ends_early_after_a_traceback_and_a_slow_one_names_its_limit(taonet, monkeypatch):
-    with pytest.raises(TaonetError, match=r"(?s)has been silent since.*ZeroDivisionError.*logs are kept"):
-        taonet.up(network("python3 -c '1/0'; sleep 600"), timeout=100)
+def test_a_program_that_prints_an_error_and_tries_again_later_starts(taonet):
+    of_node = r"printf 'Error: connect ECONNREFUSED\n    at main (/app/judge.js:3:9)\n'"
+    retries = f"sleep 12; {LOOP}"
+    net = taonet.up(network(node=f"{of_node}; {retries}", again=f"python3 -c 1/0; {retries}"), timeout=100)
+    assert "judge.js" in net.logs("node", lines=999) and net["node"].last_update and net["again"].last_update
+
+
+def test_a_start_ends_early_after_a_dead_thread_and_a_slow_one_names_its_limit(taonet, monkeypatch):
+    dies = python("judge", """
+        threading.Thread(target=lambda: 1 / 0).start()
+        while True:
+            print("Validator running")
+            time.sleep(1)
+    """)
+    with pytest.raises(TaonetError, match=r"(?s)no weights; its thread .* exited with a traceback.*ZeroDivisionError"):
+        taonet.up(network(dies), timeout=200)
     monkeypatch.setenv("TAONET_NEURON_TIMEOUT", "1s")
     expected = r"(?s)after \d+s \(to wait longer, set TAONET_NEURON_TIMEOUT=.*loading.*more time to start"
     with pytest.raises(TaonetError, match=expected):

@@ -1,13 +1,14 @@
 //! The list of the drill's faults, the steps that all of them share, and the hint for a validator that fails each.
 //!
 //! `drill.rs` calls `applies_to`, `prepare` and `try_on`. After a failure, `verdict.rs` calls `reach` and `remedy`.
-//! A new check needs a function in `connection.rs`, `chain.rs` or `miners.rs`, and an arm in each `match` here.
+//! A new check needs a function in `connection.rs`, `chain.rs`, `miners.rs` or its own file, and an arm in each
+//! `match` here.
 //!
 //! The order of the variants matters. The findings are sorted by it, and `try_on` takes `ReusedUid` and all later
 //! checks for the checks about miners.
 
 use super::{
-    chain, connection, miners, scoring, slow_rpc,
+    chain, connection, miners, request_limit, scoring, slow_rpc,
     trial::{Stop, Subject, Trial},
 };
 use crate::network::plan::Options;
@@ -83,7 +84,7 @@ impl Check {
     /// Changes the network before it starts.
     pub(super) fn prepare(self, options: &mut Options, subject: &Subject) {
         match self {
-            Check::RequestLimit => options.slot_ms = Some(connection::MAINNET_SLOT_MS),
+            Check::RequestLimit => options.slot_ms = Some(request_limit::MAINNET_SLOT_MS),
             Check::Restart => miners::add_control(options, subject.netuid),
             _ => {}
         }
@@ -146,7 +147,7 @@ impl Check {
             Check::DroppedRpc => connection::dropped(trial).await,
             Check::HalfDeadRpc => connection::half_dead(trial).await,
             Check::SlowRpc => slow_rpc::run(trial).await,
-            Check::RequestLimit => connection::request_limit(trial).await,
+            Check::RequestLimit => request_limit::run(trial).await,
             Check::RefusedWeights => chain::refused_weights(trial).await,
             Check::RateLimit => chain::rate_limit(trial).await,
             Check::WeightsVersion => chain::weights_version(trial).await,

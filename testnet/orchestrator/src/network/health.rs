@@ -37,6 +37,7 @@ use super::{
         record::{NetworkRecord, NodeRecord},
         seats::Vacancy,
     },
+    waits::program_warnings,
 };
 use node_requests::in_time;
 use std::{path::Path, time::Duration};
@@ -241,6 +242,7 @@ impl Health {
         }
 
         verdict.notes.extend(missing_shim::warning(&self.record));
+        verdict.notes.extend(program_warnings::missed_blocks(&self.record));
         verdict.notes.extend(neuron_links::notes(&self.record));
         verdict.notes.extend(self.record.sharing().note_if_moved());
         verdict

@@ -11,7 +11,7 @@
 //! Rules:
 //! 1. A wait fails when one of its neurons has crashed. Other commands may pause, kill and restart neurons meanwhile;
 //!    nothing waits for one that is paused or killed.
-//! 2. It fails at once if a neuron that it needs is silent after a traceback, or will sleep beyond the time limit.
+//! 2. It fails at once if a neuron that it needs has lost a thread or a task, and is silent (`watchdog.rs`).
 //! 3. It goes on without a neuron that is *hindered*: a link fault or a rule of the chain keeps it from sending. At a
 //!    start, a missing permit or a rate limit first gets one epoch to go away.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
@@ -36,8 +36,7 @@ use super::{
         crashes::first_crash,
         failed_tasks,
         failure::{Diagnosis, last_words, of_program},
-        refused_calls,
-        watchdog::{self, Kind},
+        refused_calls, watchdog,
     },
     stored::record::{NetworkRecord, NeuronRecord},
 };
@@ -77,7 +76,7 @@ const HINDRANCE_INTERVAL: Duration = Duration::from_millis(500);
 /// What helps if a validator is sound, but does not set weights while the chain stands still.
 pub const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between weight updates, produce blocks \
     without waiting for it (in Python, until(…) or wait=False; on the command line, omit --with-neurons), or shorten \
-    its sleeps with TAONET_MAX_SLEEP=1s (in Python, max_sleep=1)";
+    its sleeps with TAONET_MAX_SLEEP=1s (in Python, max_sleep=1); if it polls for a certain block, use 20ms";
 
 /// What a wait is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -357,21 +356,17 @@ impl Wait<'_> {
             limit = stretched.min(limit.saturating_mul(MAX_STRETCH));
         }
 
-        let left = limit.checked_sub(used);
-        match left {
-            Some(left) if !is_lost(neuron, facts, left) => Ok(true),
+        match limit.checked_sub(used) {
+            Some(_) if !is_lost(facts) => Ok(true),
             None if facts.may_rest() => Ok(false),
-            _ => Err(gave_up(neuron, facts, lack, left.is_none().then_some(limit)).await),
+            left => Err(gave_up(neuron, facts, lack, left.is_none().then_some(limit)).await),
         }
     }
 }
 
-/// Whether waiting is pointless: the neuron is silent after a traceback, or will sleep longer than the time `left`.
-pub fn is_lost(neuron: &NeuronRecord, facts: &Facts, left: Duration) -> bool {
-    match facts.trouble {
-        Some(Kind::Waits) => watchdog::trouble(neuron).is_some_and(|trouble| trouble.sleeps_beyond(left)),
-        _ => facts.state() == State::Silent,
-    }
+/// Whether waiting is pointless: the neuron has lost a thread or a task, and has shown no sign of life since.
+pub fn is_lost(facts: &Facts) -> bool {
+    facts.state() == State::Silent
 }
 
 /// What a neuron has not done, although it should have.
@@ -433,17 +428,17 @@ async fn gave_up(neuron: &NeuronRecord, facts: &Facts, lack: &str, limit: Option
         }
     }
 
+    if !diagnosis.blames_program || watchdog::trouble(neuron).is_some() {
+        return diagnosis;
+    }
+
     // Put the likeliest explanation in front of the general advice.
-    let first = match watchdog::trouble(neuron).map(|trouble| trouble.kind) {
-        _ if !diagnosis.blames_program => return diagnosis,
-        Some(Kind::Ended | Kind::Unsure) => return diagnosis,
-        Some(Kind::Silent) => {
-            "if it is only waiting to retry, make it print a line after the traceback so that \
-            taonet knows it is alive"
-        }
-        _ if neuron.is_validator() => IF_IT_SLEEPS,
-        _ if refused_calls::first(neuron).is_some() => "correct the transactions that the chain has refused",
-        _ => "if it just needs more time to start, raise the timeout",
+    let first = if neuron.is_validator() {
+        IF_IT_SLEEPS
+    } else if refused_calls::first(neuron).is_some() {
+        "correct the transactions that the chain has refused"
+    } else {
+        "if it just needs more time to start, raise the timeout"
     };
     diagnosis.error.remedy = format!("{first}. Otherwise {}", diagnosis.error.remedy);
     diagnosis

@@ -149,10 +149,8 @@ impl Wait {
                 if started.elapsed() >= self.timeout {
                     return Err(self.timeout_error(&client, record.as_ref()).await);
                 }
-                let left = self.timeout.saturating_sub(started.elapsed());
-                // `is_lost` holds if the program is silent after a traceback, or will sleep beyond the timeout.
                 if let Some(neuron) = awaited
-                    && is_lost(neuron, &Facts { may_crash: false, ..Facts::of(neuron) }, left)
+                    && is_lost(&Facts { may_crash: false, ..Facts::of(neuron) })
                 {
                     let sentence = format!("gave up waiting for {}", self.goal.text());
                     return Err(of_program(neuron, sentence).error.into());

@@ -49,8 +49,9 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 18] = [
+const INTERNAL: [&str; 19] = [
     "TAONET_FAILURE_FILE",
+    "TAONET_HIDDEN_MAX_SLEEP_MS",
     "TAONET_KEPT_LOGS",
     "TAONET_LOG_FILE",
     "TAONET_MAX_SLEEP_FILE",

@@ -404,10 +404,12 @@ async fn mine(
     let MiningRun { mined, minted, mined_s, all_s } =
         while_paused(time_control, async |signals| or_signal(signals, work).await).await?;
 
-    // Only the user at a terminal is told here, because a test mines many times, and is told at its end.
-    if let Some(record) = with_neurons.filter(|_| io::stderr().is_terminal()) {
-        for warning in program_warnings::of(record).await {
-            screen.line(format!("warning: {warning}"));
+    if let Some(record) = with_neurons {
+        program_warnings::print_once(program_warnings::missed_blocks(record), screen);
+
+        // The others cost requests. A test mines many times, and is told at its end.
+        if io::stderr().is_terminal() {
+            program_warnings::print_once(program_warnings::of(record).await, screen);
         }
     }
     for absent in time_control.absent() {

@@ -1,4 +1,4 @@
-"""The generated validator with one change. Its first argument names the row that must find it, or a sound habit."""
+"""The generated validator with one change. Its first argument names the row that must find it, or another habit."""
 
 import hashlib
 import json
@@ -83,6 +83,27 @@ def request_limit():
                 time.sleep(0.2)
 
     Thread(target=poll, daemon=True).start()
+
+
+def reads_much_for_weights():
+    """Only the minute of its weights is over the limit."""
+
+    @around(Chain, "send")
+    def _(send, self, intent):
+        for _ in range(40):
+            self.ask(self.height)
+        send(self, intent)
+
+
+def sleeps_first():
+    """It ignores the blocks, and sleeps for a tempo of mainnet before each step."""
+
+    def follow(_, step):
+        while True:
+            time.sleep(4320)
+            step()
+
+    Chain.follow = follow
 
 
 def refused_weights():

@@ -4,7 +4,8 @@
 //! even if it sleeps for seconds between its looks. So `pace.rs` takes large steps only for listeners.
 //!
 //! The nodes do not report subscriptions. A program is taken for a listener if each of the last [`EVIDENCE`] steps has
-//! woken it, while the nodes have counted no request at its ports.
+//! woken it, while the nodes have counted no request at its ports. So a program that subscribes, and also polls now
+//! and then, is a listener between its polls.
 
 use super::time::TimeControl;
 use crate::network::stored::record::NeuronRecord;

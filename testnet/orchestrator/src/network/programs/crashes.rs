@@ -4,7 +4,6 @@
 use super::{
     failure::{Diagnosis, of_program},
     wallet,
-    watchdog::{self, Kind},
 };
 use crate::network::{
     stored::record::{NetworkRecord, NeuronRecord},
@@ -74,14 +73,7 @@ pub fn death(neuron: &NeuronRecord) -> Option<ApiError> {
 
 /// What a user should know about a program, although nothing fails because of it.
 pub fn warning(neuron: &NeuronRecord) -> Option<String> {
-    let trouble =
-        watchdog::trouble(neuron).filter(|trouble| [Kind::Silent, Kind::Waits].contains(&trouble.kind));
-    let about = if neuron.folder().opened_wallet().is_set() {
-        wallet::DECLARE.to_owned()
-    } else {
-        trouble?.sentence()
-    };
-    Some(format!("{}: {about}", neuron.name))
+    neuron.folder().opened_wallet().is_set().then(|| format!("{}: {}", neuron.name, wallet::DECLARE))
 }
 
 /// The error of a neuron that has ended.

@@ -90,10 +90,7 @@ pub fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis 
 
     // Prefer the saved traceback. A program that goes on printing may have pushed it out of the searched lines.
     let run = latest_run(&log);
-    let known = match &trouble {
-        Some(trouble) if trouble.worker.is_some() => Some((&trouble.traceback[..], run)),
-        _ => None,
-    };
+    let known = trouble.as_ref().map(|trouble| (&trouble.traceback[..], run));
     match known.or_else(|| traceback::last(run)) {
         Some((traceback, after)) => {
             section("its last traceback", last(&traceback::own_frames(traceback), SHOWN_TRACEBACK));

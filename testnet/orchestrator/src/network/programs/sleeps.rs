@@ -29,6 +29,12 @@ pub(crate) fn set(network: &Path, netuid: u16, limit: Option<Duration>) -> io::R
     }
 }
 
+/// Sets a limit for the programs that start from now on without another one. Only the shim learns of it, so a program
+/// that shortens its own interval while `TAONET_MAX_SLEEP_MS` is set keeps its real one.
+pub(crate) fn set_hidden(network: &Path, limit: Duration) -> io::Result<()> {
+    files::replace(&NetworkDir::at(network).hidden_max_sleep(), limit.as_millis().to_string().as_bytes())
+}
+
 /// Stores the limits that the variable or a description give. Without either, the stored ones stay.
 pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
     let given = of_variable().map_err(|error| ApiError::invalid(error, "Example: 1s"))?;
@@ -58,5 +64,9 @@ pub(super) fn environment(dir: &Path) -> io::Result<Vec<(&'static str, OsString)
         let limit = SubnetSpec::read_max_sleep(&files::read_own(&file).ok()?).ok()?;
         Some(vec![millis(limit), ("TAONET_MAX_SLEEP_FILE", file.into())])
     };
-    Ok(stored().unwrap_or_default())
+    let hidden = || {
+        let millis = files::read_own(&NetworkDir::at(dir.parent()?).hidden_max_sleep()).ok()?;
+        Some(vec![("TAONET_HIDDEN_MAX_SLEEP_MS", millis.into())])
+    };
+    Ok(stored().or_else(hidden).unwrap_or_default())
 }

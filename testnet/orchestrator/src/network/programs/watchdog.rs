@@ -1,25 +1,20 @@
-//! Detects a program that prints a traceback and then stops working, although its process goes on.
+//! Detects a Python program that stops working after an exception, although its process goes on.
 //!
-//! The program's wrapper ([`watch`]) forms a suspicion from the log and from a note that taonet's Python shim writes.
-//! It then watches for signs of life. While there are none, it keeps a report in the neuron's folder, which other
-//! commands read with [`trouble`].
+//! The program's wrapper ([`watch`]) forms a suspicion from a note that taonet's Python shim writes. It then watches
+//! for signs of life. While there are none, it keeps a report in the neuron's folder, which other commands read with
+//! [`trouble`].
 //!
 //! The *shim* is Python code that taonet loads into the program through `PYTHONPATH`. Read `keep_report` first: it
-//! calls `suspicion` whenever the log or the note changes, and `SignsOfLife::confirm` at each check. The fields of
-//! `Note` must agree with what the shim writes. `waits/state.rs` turns the reported `Kind` into the neuron's state.
+//! calls `suspicion` and `SignsOfLife::confirm` at each check. The fields of `Note` must agree with what the shim
+//! writes. `waits/state.rs` turns the reported `Kind` into the neuron's state.
 //!
 //! Rules:
-//! 1. The shim may say that a thread or task which talked to the chain has ended after a traceback
-//!    (`shim/taonet_failures.py`). If that was the program's loop, it is [`Kind::Ended`]. If another one may be, it is
-//!    [`Kind::Unsure`].
-//! 2. Otherwise the log must end with a traceback, and the program must print nothing and use no processor time. It
-//!    [`Kind::Waits`] if the shim says that it is alive, and is [`Kind::Silent`] if not.
-//! 3. Any later sign of life clears the suspicion ([`Kind::holds`]).
+//! 1. Only the shim raises a suspicion: it names a thread or task that has ended after an exception
+//!    (`shim/taonet_failures.py`). What a program prints never counts, because it may have handled the error.
+//! 2. Any later sign of life clears the suspicion ([`Kind::holds`]).
 
-use super::traceback;
 use crate::network::{
     faults::neuron_links,
-    node::tail,
     process::Process,
     stored::{
         layout::NeuronDir,
@@ -34,7 +29,7 @@ use std::{
     fmt, fs,
     future::pending,
     path::{Path, PathBuf},
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::Duration,
 };
 use taonet_node::{files, streams::print_line};
 use tokio::time::sleep;
@@ -42,27 +37,22 @@ use tokio::time::sleep;
 /// The variable that tells the shim where to put its note.
 pub(super) const NOTE_VARIABLE: &str = "TAONET_FAILURE_FILE";
 
-/// How often the wrapper checks the log and the note. It counts checks instead of measuring time, so that the time in
-/// which it is paused does not count as silence.
+/// How often the wrapper checks the note. It counts checks instead of measuring time, so that the time in which it is
+/// paused does not count as silence.
 const CHECKS_PER_SECOND: u32 = 5;
 
 /// A program works if it uses more ticks of processor time, of 10 ms each, than this in a second.
 const IDLE_TICKS: u64 = 2;
 
-/// How many lines from the end of a log are searched.
-const SEARCHED_LINES: usize = 400;
-
-/// How much is known about a program after its traceback.
+/// How much is known about a program after one of its threads or tasks has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
     /// Its loop has ended.
     Ended,
     /// One of its threads or tasks has ended, but another has talked to the chain too.
     Unsure,
-    /// Only its log and its silence are known.
+    /// One of them has died, and the shim has seen none talk to the chain.
     Silent,
-    /// It has handled the error, and may go on.
-    Waits,
 }
 
 /// What a program has done since its traceback.
@@ -83,9 +73,8 @@ impl Kind {
     fn holds(self, since: Since) -> bool {
         let seconds = match self {
             Kind::Ended => 3,
-            Kind::Silent | Kind::Waits => 8,
             // More than two blocks of mainnet.
-            Kind::Unsure => 30,
+            Kind::Unsure | Kind::Silent => 30,
         };
 
         // After the loop has ended, another thread may go on making requests, so those prove nothing.
@@ -94,15 +83,13 @@ impl Kind {
     }
 }
 
-/// A program that has printed a traceback, and has shown no work since.
+/// A program whose thread or task has ended with a traceback, and that has shown no work since.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Trouble {
     pub(crate) kind: Kind,
     pub(crate) traceback: Vec<String>,
     /// The thread or task that has ended.
-    pub(super) worker: Option<String>,
-    /// When the program's sleep ends, in seconds since 1970.
-    wakes_at: Option<f64>,
+    worker: String,
 }
 
 /// The trouble of a running program.
@@ -113,77 +100,33 @@ pub(crate) fn trouble(neuron: &NeuronRecord) -> Option<Trouble> {
 }
 
 impl Trouble {
-    pub(crate) fn sleeps_beyond(&self, wait: Duration) -> bool {
-        self.sleep_left() > Some(wait.as_secs_f64())
-    }
-
-    fn sleep_left(&self) -> Option<f64> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
-        self.wakes_at.map(|at| at - now.as_secs_f64()).filter(|left| *left > 0.0)
-    }
-
     /// What has happened, in one line that ends with the exception.
     pub(crate) fn sentence(&self) -> String {
-        let is_python = self.traceback.iter().any(|line| line.contains("Traceback (most recent call last)"));
-        // Python prints the exception last, and the other languages first.
-        let mut plain = self.traceback.iter().filter(|line| line.starts_with(char::is_alphanumeric));
-        let exception = if is_python { plain.next_back() } else { plain.next() };
+        let exception = self.traceback.iter().rfind(|line| line.starts_with(char::is_alphanumeric));
         exception.map_or_else(|| self.to_string(), |line| format!("{self}: {line:.200}"))
     }
 }
 
 impl fmt::Display for Trouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (&self.worker, self.kind, self.sleep_left()) {
-            (Some(worker), ..) => {
-                write!(f, "its {worker} exited with a traceback, and it has sent no transaction since")
-            }
-            (_, Kind::Waits, Some(left)) => {
-                write!(f, "it printed a traceback, and is sleeping for another {left:.0} s")
-            }
-            (_, Kind::Waits, None) => write!(f, "it printed a traceback, and has been waiting ever since"),
-            _ => write!(f, "it printed a traceback, and has been silent since"),
-        }
+        write!(f, "its {} exited with a traceback, and it has sent no transaction since", self.worker)
     }
 }
 
-/// The note that the shim writes about a traceback in its program.
+/// The note that the shim writes about a thread or task that has ended.
 #[derive(Deserialize)]
 struct Note {
     pid: i32,
-    /// The name of the thread or task that has ended; `None` if none has.
-    ended: Option<String>,
-    #[serde(default)]
-    is_unsure: bool,
-    #[serde(default)]
-    traceback: Vec<String>,
-    wakes_at: Option<f64>,
+    #[serde(flatten)]
+    trouble: Trouble,
 }
 
-/// What the shim's note or the end of the log suggest. The caller still has to confirm it over time.
-fn suspicion(dir: &Path, note: Option<&str>) -> Option<Trouble> {
-    let note = note.and_then(|text| serde_json::from_str::<Note>(text).ok());
-    if let Some(Note { ended: worker @ Some(_), traceback, is_unsure, .. }) = note {
-        let kind = if is_unsure { Kind::Unsure } else { Kind::Ended };
-        return Some(Trouble { kind, traceback, worker, wakes_at: None });
-    }
-
-    let log = tail(&NeuronDir::at(dir).log(), SEARCHED_LINES);
-    let (traceback, _) = traceback::last(&log).filter(|(_, after)| after.is_empty())?;
-    let kind = if note.is_some() { Kind::Waits } else { Kind::Silent };
-    Some(Trouble {
-        kind,
-        traceback: traceback.to_vec(),
-        worker: None,
-        wakes_at: note.and_then(|note| note.wakes_at),
-    })
-}
-
-/// The text of the shim's note, while the process that wrote it lives.
-fn read_note(dir: &Path) -> Option<String> {
+/// What the shim's note suggests, while the process that wrote it lives. The caller still has to confirm it over time.
+fn suspicion(dir: &Path) -> Option<Trouble> {
     let text = files::read_own(&NeuronDir::at(dir).failure_note()).ok()?;
-    let pid = Pid::from_raw(serde_json::from_str::<Note>(&text).ok()?.pid.max(0))?;
-    test_kill_process(pid).ok().map(|()| text)
+    let note: Note = serde_json::from_str(&text).ok()?;
+    test_kill_process(Pid::from_raw(note.pid.max(0))?).ok()?;
+    Some(note.trouble)
 }
 
 /// Collects the signs of life of a program, from one traceback on.
@@ -276,30 +219,24 @@ impl Drop for WatchFiles {
     }
 }
 
-fn length_of_log(dir: &Path) -> u64 {
-    fs::metadata(NeuronDir::at(dir).log()).map_or(0, |log| log.len())
-}
-
 /// Watches the program that this process is about to start, if it belongs to a neuron with this folder.
 pub(super) fn watch(dir: Option<&Path>) -> impl Future<Output = Infallible> {
     // Do this at once and not in the future below, so that it happens before the program starts.
-    let own = dir.map(|dir| (WatchFiles(dir.into()), length_of_log(dir)));
-    if let Some((files, _)) = &own {
+    let own = dir.map(|dir| WatchFiles(dir.into()));
+    if let Some(files) = &own {
         files.remove();
     }
 
     async move {
         match own {
-            Some((files, earlier)) => keep_report(&files.0, earlier).await,
+            Some(files) => keep_report(&files.0).await,
             None => pending().await,
         }
     }
 }
 
-/// Keeps the report in `dir` up to date, for ever. The first `earlier` bytes of the log belong to earlier runs.
-async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
-    let mut last_length = earlier;
-    let mut last_note = None;
+/// Keeps the report in `dir` up to date, for ever.
+async fn keep_report(dir: &Path) -> Infallible {
     let mut suspected = None::<Trouble>;
     let mut reported = None;
     let mut signs = SignsOfLife::default();
@@ -308,20 +245,10 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
     loop {
         sleep(Duration::from_secs(1) / CHECKS_PER_SECOND).await;
 
-        let length = length_of_log(dir);
-        let note = read_note(dir);
-        if length != last_length || note != last_note {
-            let new = suspicion(dir, note.as_deref());
-
-            // Start counting again for a new incident. If the shim names an ended worker, further output is none.
-            let worker_has_ended = new.as_ref().is_some_and(|trouble| trouble.worker.is_some());
-            let is_new_incident = if worker_has_ended { new != suspected } else { length != last_length };
-            if is_new_incident {
-                signs = SignsOfLife::default();
-            }
-
-            last_length = length;
-            last_note = note;
+        // Start counting again for a new incident.
+        let new = suspicion(dir);
+        if new != suspected {
+            signs = SignsOfLife::default();
             suspected = new;
         }
 
@@ -353,7 +280,7 @@ mod tests {
         for (since, holds) in [
             (quiet(2), [false, false, false]),
             (quiet(3), [true, false, false]),
-            (quiet(8), [true, true, false]),
+            (quiet(29), [true, false, false]),
             (quiet(30), [true, true, true]),
             (Since { has_asked: true, ..quiet(30) }, [true, false, false]),
             (Since { has_sent: true, ..quiet(30) }, [false, false, false]),

@@ -289,6 +289,11 @@ impl NetworkDir {
         self.0.join(format!("max-sleep.{netuid}"))
     }
 
+    /// A longest sleep that the programs are not told of.
+    pub(crate) fn hidden_max_sleep(&self) -> PathBuf {
+        self.0.join("max-sleep.hidden")
+    }
+
     /// The programs' files as the first test of a pytest module found them.
     pub fn program_snapshot(&self) -> PathBuf {
         self.0.join(".program-files")
@@ -504,7 +509,7 @@ impl NeuronDir {
         self.0.join("waits-for-miners")
     }
 
-    /// What the shim knows about the program's last traceback.
+    /// What the shim knows about a thread or task of the program that has ended.
     pub(crate) fn failure_note(&self) -> PathBuf {
         self.0.join("failure.json")
     }
@@ -522,6 +527,11 @@ impl NeuronDir {
     /// The longest sleep that the shim has shortened.
     pub(crate) fn longest_sleep(&self) -> PathBuf {
         self.0.join("longest-sleep.json")
+    }
+
+    /// The program polls the height, and has missed most blocks. The shim spells this name too.
+    pub(crate) fn missed_blocks(&self) -> Marker {
+        Marker(self.0.join("missed-blocks"))
     }
 }
 

@@ -17,7 +17,7 @@ use taonet_node::{ApiError, Client};
 /// The warnings about what the programs have done so far. What no node answers is left out.
 pub async fn of(record: &NetworkRecord) -> Vec<String> {
     let programs = record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle());
-    let mut warnings = Vec::new();
+    let mut warnings = Vec::from_iter(missed_blocks(record));
 
     let Some(node) = record.nodes.iter().find(|node| node.is_running()) else { return warnings };
     for validator in programs.filter(|neuron| neuron.is_validator()) {
@@ -28,13 +28,28 @@ pub async fn of(record: &NetworkRecord) -> Vec<String> {
     warnings
 }
 
+/// The warning about the programs that poll the height too slowly to see most blocks (`shim/taonet_pacing.py`).
+pub fn missed_blocks(record: &NetworkRecord) -> Option<String> {
+    let mut pollers = record.neurons.iter().filter(|neuron| neuron.folder().missed_blocks().is_set());
+    let first = &pollers.next()?.name;
+    let others = match pollers.count() {
+        0 => String::new(),
+        count => format!(" (like {count} more)"),
+    };
+    Some(format!(
+        "{first}{others} polls the chain, and has missed most blocks. If it waits for a certain block, set \
+         `max_sleep = \"20ms\"`, or let it subscribe to blocks"
+    ))
+}
+
 /// Prints those warnings, and the one about the shim, unless this command has printed them already.
 pub(crate) async fn print_new(record: &NetworkRecord, screen: &mut Screen) {
     print_once(missing_shim::warning(record), screen);
     print_once(of(record).await, screen);
 }
 
-pub(super) fn print_once(warnings: impl IntoIterator<Item = String>, screen: &mut Screen) {
+/// Prints the warnings that this process has not printed yet.
+pub fn print_once(warnings: impl IntoIterator<Item = String>, screen: &mut Screen) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
     for warning in warnings {

@@ -9,7 +9,7 @@
 //!    or committed weights. After a restart, both start until they send a transaction or their axon accepts
 //!    connections.
 //! 2. Afterwards a custom validator *owes* weights from each epoch until it has set the next ones.
-//! 3. A traceback counts only while the program has done nothing since (`watchdog.rs`).
+//! 3. The end of a thread or a task counts only while the program has done nothing since (`watchdog.rs`).
 //! 4. A program that may crash, and has, is treated like one that the user has paused.
 
 use crate::network::programs::watchdog::Kind;
@@ -39,7 +39,7 @@ pub struct Facts {
     /// Whether `TAONET_MAY_CRASH` names it.
     pub may_crash: bool,
     pub life: Life,
-    /// What is known if it has printed a traceback, and has shown no work since.
+    /// What is known if one of its threads or tasks has ended with a traceback, and it has shown no work since.
     pub trouble: Option<Kind>,
     /// `None` if the chain was not asked, or the neuron has no UID.
     pub chain: Option<OnChain>,
@@ -92,7 +92,7 @@ pub(crate) enum State {
     Sending,
     /// It cannot send what it lacks.
     Hindered,
-    /// It has printed a traceback, and has done nothing since.
+    /// An exception has ended one of its threads or tasks, and it has done nothing since.
     Silent,
     /// Its process runs, but its loop has ended.
     Dead,
@@ -218,8 +218,7 @@ mod tests {
                 "ended" => facts.life = Life::Ended,
                 "loop-ended" => facts.trouble = Some(Kind::Ended),
                 "thread-ended" => facts.trouble = Some(Kind::Unsure),
-                "traceback" => facts.trouble = Some(Kind::Silent),
-                "backs-off" => facts.trouble = Some(Kind::Waits),
+                "silent" => facts.trouble = Some(Kind::Silent),
                 _ => panic!("unknown word {word}"),
             }
         }
@@ -256,13 +255,12 @@ mod tests {
             ("validator paused", State::Excused),
             ("validator weights loop-ended", State::Dead),
             ("validator loop-ended may-crash", State::Excused),
-            ("validator old-weights traceback", State::Silent),
-            ("validator traceback pending", State::Sending),
-            ("validator traceback may-crash", State::Excused),
+            ("validator old-weights silent", State::Silent),
+            ("validator silent pending", State::Sending),
+            ("validator silent may-crash", State::Excused),
             ("validator thread-ended", State::Silent),
             ("validator old-weights thread-ended", State::OwingWeights),
             ("validator weights thread-ended may-crash", State::Working),
-            ("validator old-weights backs-off", State::OwingWeights),
         ] {
             assert_eq!(facts(words).state(), state, "{words}");
         }

@@ -17,7 +17,7 @@ use crate::{
         node::NodeState,
         programs::{
             failed_tasks,
-            failure::{last_words, of_program},
+            failure::{last_traceback, last_words, of_program},
             missing_shim, refused_calls, watchdog,
         },
         stored::record::{NetworkRecord, NeuronRecord},
@@ -72,7 +72,8 @@ impl Awaited {
 
         // A program with a traceback is always a suspect. If it has done nothing since, it is the likeliest one.
         let has_traceback = |neuron: &&NeuronRecord| {
-            watchdog::trouble(neuron).is_some() || !failed_tasks::of(neuron).is_empty()
+            let is_watched = neuron.program.is_some() && neuron.is_running();
+            is_watched && (!last_traceback(neuron).is_empty() || !failed_tasks::of(neuron).is_empty())
         };
         for neuron in record.neurons.iter().filter(has_traceback) {
             if awaited.suspects.iter().all(|(suspect, _)| suspect.name != neuron.name) {
