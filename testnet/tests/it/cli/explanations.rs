@@ -156,7 +156,7 @@ fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     net.says("weights set -u 1 -k val-c --uids m2 --weights 1", &["will be revealed in block 23"]);
     net.run("subnets register -u 1 -k //Bob -H //new");
     net.epoch();
-    net.says("explain epoch", &["is hidden; it can be revealed after epoch 1", "val-c → m2 1.0000"]);
+    net.says("explain epoch", &["is hidden; it can be revealed after epoch 1", "is hidden until block 23"]);
     net.run("weights reveal -u 1 -k val-a");
     net.epoch();
     let reasons =
