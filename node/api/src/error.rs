@@ -75,7 +75,8 @@ pub fn wrap(start: &str, indent: usize, text: &str) -> String {
 
 /// The words of a text. A command in backticks counts as one word.
 fn unbreakable_words(text: &str) -> Vec<String> {
-    let is_open_command = |word: &str| word.contains("`taonet") && word.matches('`').count() == 1;
+    let is_open_command =
+        |word: &str| (word.contains("`taonet") || word.starts_with("`sed")) && word.matches('`').count() == 1;
 
     let mut words = Vec::<String>::new();
     for word in text.split_whitespace().map(printable) {

@@ -29,7 +29,7 @@ use super::{
     own::{self, AskError, Round, RoundReport, Rounds, Weights},
     protocol::{self, HttpRequest, Question},
     query::{MAX_ERROR, Query, Response},
-    questions::Questions,
+    questions::{Questions, Refusal},
     work::{Work, built_in_task},
 };
 use axum::{http::header::CONTENT_TYPE, response::IntoResponse};
@@ -42,6 +42,7 @@ use scores::{Notes, Sample, page};
 use serde_json::json;
 use std::{
     collections::BTreeMap,
+    env,
     net::SocketAddr,
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
@@ -161,23 +162,29 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, work: Work) -> Res
 
 /// The task of a subnet with the questions in `text`, which is from `file`. Logs how they were read.
 fn with_questions(subnet: &str, file: &Path, text: &str) -> Result<AnyTask, Error> {
-    let invalid = |error: String| {
-        Error::config(
-            file,
-            format!("invalid questions: {error}"),
-            "See `taonet validator --help` for the file format.",
-        )
-    };
+    let invalid =
+        |Refusal { sentence, remedy }| Error::config(file, format!("invalid questions: {sentence}"), remedy);
 
-    let questions = Questions::read(text, file, subnet).map_err(invalid)?;
-    let task =
-        AnyTask::of_subnet(subnet, Some(&questions.text)).map_err(|error| invalid(error.to_string()))?;
+    let read = if is_stored(file) {
+        Questions::read_copy(text, subnet)
+    } else {
+        Questions::read(text, file, subnet)
+    };
+    let questions = read.map_err(invalid)?;
+    let task = AnyTask::of_subnet(subnet, Some(&questions.text))
+        .map_err(|error| invalid(error.to_string().into()))?;
 
     tracing::info!("{}: {}", file.display(), questions.summary);
     if let Some(remark) = questions.remark {
         tracing::warn!("{}: {remark}", file.display());
     }
     Ok(task)
+}
+
+/// Whether a file of questions is the copy that `taonet up` or `taonet export` has made for this validator.
+fn is_stored(file: &Path) -> bool {
+    let has_name = file.extension().or(file.file_name()).is_some_and(|name| name == "questions");
+    has_name && env::var_os("TAONET_QUESTIONS").is_some_and(|given| given == file)
 }
 
 type Role = ValidatorRole<Json, Box<dyn AnyJudge>>;

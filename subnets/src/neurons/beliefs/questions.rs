@@ -4,7 +4,8 @@
 //! 1. If a line has a tab, the answer is before the first tab, and the input after it.
 //! 2. Otherwise the answer is the first word, or several words in double quotes. The rest is the input.
 //! 3. Empty lines, comments such as `# the test set`, and the spaces around an answer or an input do not count.
-//! 4. [`LINE_BREAK`] in an answer or an input stands for a line break.
+//! 4. In an answer or an input, [`LINE_BREAK`], [`CARRIAGE_RETURN`] and [`TAB`] stand for the characters that would
+//!    split its line.
 //! 5. An error begins with the number of its line.
 
 use super::{Example, Question};
@@ -15,6 +16,15 @@ const MAX_LINE_BYTES: usize = 900;
 
 /// Unicode's line separator.
 pub const LINE_BREAK: &str = "\u{2028}";
+
+/// Unicode's symbol for a carriage return.
+pub const CARRIAGE_RETURN: &str = "\u{240d}";
+
+/// Unicode's symbol for a tab. Only an answer needs it.
+pub const TAB: &str = "\u{2409}";
+
+/// The answer and the input of a line, or why the line is no question.
+pub type Row<'t> = Result<(&'t str, &'t str), Error>;
 
 /// Whether a line is a comment: its first word is `#` or a row of them, and it has no tab between its words.
 pub fn is_comment(line: &str) -> bool {
@@ -28,24 +38,26 @@ pub fn is_comment(line: &str) -> bool {
 /// # Errors
 /// A line is too long, or lacks its answer or its input.
 pub fn pairs(text: &str) -> Result<Vec<(usize, &str, &str)>, Error> {
-    let lines = lines(text)?;
-    let is_table = lines.iter().any(|(_, line)| line.trim().contains('\t'));
+    let numbered = |(number, row)| match row {
+        Ok((answer, input)) => Ok((number, answer, input)),
+        Err(error) => Err(at_line(number, &error)),
+    };
+    rows(text).into_iter().map(numbered).collect()
+}
 
-    let mut pairs = Vec::new();
-    for (number, line) in lines {
-        match pair(line, is_table).map(|(answer, input)| (answer.trim(), input.trim())) {
-            Some((answer, input)) if !answer.is_empty() && !input.is_empty() => {
-                pairs.push((number, answer, input));
-            }
-            _ => {
-                return Err(at_line(
-                    number,
-                    &Error::expected("an answer and an input, separated by a tab or a space"),
-                ));
-            }
-        }
-    }
-    Ok(pairs)
+/// Like [`pairs`], but goes on after a line that is no question.
+pub fn rows(text: &str) -> Vec<(usize, Row<'_>)> {
+    let is_table = filled_lines(text).any(|(_, line)| line.trim().contains('\t'));
+    filled_lines(text).map(|(number, line)| (number, row(line, is_table))).collect()
+}
+
+fn row(line: &str, is_table: bool) -> Row<'_> {
+    check_length(line)?;
+
+    let cells = pair(line, is_table).map(|(answer, input)| (answer.trim(), input.trim()));
+    cells
+        .filter(|(answer, input)| !answer.is_empty() && !input.is_empty())
+        .ok_or_else(|| Error::expected("an answer and an input, separated by a tab or a space"))
 }
 
 /// Splits a line into its answer and its input. The text `is_table` if any of its lines has a tab between two words.
@@ -70,22 +82,25 @@ fn pair(line: &str, is_table: bool) -> Option<(&str, &str)> {
 }
 
 /// The lines that are neither empty nor comments, with their numbers.
-pub(super) fn lines(text: &str) -> Result<Vec<(usize, &str)>, Error> {
+pub fn filled_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     // Some editors put a byte order mark at the start of a file.
     let text = text.trim_start_matches('\u{feff}');
+    (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty() && !is_comment(line))
+}
 
+/// Fails if a line is too long for a question.
+pub fn check_length(line: &str) -> Result<(), Error> {
+    if line.trim().len() > MAX_LINE_BYTES {
+        return Err(Error::expected(&format!("at most {MAX_LINE_BYTES} bytes")));
+    }
+    Ok(())
+}
+
+/// Like [`filled_lines`], but fails at the first line that is too long.
+pub(super) fn lines(text: &str) -> Result<Vec<(usize, &str)>, Error> {
     let mut lines = Vec::new();
-    for (number, line) in (1..).zip(text.lines()) {
-        let length = line.trim().len();
-        if length == 0 || is_comment(line) {
-            continue;
-        }
-        if length > MAX_LINE_BYTES {
-            return Err(at_line(
-                number,
-                &Error::expected(&format!("at most {MAX_LINE_BYTES} bytes, not {length}")),
-            ));
-        }
+    for (number, line) in filled_lines(text) {
+        check_length(line).map_err(|error| at_line(number, &error))?;
         lines.push((number, line));
     }
     Ok(lines)
@@ -99,12 +114,16 @@ pub(super) fn examples(
 ) -> Result<Vec<Example>, Error> {
     let mut examples = Vec::new();
     for (number, answer, input) in pairs(text)? {
-        let question = Question { input: input.replace(LINE_BREAK, "\n"), options: options.to_vec() };
-        let example = Example { question, truth: answer.replace(LINE_BREAK, "\n") };
+        let question = Question { input: unescaped(input), options: options.to_vec() };
+        let example = Example { question, truth: unescaped(answer) };
         check(&example).map_err(|error| at_line(number, &error))?;
         examples.push(example);
     }
     Ok(examples)
+}
+
+fn unescaped(cell: &str) -> String {
+    cell.replace(LINE_BREAK, "\n").replace(CARRIAGE_RETURN, "\r").replace(TAB, "\t")
 }
 
 fn at_line(line: usize, error: &Error) -> Error {
@@ -152,9 +171,16 @@ mod tests {
     }
 
     #[test]
+    fn symbols_stand_for_the_characters_that_would_split_a_line() {
+        let text = format!("a{TAB}b\tc{CARRIAGE_RETURN}d{LINE_BREAK}e\tf");
+        let read = examples(&text, &[], |_| Ok(())).expect("a question");
+        assert_eq!((&*read[0].truth, &*read[0].question.input), ("a\tb", "c\rd\ne\tf"));
+    }
+
+    #[test]
     fn a_line_has_at_most_900_bytes_without_the_spaces_around_it() {
         let read = |bytes| lines(&format!(" {} ", "x".repeat(bytes))).map(|lines| lines.len());
         assert_eq!(read(900), Ok(1));
-        assert_eq!(read(901), Err(Error::Parse("line 1: expected at most 900 bytes, not 901".into())));
+        assert_eq!(read(901), Err(Error::Parse("line 1: expected at most 900 bytes".into())));
     }
 }

@@ -219,15 +219,25 @@ impl BuiltIn {
             return Ok(gaps(lines(&text)?.into_iter().map(|(_, line)| line), &bigrams(), seed));
         }
 
-        let options = labels(if let Data::Samples(file) = self.data { file } else { SEE });
-        examples(questions, &options, |example| {
-            self.check(&example.question.input)?;
-
-            if !options.contains(&example.truth) {
-                return Err(Error::expected(&format!("one of the subnet's labels: {}", options.join(", "))));
-            }
-            Ok(())
+        let labels = self.labels();
+        examples(questions, &labels, |example| {
+            self.check_question(&labels, &example.truth, &example.question.input)
         })
+    }
+
+    /// The possible answers of a subnet that classifies its inputs.
+    pub fn labels(&self) -> Vec<String> {
+        labels(if let Data::Samples(file) = self.data { file } else { SEE })
+    }
+
+    /// Checks one of a validator's own questions. `labels` are those of [`BuiltIn::labels`].
+    pub fn check_question(&self, labels: &[String], answer: &str, input: &str) -> Result<(), Error> {
+        self.check(input)?;
+
+        if !labels.iter().any(|label| label == answer) {
+            return Err(Error::expected(&format!("one of the subnet's labels: {}", labels.join(", "))));
+        }
+        Ok(())
     }
 }
 

@@ -7,7 +7,7 @@ use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 const NO_BREAK: &str = "\u{a0}";
 
 /// How the commands in hints begin.
-const PROGRAMS: [&str; 5] = ["taonet ", "cd ", "mv ", "pip ", "cargo "];
+const PROGRAMS: [&str; 6] = ["taonet ", "cd ", "mv ", "pip ", "cargo ", "sed -e "];
 
 /// An indentation must leave this many columns for the text. Otherwise [`SMALL_INDENT`] replaces it.
 const MIN_TEXT_WIDTH: usize = 24;

@@ -2,13 +2,17 @@
 //! themselves.
 //!
 //! Both can have any form that [`Questions`] reads. The value is replaced by what was read, so that simulations,
-//! validators, exported manifests and the copy of a failed scenario all have the same questions.
+//! validators, exported manifests and the copy of a failed scenario all have the same questions. The new value ends
+//! with an empty line. When such a copy is read again, that shows that its columns are in order.
 
 use super::toml_strings::{self, Found};
 use crate::cli::output::{CliError, remark};
-use std::path::Path;
+use std::{fmt::Display, path::Path};
 use taonet_chain::text::{places::line_at, shortened};
-use taonet_node::{files, roles::questions::Questions};
+use taonet_node::{
+    files,
+    roles::questions::{Questions, Refusal},
+};
 use taonet_simulator::{harness::spec::is_like_path, scenario::Document};
 use taonet_subnets::neurons::registry::AnyTask;
 
@@ -31,7 +35,7 @@ pub(crate) fn included(name: &str, document: Document, folder: &Path) -> Result<
     let included = toml_strings::replace(text, |found: &Found<'_>| -> Result<_, CliError> {
         let Some(subnet) = subnet_of(&found.path) else { return Ok(None) };
         let place = || format!("{name}: line {}", line_at(text, found.span.start));
-        let questions = read(found.value, folder, subnet).map_err(|(sentence, remedy)| {
+        let questions = read(found.value, folder, subnet).map_err(|Refusal { sentence, remedy }| {
             CliError::usage(format!("{}: {}", place(), shortened(sentence)), &remedy)
         })?;
 
@@ -45,26 +49,34 @@ pub(crate) fn included(name: &str, document: Document, folder: &Path) -> Result<
     Ok(Document::new(&included))
 }
 
-/// Reads the questions for a subnet from `value`, or from the file that it names. An error is a sentence and a hint.
-fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, (String, String)> {
+/// Reads the questions for a subnet from `value`, or from the file that it names.
+fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, Refusal> {
     let file = folder.join(value);
-    let correct = "`taonet validator --help` describes the format of questions.";
+    let within = |place: &dyn Display, refusal: Refusal| Refusal {
+        sentence: format!("{place}: {}", refusal.sentence),
+        ..refusal
+    };
 
     if !is_like_path(value) && !file.is_file() {
-        let read = Questions::read(value, Path::new(""), subnet);
-        return read.map_err(|error| (format!("invalid questions: {error}"), correct.to_owned()));
+        let read = if value.ends_with("\n\n") {
+            Questions::read_copy(value, subnet)
+        } else {
+            Questions::read(value, Path::new(""), subnet)
+        };
+        return read.map_err(|refusal| within(&"invalid questions", refusal));
     }
 
     // The questions become a part of the network file, so they have its limit.
     let text = files::read_text(&file, files::MAX_FILE_BYTES).map_err(|error| {
         let missing = "Specify a path relative to this file. If the text is a question and not a path, end it \
             with \\n.";
-        (error.to_string(), if file.exists() { error.remedy() } else { missing.to_owned() })
+        let remedy = if file.exists() { error.remedy() } else { missing.to_owned() };
+        Refusal { sentence: error.to_string(), remedy }
     })?;
 
     let checked = Questions::read(&text, &file, subnet).and_then(|questions| {
         AnyTask::of_subnet(subnet, Some(&questions.text)).map_err(|error| error.to_string())?;
         Ok(questions)
     });
-    checked.map_err(|error| (format!("{}: {error}", file.display()), correct.to_owned()))
+    checked.map_err(|refusal| within(&file.display(), refusal))
 }

@@ -11,6 +11,7 @@ pub(crate) mod logs;
 mod ordinary_input;
 pub(crate) mod page;
 mod pasted_input;
+mod questions;
 mod runtimes;
 mod tables;
 mod values;

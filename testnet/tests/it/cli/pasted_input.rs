@@ -188,22 +188,8 @@ fn a_doubtful_question_gets_a_note_in_any_line() {
     let (plain, csv) =
         ("Paris capital of France?\nBern capital of Switzerland?\n", "Paris,capital of France?\n");
     let doubtful = [
-        (
-            "q.csv",
-            "Message,Category\nSee you at 8,ham\n".to_owned(),
-            "line 1 is read as a question with the answer",
-        ),
-        (
-            "q.csv",
-            format!("# export\n\nCity name;Riddle\n{}", csv.replace(',', ";")),
-            "line 3 is read as a question",
-        ),
         ("q.txt", format!("City Riddle\n{plain}"), "line 1 is read as a question"),
-        (
-            "q.csv",
-            format!("answer,input\n{csv}Question,Answer\ncapital?,Rome\n"),
-            "line 3 is read as a question, but",
-        ),
+        ("q.csv", format!("{csv}Question,Answer\ncapital?,Rome\n"), "if line 1 is a question, move it below"),
         (
             "q.txt",
             format!("{plain}#Rome capital of Italy?\n"),
@@ -223,7 +209,6 @@ fn a_doubtful_question_gets_a_note_in_any_line() {
             "Paris\tcapital of France?\n2\tRome\tcapital?\n".to_owned(),
             "line 2 has more than two columns",
         ),
-        ("q.txt", "capital of France? Paris\ncapital of Italy? Rome\n".to_owned(), "seems to come last"),
         ("q.txt", format!("{plain}# or so?\n#Rome capital?\n"), "Also, line 4 is read as a question"),
     ];
     let silent =

@@ -1,46 +1,12 @@
-//! Finds ambiguities in a file of questions, such as a line that was read as a question but may be a header. Each
-//! function returns remarks for the user. A remark names the first such line, and says how to remove the ambiguity.
+//! Finds ambiguities in single lines of a file of questions, such as a question that may be a comment. Each function
+//! returns remarks for the user. A remark names the first such line, and says how to remove the ambiguity.
 //!
-//! `Questions::read_any_form` calls these functions after it has converted the file, so they never change how a line is
-//! read, and a false alarm costs only a remark. They rely on how the crate `subnets` splits a line: at its first tab,
-//! or else after its first word or quoted phrase. A line is a comment if its first word consists of `#` and it has no
-//! tab between its words.
+//! These functions never change how a line is read, so a false alarm costs only a remark. They rely on how the crate
+//! `subnets` splits a line: at its first tab, or else after its first word or quoted phrase. A line is a comment if its
+//! first word consists of `#` and it has no tab between its words.
 
-use super::{ANSWERS, INPUTS, column, is_fence};
+use super::{Pair, is_fence, order::unknown_header};
 use taonet_subnets::neurons::beliefs::questions::is_comment;
-
-/// The number of a question's line, its answer and its input.
-type Pair<'t> = (usize, &'t str, &'t str);
-
-/// Remarks on a question that may be a header. In any line, a pair of known column names looks like one. So does the
-/// first question, if both its cells look like names and no other question has its answer. That second check runs only
-/// with `may_have_header`, which means that no header has been found and removed.
-pub(super) fn of_header(all: &[Pair<'_>], may_have_header: bool) -> Option<String> {
-    let is_known = |cell: &str| column([cell], &ANSWERS).or(column([cell], &INPUTS)).is_some();
-    if let Some((line, ..)) = all.iter().find(|(_, answer, input)| is_known(answer) && is_known(input)) {
-        return Some(format!(
-            "line {line} is read as a question, but looks like a header; if it is one, remove it"
-        ));
-    }
-
-    if !may_have_header {
-        return None;
-    }
-
-    let is_name = |cell: &str| {
-        let is_plain = cell.chars().all(|c| c.is_alphanumeric() || " _-()".contains(c));
-        is_plain && cell.starts_with(char::is_alphabetic) && cell.split(' ').count() <= 2
-    };
-    let ((line, answer, input), others) = all.split_first()?;
-    let is_like_header =
-        is_name(answer) && is_name(input) && others.iter().all(|(_, other, _)| other != answer);
-    is_like_header.then(|| {
-        format!(
-            "line {line} is read as a question with the answer {answer:?}; if it is a header, name its columns \
-             `answer` and `input`; otherwise, add a header with those names"
-        )
-    })
-}
 
 /// Remarks on a text without a header, whose lines may have been split into answer and input at the wrong place. `text`
 /// is the converted text, and `all` its questions. The line numbers are those of the user's file.
@@ -92,25 +58,12 @@ pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
         ));
     }
 
-    // Answer and input may be swapped: most answers end in a question mark, or are far longer than their inputs.
-    let most = |is_so: fn(&str, &str) -> bool| {
-        2 * all.iter().filter(|(_, answer, input)| is_so(answer, input)).count() > all.len()
-    };
-    if most(|answer, input| answer.ends_with('?') && !input.ends_with('?'))
-        || untabbed.is_none() && most(|answer, input| answer.len() > 2 * input.len())
-    {
-        doubts.push(
-            "the first column is read as the answer, but looks like the input; to change the order, add a header \
-             with `input` and `answer`"
-                .to_owned(),
-        );
-    } else if untabbed.is_some()
-        && most(|_, input| input.rsplit_once(' ').is_some_and(|(most, _)| most.ends_with('?')))
-    {
-        doubts.push(
-            "the first word is read as the answer, but the answer seems to come last; put it first"
-                .to_owned(),
-        );
+    // In a table, such a line has been refused.
+    if let Some((line, answer, _)) = unknown_header(all) {
+        doubts.push(format!(
+            "line {line} is read as a question with the answer {answer:?}; if it is a header, replace it with \
+             `answer input`; otherwise, add that header"
+        ));
     }
 
     doubts

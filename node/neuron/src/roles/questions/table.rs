@@ -1,20 +1,26 @@
-//! Questions in a table whose cells are separated by tabs, semicolons or commas.
+//! Questions in a table whose cells are separated by tabs, semicolons, commas or vertical bars.
 //!
-//! `Questions::read_any_form` first calls `separator`, which decides whether the text is a table at all. If it is,
-//! `read` converts the rows, and `doubtful_comments` adds remarks for the user. Each of them parses the text anew with
-//! `all_rows`. They get the text with its comments, because a line that looks like a comment may be inside a quoted
-//! cell.
+//! `Reading::convert` first calls `separator`, which decides whether the text is a table at all. If it is, `read`
+//! converts the rows. Each of them parses the text anew with `all_rows`. They get the text with its comments, because a
+//! line that looks like a comment may be inside a quoted cell.
 //!
-//! A header has one of the names in `ANSWERS` and one of those in `INPUTS`. Without a header, the answer is in the
-//! first column and the input in the second. `are_sentences` is true for the subnet `text`, whose questions have no
-//! answers; there only a header makes a text a table.
+//! A header names the column of the answers and that of the inputs. Without a header, the answer is in the first column
+//! and the input in the second. The questions of the subnet `text` have no answers; there only a header makes a text a
+//! table.
 
-use super::{ANSWERS, INPUTS, Lines, column, doubts};
+use super::{Form, Lines, Reading, doubts, names};
 use csv::{ReaderBuilder, StringRecord};
 use taonet_subnets::neurons::beliefs::questions::is_comment;
 
 /// The separators. Of two that fit equally well, the later one is taken, because it is rarer in text.
 const SEPARATORS: [char; 3] = [',', ';', '\t'];
+
+/// A separator that only a header can show.
+const BAR: char = '|';
+
+/// How many rows with several cells, such as a title with a comma, may stand above the header. More are probably
+/// questions.
+const MAX_WIDE_TITLES: usize = 5;
 
 /// The form of a file is judged by this many of its first rows.
 const SAMPLE: usize = 100;
@@ -48,9 +54,7 @@ impl Row {
     /// The columns of the answers and of the inputs, if this row names them. Sentences have no answers.
     fn columns(&self, are_sentences: bool) -> Option<(usize, usize)> {
         let cells: Vec<&str> = (0..self.cells.len()).map(|index| self.cell(index)).collect();
-        let input = column(cells.iter().copied(), &INPUTS)?;
-        let answer = if are_sentences { input } else { column(cells.iter().copied(), &ANSWERS)? };
-        Some((answer, input))
+        if are_sentences { names::input(&cells).map(|input| (input, input)) } else { names::columns(&cells) }
     }
 
     /// Whether this row is a comment. A spreadsheet adds quotes and empty cells to a comment when it saves the file,
@@ -64,8 +68,13 @@ impl Row {
     /// Whether this row seems to be a header: it has only single words, one of which is the name of a column.
     fn is_like_header(&self) -> bool {
         let is_word = |cell: &str| cell.trim().chars().all(|c| c.is_alphabetic() || c == '_');
-        let has = |names: &[&str]| column(self.cells.iter().collect::<Vec<_>>(), names).is_some();
-        self.cells.iter().all(is_word) && (has(&ANSWERS) || has(&INPUTS))
+        let cells = Vec::from_iter(&self.cells);
+        self.cells.iter().all(is_word) && names::answer(&cells).or(names::input(&cells)).is_some()
+    }
+
+    /// Whether this row is a line like `|---|---|`, which Markdown puts below a header.
+    fn is_rule(&self) -> bool {
+        self.cells.iter().all(|cell| cell.chars().all(|c| "-: ".contains(c)))
     }
 }
 
@@ -76,7 +85,7 @@ fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row>
 }
 
 /// Remarks on the first comment that has the cells of a question, and on the first question that looks like a comment.
-pub(super) fn doubtful_comments(text: &str, separator: char) -> impl Iterator<Item = String> {
+fn doubtful_comments(text: &str, separator: char) -> impl Iterator<Item = String> {
     let comment = all_rows(text, separator, true).find(|row| row.is_comment() && row.width() > 1);
     let comment = comment.map(|Row { line, .. }| {
         format!("line {line} is read as a comment; if it is a question, put its first cell in double quotes")
@@ -136,24 +145,41 @@ fn is_well_quoted(mut written: &str, cells: &StringRecord) -> bool {
     })
 }
 
-/// The row that names the columns. Only titles, which have a single cell, may stand above it.
-fn header(text: &str, separator: char, are_sentences: bool) -> Option<Row> {
+/// The row that names the columns. Titles may stand above it; in a copy, only those with a single cell.
+fn header(text: &str, separator: char, reading: Reading<'_>) -> Option<Row> {
     let mut sample = rows(text, separator, true).take(SAMPLE);
-    let first = if are_sentences { sample.next() } else { sample.find(|row| row.width() > 1) };
-    first.filter(|row| row.columns(are_sentences).is_some())
+    if reading.are_sentences() {
+        return sample.next().filter(|row| row.columns(true).is_some());
+    }
+
+    let titles = if reading.is_copy { 0 } else { MAX_WIDE_TITLES };
+    sample.filter(|row| row.width() > 1).take(titles + 1).find(|row| row.columns(false).is_some())
+}
+
+/// Remarks on the rows above the header that could be questions too.
+fn doubtful_titles(text: &str, separator: char, header: &Row) -> Option<String> {
+    let mut above = rows(text, separator, true).take_while(|row| row.line < header.line);
+    let Row { line, .. } = above.find(|row| row.width() > 1)?;
+    Some(format!(
+        "the header is in line {}, so all above it is read as a title; if line {line} is a question, move it below",
+        header.line
+    ))
 }
 
 /// The separator of a table; `None` if the text is no table. `extension` is that of the file, in lower case. The checks
 /// go from the most certain sign to the weakest, and the first that applies decides.
-pub(super) fn separator(text: &str, extension: &str, are_sentences: bool) -> Option<char> {
-    // A header shows the separator for certain.
-    let with_header =
-        |separator: &char| header(text, *separator, are_sentences).is_some_and(|row| row.width() > 1);
-    if let Some(separator) = SEPARATORS.into_iter().find(with_header) {
+pub(super) fn separator(text: &str, extension: &str, reading: Reading<'_>) -> Option<char> {
+    // A header shows the separator for certain. Later rows are text, in which another separator may seem to give one.
+    let with_header = |separator: char| {
+        let header = header(text, separator, reading).filter(|row| row.width() > 1)?;
+        Some((header.line, separator))
+    };
+    let headers = SEPARATORS.into_iter().chain([BAR]).filter_map(with_header);
+    if let Some((_, separator)) = headers.min_by_key(|(line, _)| *line) {
         return Some(separator);
     }
 
-    if are_sentences {
+    if reading.are_sentences() {
         return None;
     }
 
@@ -199,21 +225,30 @@ fn ends_first_cell(line: &str, separator: char) -> bool {
         || word.split_once(separator).is_some_and(|parts| word == line || is_outside_number(parts))
 }
 
-/// Adds the questions of a table to `lines`. Returns whether the table has a header.
-pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<bool, String> {
-    // Spreadsheets quote the cells of TSV, but most programs do not.
-    let quoting = separator != '\t' || rows(text, separator, true).all(|row| row.is_well_quoted);
-    let header = header(text, separator, lines.are_sentences);
-    let columns = header.as_ref().and_then(|header| header.columns(lines.are_sentences));
+/// Adds the questions of a table to `lines`.
+pub(super) fn read(
+    text: &str,
+    separator: char,
+    reading: Reading<'_>,
+    lines: &mut Lines,
+) -> Result<Form, String> {
+    // Spreadsheets quote the cells between tabs or bars, but most programs do not.
+    let quoting =
+        !['\t', BAR].contains(&separator) || rows(text, separator, true).all(|row| row.is_well_quoted);
+    let header = header(text, separator, reading);
+    let columns = header.as_ref().and_then(|header| header.columns(reading.are_sentences()));
 
     // Skip the titles above the header, the header itself, and repetitions of it.
-    let is_question =
-        |row: &Row| header.as_ref().is_none_or(|top| row.line > top.line && row.cells != top.cells);
+    let is_question = |row: &Row| {
+        let is_below = header.as_ref().is_none_or(|top| row.line > top.line && row.cells != top.cells);
+        is_below && !(separator == BAR && row.is_rule())
+    };
     for (index, row) in rows(text, separator, quoting).filter(is_question).enumerate() {
         let line = row.line;
         let width = row.width();
         let allowed = header.as_ref().map_or(2, |header| header.cells.len());
 
+        // An open quote swallows the rows after it, so they cannot be counted.
         if !row.is_well_quoted {
             return Err(format!(
                 "line {line}: a cell begins with a quote, but does not end with one; escape a quote inside a cell as \
@@ -222,8 +257,8 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
         }
 
         if index == 0 && header.is_none() && row.is_like_header() {
-            let answers = ANSWERS.join(", ");
-            let inputs = INPUTS.join(", ");
+            let answers = names::ANSWERS.join(", ");
+            let inputs = names::INPUTS.join(", ");
             return Err(format!(
                 "line {line}: a header needs an answer column ({answers}) and an input column ({inputs})"
             ));
@@ -233,16 +268,22 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
             // Keep the row as a plain line, which is later split at its first tab or word.
             lines.add_line(line, &row.cells.iter().collect::<Vec<_>>().join("\t"));
         } else if width > allowed {
-            return Err(format!(
-                "line {line}: expected {allowed} cells, not {width}; put double quotes around text that \
-                 contains {separator:?}, or add a header that names every column, including `answer` and \
-                 `input`"
-            ));
+            let cause = format!(
+                "expected {allowed} cells; put double quotes around text that contains {separator:?}, or add a header \
+                 that names every column, including `answer` and `input`"
+            );
+            lines.unfit.add(line, cause);
         } else {
             let (answer, input) = columns.unwrap_or((0, 1));
-            lines.add(line, row.cell(answer), row.cell(input))?;
+            lines.add(line, row.cell(answer), row.cell(input));
         }
     }
 
-    Ok(header.is_some())
+    let titles = header.as_ref().and_then(|header| doubtful_titles(text, separator, header));
+    Ok(Form {
+        name: if separator == '\t' { "TSV" } else { "CSV" },
+        separator: Some(separator),
+        has_names: header.is_some(),
+        doubts: titles.into_iter().chain(doubtful_comments(text, separator)).collect(),
+    })
 }

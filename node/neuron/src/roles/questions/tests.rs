@@ -2,15 +2,19 @@
 
 use super::*;
 use fuzzing::{damaged_text, fuzz};
-use taonet_subnets::neurons::{beliefs::Question, registry::AnyTask, task::Validator};
+use taonet_subnets::neurons::{
+    beliefs::{Question, questions::pairs},
+    registry::AnyTask,
+    task::Validator,
+};
 
 fn read(file: &str, text: &str) -> Result<Vec<[String; 2]>, String> {
-    let questions = Questions::read(text, file.as_ref(), "qa")?;
+    let questions = Questions::read(text, file.as_ref(), "qa").map_err(|refusal| refusal.sentence)?;
     let all = pairs(&questions.text).expect("valid questions");
     Ok(all.into_iter().map(|(_, answer, input)| [answer, input].map(str::to_owned)).collect())
 }
 
-const FORMS: [(&str, &str); 18] = [
+const FORMS: [(&str, &str); 23] = [
     ("q.txt", "Paris\tcapital of France?\nNew York\tbig, or \"not\"?\n"),
     ("q.txt", "Paris capital of France?\n\n  \"New York\" big, or \"not\"?"),
     ("q.txt", "ANSWER INPUT\nParis capital of France?\nNew York\tbig, or \"not\"?\n"),
@@ -27,6 +31,14 @@ const FORMS: [(&str, &str); 18] = [
     ("q.csv", "Cities;;\n\nid;text;label\n1;capital of France?;Paris\n2;big, or \"not\"?;New York\n"),
     ("q.csv", ",input,answer\n0,capital of France?,Paris\n1,\"big, or \"\"not\"\"?\",New York\n"),
     ("q.tsv", "# Exported: 2026\nParis\tcapital of France?\nNew York\tbig, or \"not\"?\n"),
+    (
+        "q.csv",
+        "Quiz, spring term\nQuestion,Answer\ncapital of France?,Paris\n\"big, or \"\"not\"\"?\",New York\n",
+    ),
+    ("q.csv", "Questions;Answers\ncapital of France?;Paris\nbig, or \"not\"?;New York\n"),
+    ("stdin", "Q\tA\ncapital of France?\tParis\nbig, or \"not\"?\tNew York\n"),
+    ("q.csv", "question | answer\ncapital of France? | Paris\nbig, or \"not\"? | New York\n"),
+    ("q.md", "| Q | A |\n|---|:-:|\n| capital of France? | Paris |\n| big, or \"not\"? | New York |\n"),
     ("q.jsonl", JSON),
     ("stdin", JSON),
 ];
@@ -58,7 +70,6 @@ fn an_answer_a_space_and_an_input_keep_their_meaning() {
         ("spam {\"a\":\"x\",\"b\":1}", "spam", "{\"a\":\"x\",\"b\":1}"),
         ("\"yes\" is it quoted?", "\"yes\"", "is it quoted?"),
         ("yes\t\"Hello\" is a greeting", "yes", "\"Hello\" is a greeting"),
-        ("same\tone text\tanother text", "same", "one text\tanother text"),
         ("\tParis capital of France?", "Paris", "capital of France?"),
     ];
     for (text, answer, input) in table {
@@ -68,11 +79,9 @@ fn an_answer_a_space_and_an_input_keep_their_meaning() {
     }
     let remark = |text| Questions::read(text, "q".as_ref(), "qa").expect(text).remark;
     assert!(remark("New York,largest city").is_some_and(|remark| remark.contains("if this is CSV")));
-    assert!(remark("1\tParis\tcapital").is_some_and(|remark| remark.contains("add a header")));
     assert!(
         remark("Paris\tcapital\nMy cities").is_some_and(|remark| remark.starts_with("line 2 has no tab"))
     );
-    assert!(remark("capital?\tParis").is_some_and(|remark| remark.contains("looks like the input")));
     assert_eq!(remark("Paris capital of France?"), None);
 }
 
@@ -85,12 +94,15 @@ fn errors_name_their_line() {
         ("q.txt", "Paris\tcapital\nNew York\t\n", "line 2: expected an answer"),
         ("q.csv", "a,\"b\nb\"\n\nRome,\n", "line 4: the input is missing"),
         ("q.csv", "a,b\n,c\n", "line 2: the answer is missing"),
-        ("q.csv", "a,b\nc,d, e\n", "line 2: expected 2 cells, not 3"),
+        ("q.csv", "a,b\nc,d, e\n", "line 2: expected 2 cells"),
         ("q.csv", "a,b\nc,\"d\ne,f\n", "line 2: a cell begins with a quote"),
         ("q.csv", "question,solution\na,b\n", "line 1: a header needs an answer column (answer"),
         ("q.csv", long.as_str(), "line 3: expected at most 900 bytes"),
+        ("q.csv", "Q,A,B,correct\nsum?,1,2,B\n", "2 of 2 rows do not fit: lines 1, 2: expected 2 cells"),
+        ("q.csv", "question,A,B,correct\nsum?,1,2,B\n", "line 1: a header needs an answer column"),
+        ("q", r#"{"answer":"a","input":"b\u0000"}"#, "line 1: the text contains a NUL"),
         ("q.csv", "answer,input\n", "it has no questions"),
-        ("q", "{\"answer\":1,\"input\":\"a\"}\n{\"answer\":", "line 2, column"),
+        ("q", "{\"answer\":1,\"input\":\"a\"}\n{\"answer\":", "line 2: expected one JSON object"),
         ("q", "{\"answer\":1}", "line 1: expected one of the keys input"),
         ("q", "{\"answer\":[1],\"input\":\"a\"}", "line 1: expected one answer"),
         ("q.json", "[\n{\"answer\":1,\"input\":\"a\"}\n]", "the file is a JSON array"),
@@ -108,6 +120,26 @@ fn a_miner_is_asked_an_input_with_its_line_breaks() {
     let mut judge = AnyTask::of_subnet("qa", Some(&questions.text)).expect("a task").judge("");
     let asked: Vec<Question> = serde_json::from_str(&judge.forward(0)).expect("a challenge");
     assert_eq!(asked[0].input, "2 +\n2");
+}
+
+#[test]
+fn tabs_and_carriage_returns_in_json_reach_the_miner_through_the_copy() {
+    let line = r#"{"answer":"a\tb","input":"Read this.\rName\tit"}"#;
+    let questions = Questions::read(line, "q".as_ref(), "qa").expect("valid");
+    assert!(!questions.text.contains('\r'));
+
+    let copy = Questions::read_copy(&questions.text, "qa").expect("valid");
+    assert_eq!((&copy.text, copy.remark), (&questions.text, None));
+    let mut judge = AnyTask::of_subnet("qa", Some(&copy.text)).expect("a task").judge("");
+    let asked: Vec<Question> = serde_json::from_str(&judge.forward(0)).expect("a challenge");
+    assert_eq!(asked[0].input, "Read this.\rName\tit");
+}
+
+#[test]
+fn a_copy_keeps_the_meaning_that_an_earlier_release_gave_it() {
+    for text in ["capital of France?\tParis\n", "Quiz\tspring term\nQuestion\tAnswer\ncapital?\tParis\n"] {
+        assert_eq!(Questions::read_copy(text, "qa").expect(text).text, text);
+    }
 }
 
 #[test]
@@ -193,7 +225,9 @@ fn a_question_may_begin_with_the_sign_of_a_comment() {
         let questions = Questions::read(text, file.as_ref(), "qa").expect(text);
         assert!(questions.remark.is_none_or(|remark| !remark.contains("comment")), "{text}");
         // A validator reads the result once more.
-        assert_eq!(read("q", &questions.text).expect(text)[0], [answer, input], "{text}");
+        let copy = Questions::read_copy(&questions.text, "qa").expect(text).text;
+        let (_, read_answer, read_input) = pairs(&copy).expect(text)[0];
+        assert_eq!([read_answer, read_input], [answer, input], "{text}");
     }
     let sentence =
         Questions::read(r##"{"text":"# of the queen"}"##, "q".as_ref(), "text").expect("valid").text;
