@@ -78,6 +78,11 @@ impl ApiError {
         ErrorName::parse(&self.name)
     }
 
+    /// Whether a request has failed because the node has ended, or the connection to it has.
+    pub fn is_disconnection(&self) -> bool {
+        self.known_name().is_some_and(ErrorName::is_disconnection)
+    }
+
     /// The request is invalid.
     pub fn invalid(sentence: impl fmt::Display, remedy: &str) -> ApiError {
         ApiError::named(Kind::InvalidArgument, ErrorName::InvalidRequest, sentence, remedy)

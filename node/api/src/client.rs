@@ -17,10 +17,12 @@
 mod blocking;
 pub mod history;
 mod light;
+mod lost_answers;
 mod pages;
 mod parameters;
 mod recovery;
 mod signer;
+mod signer_lock;
 
 pub use blocking::{BlockingClient, PastState};
 pub use light::{LightClient, VerifiedValue};

@@ -80,3 +80,15 @@ def test_after_a_timeout_blocks_are_made_as_before(taonet):
     with pytest.raises(TaonetError, match="is still waiting"):
         net.blocks(100_000, timeout=0.3)
     assert [node["blocks"] for node in net.run("dev", "blocks")] == ["instant"]
+
+
+def test_threads_that_share_a_signer_all_succeed(net):
+    net.fund("payer", 100)
+
+    def work(number: int) -> None:
+        net.fund(f"user{number % 4}", 2)
+        net.transfer("payer", "payee", 1)
+
+    with ThreadPoolExecutor(8) as threads:
+        list(threads.map(work, range(24)))
+    assert [net.balance(name) for name in ["user0", "user1", "user2", "user3", "payee"]] == [12, 12, 12, 12, 24]

@@ -199,6 +199,11 @@ impl ErrorName {
         matches!(self, Self::NonceUsed | Self::NonceAhead)
     }
 
+    /// Whether a node refuses a transaction with this error if another one has taken its nonce.
+    pub fn may_be_taken_nonce(self) -> bool {
+        matches!(self, Self::Known | Self::AccountFull | Self::NonceUsed)
+    }
+
     /// Whether more TAO would fix the error.
     pub fn is_lack_of_tao(self) -> bool {
         matches!(

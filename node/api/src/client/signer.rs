@@ -4,6 +4,11 @@
 //! transactions in the mempool. So a client can submit many transactions without waiting for blocks. If the mempool
 //! drops a transaction, its nonce is used again.
 //!
+//! From asking for the nonce until the node has answered the submission, a signer holds a lock (`signer_lock.rs`). So
+//! the commands and threads of one computer never choose the same nonce at the same node. Other clients take no part in
+//! that. If one of them takes the nonce first, the node refuses the transaction, and the signer signs again. After a lost
+//! answer it never does (`lost_answers.rs`).
+//!
 //! There is one exception. The owner of a stolen coldkey can freeze the coldkey, or dispute its swap. For these calls
 //! the signer takes the nonce from the state and ignores the mempool. If the thief has left a transaction with the same
 //! nonce in the mempool, the owner's call replaces it.
@@ -14,44 +19,56 @@
 //! A development network can jump between signing and submitting. After mining, the signer signs again. After a revert,
 //! the state that the call was made for is gone, so a refusal has the name `Reverted`.
 
-use super::{Client, other_version};
+use super::{Client, other_version, signer_lock::SignerLock};
 use crate::{
     api_error::{ApiError, ErrorName},
     proto,
 };
 use taonet_chain::{AccountId, Body, Call, Code, Hash, SigningKey, Transaction};
 use taonet_subnets::amount::Tao;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, OnceCell};
 
 /// For how many blocks a transaction is valid: two minutes of 250 ms blocks, almost two hours of 12 s blocks.
 pub const VALIDITY_BLOCKS: u64 = 512;
 
-/// How often a call is signed at most, if its transaction has expired before it reaches the node.
-const MAX_SIGNATURES: usize = 3;
+/// How often a call is signed at most, if its transaction expires or loses its nonce before it reaches the node.
+const MAX_SIGNATURES: usize = 20;
 
 /// A key that signs transactions, one after the other.
 pub struct Signer {
     client: Client,
     key: SigningKey,
     tip: Tao,
-    /// Held while a transaction is signed and submitted, so that two transactions never get the same nonce.
+    /// Names the network in the signer's lock.
+    genesis: OnceCell<Hash>,
+    /// Keeps the calls of this signer in the order in which they were made.
     submitting: Mutex<()>,
 }
 
 /// A submitted transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Submitted {
     /// Its id.
     pub id: Hash,
     /// The last height at which to wait for the transaction. Most transactions expire after this height; freezes,
     /// disputes, votes and vetoes never expire.
     pub wait_until: u64,
+    /// The node's branch when it was signed. A revert starts a new branch.
+    pub branch: u32,
+    /// The transaction as it was sent.
+    pub transaction: Transaction,
 }
 
 impl Client {
     /// A signer of transactions for this node.
     pub fn signer(&self, key: impl Into<SigningKey>) -> Signer {
-        Signer { client: self.clone(), key: key.into(), tip: Tao::ZERO, submitting: Mutex::default() }
+        Signer {
+            client: self.clone(),
+            key: key.into(),
+            tip: Tao::ZERO,
+            genesis: OnceCell::new(),
+            submitting: Mutex::default(),
+        }
     }
 }
 
@@ -73,8 +90,7 @@ impl Signer {
 
     async fn sign_at(&self, at: &proto::Preparation, call: Call) -> Result<Transaction, ApiError> {
         let signer = self.account();
-        let genesis =
-            Hash::from_hex(&at.genesis).ok_or_else(|| other_version("the node's genesis hash is invalid"))?;
+        let genesis = genesis_of(at)?;
 
         // The two exceptions of the module comment: the nonce, and the expiry.
         let freezes_itself =
@@ -93,33 +109,47 @@ impl Signer {
         Ok(self.key.sign(body))
     }
 
-    /// Signs `call` and submits it.
+    /// Signs `call` and submits it. If the error has the code `Unknown` or `Internal`, the node may have taken it.
     pub async fn submit(&self, call: Call) -> Result<Submitted, ApiError> {
         let _submitting = self.submitting.lock().await;
+        let account = self.account();
+        let ask = || async { genesis_of(&self.client.prepare(&account).await?) };
+        let lock = SignerLock::take(self.genesis.get_or_try_init(ask).await?, &account).await;
 
         let mut signatures = 0;
         loop {
-            let at = self.client.prepare(&self.account()).await?;
+            let at = self.client.prepare(&account).await?;
             let transaction = self.sign_at(&at, call.clone()).await?;
             signatures += 1;
 
-            let error = match self.client.submit(&transaction).await {
-                Ok(id) => return Ok(Submitted { id, wait_until: at.height.saturating_add(VALIDITY_BLOCKS) }),
-                // The node may have taken the transaction before the connection was lost.
-                Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => return Err(error),
-                Err(error) => error,
-            };
+            let wait_until = at.height.saturating_add(VALIDITY_BLOCKS);
+            let submitted = Submitted { id: transaction.id(), wait_until, branch: at.branch, transaction };
+            let Err(error) = self.client.submit(&submitted.transaction).await else { return Ok(submitted) };
 
-            // The node has refused it. Find out whether a revert was the cause.
-            // Only a development network answers this, and only such a network can revert.
-            if self.client.control().await.is_ok_and(|now| now.branch != at.branch) {
-                return Err(ApiError::reverted());
+            if error.is_disconnection() {
+                let Err(error) = self.client.send_again(&submitted, error).await else {
+                    return Ok(submitted);
+                };
+                drop(lock);
+                return Err(self.client.with_unknown_outcome(error, &submitted.id).await);
             }
-
-            // If blocks were mined in between, the transaction has expired, and is signed again.
-            if !error.is(ErrorName::Expired) || signatures == MAX_SIGNATURES {
+            if matches!(error.code, Code::Unknown | Code::Internal) {
                 return Err(error);
             }
+
+            // The node has refused it. Find out whether a revert or another client was the cause.
+            let Ok(now) = self.client.prepare(&account).await else { return Err(error) };
+            if now.branch != at.branch {
+                return Err(ApiError::reverted());
+            }
+            let is_taken =
+                now.nonce > at.nonce && error.known_name().is_some_and(ErrorName::may_be_taken_nonce);
+
+            // If blocks were mined in between, the transaction has expired. Then too it is signed again.
+            if signatures < MAX_SIGNATURES && (is_taken || error.is(ErrorName::Expired)) {
+                continue;
+            }
+            return Err(if is_taken { outrun(error) } else { error });
         }
     }
 
@@ -127,6 +157,20 @@ impl Signer {
     /// [`proto::ExecutedTransaction::into_result`].
     pub async fn execute(&self, call: Call) -> Result<proto::ExecutedTransaction, ApiError> {
         let submitted = self.submit(call).await?;
-        self.client.wait_for_transaction(&submitted.id, submitted.wait_until).await
+        self.client.receipt(&submitted).await
+    }
+}
+
+fn genesis_of(at: &proto::Preparation) -> Result<Hash, ApiError> {
+    Hash::from_hex(&at.genesis).ok_or_else(|| other_version("the node's genesis hash is invalid"))
+}
+
+/// Rewords the refusal of a nonce for a user, who has never handled one.
+fn outrun(refusal: ApiError) -> ApiError {
+    ApiError {
+        sentence: "another program keeps sending transactions with this key, so this one was not sent"
+            .to_owned(),
+        remedy: "Try again, or sign with another key.".to_owned(),
+        ..refusal
     }
 }

@@ -169,7 +169,7 @@ impl Load {
                 submitted.push(signer.submit(call).await?);
             }
 
-            for Submitted { id, wait_until } in submitted {
+            for Submitted { id, wait_until, .. } in submitted {
                 self.clients[0].wait_for_transaction(&id, wait_until).await?.into_result()?;
             }
         }

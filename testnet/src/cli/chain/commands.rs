@@ -204,9 +204,10 @@ impl ChainCommand {
             Box::pin(session.sign(signing, async |signer| self.plan(session, matches, signer).await));
         match stall_reports::needing_blocks(session.names.global(), &session.client, signed).await {
             // If the transaction was already submitted, the error also says what became of it.
-            Err(error) if session.submitted.get().is_some() => {
-                Err(stall_reports::with_fate(error, &session.client, session.submitted.get()).await)
-            }
+            Err(error) => match session.submitted.get() {
+                Some(id) => Err(stall_reports::with_fate(error, &session.client, id).await),
+                None => Err(error),
+            },
             done => done,
         }
     }

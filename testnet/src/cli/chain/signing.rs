@@ -352,25 +352,15 @@ impl Session {
             }
         };
 
-        // A development network can lose a pending transaction. Noticing that needs the signer's nonce from before.
-        let account = signer.account();
-        let before =
-            if status.dev && !signing.no_wait { self.client.prepare(&account).await.ok() } else { None };
-
         let submitting = signer.submit(call.clone());
+        let what = "the node to accept the transaction";
         let submitted =
-            match stall_reports::waiting_for(self.output, "the node to accept the transaction", submitting)
-                .await
-            {
-                Ok(submitted) => submitted,
-                Err(error) => {
-                    // Keep the secret if the connection was lost, because the node may already have accepted the call.
-                    if !matches!(error.code, Code::Unknown | Code::Internal) {
-                        remove();
-                    }
-                    return Err(stall_reports::with_fate(error, &self.client, None).await);
+            stall_reports::waiting_for(self.output, what, submitting).await.inspect_err(|error| {
+                // Keep the secret if the connection was lost, because the node may already have accepted the call.
+                if !matches!(error.code, Code::Unknown | Code::Internal) {
+                    remove();
                 }
-            };
+            })?;
         if let Some(file) = &stored {
             self.output.note(format!("saved the weights to {} for the reveal", file.display()));
         }
@@ -382,10 +372,7 @@ impl Session {
             return Ok(());
         }
 
-        // These two calls take the nonce of a transaction that is pending already.
-        let replaces = matches!(call, Call::DisputeColdkeySwap | Call::FreezeColdkey { .. });
-        let sent = before.as_ref().map(|before| stall_reports::Sent { signer: &account, before, replaces });
-        let mut executed = self.wait(submitted, sent).await?;
+        let mut executed = self.wait(&submitted, status).await?;
 
         // A proxy's transaction succeeds even if its inner call fails, but the command must fail then.
         executed.error =
@@ -469,20 +456,17 @@ impl Session {
     }
 
     /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
-    /// `sent` is given only on a development network, where [`stall_reports::unless_lost`] uses it to detect a lost
-    /// transaction.
-    async fn wait(
-        &self,
-        submitted: Submitted,
-        sent: Option<stall_reports::Sent<'_>>,
-    ) -> Result<ExecutedTransaction, ApiError> {
+    async fn wait(&self, submitted: &Submitted, status: &Status) -> Result<ExecutedTransaction, ApiError> {
         // `ChainCommand::run` reads this to tell the user the transaction's ID after Ctrl-C or an error.
         let _ = self.submitted.set(submitted.id);
-        let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
         let what = "a block with the transaction; `taonet status` shows whether blocks are being produced";
-        let executed = stall_reports::waiting_for(self.output, what, receipt);
 
-        let Some(sent) = sent else { return executed.await };
+        let client = &self.client;
+        if !status.dev {
+            let wait = || client.wait_for_transaction(&submitted.id, submitted.wait_until);
+            return stall_reports::waiting_for(self.output, what, client.receipt_from(submitted, wait)).await;
+        }
+
         let control = self.client.control().await.ok();
         let no_block_comes =
             control.is_some_and(|now| now.production() == Production::Manual && now.horizon <= now.height);
@@ -492,7 +476,8 @@ impl Session {
             self.output.warn("blocks are produced manually: run `taonet dev mine 1` in another terminal");
         }
 
-        stall_reports::unless_lost(&self.client, sent, executed).await
+        let receipt = client.receipt_from(submitted, || stall_reports::unless_lost(client, submitted));
+        stall_reports::waiting_for(self.output, what, receipt).await
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those

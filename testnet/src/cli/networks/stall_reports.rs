@@ -1,7 +1,7 @@
 //! Wrappers for slow work. They tell the user what a command is waiting for. If the network is on this computer, they
 //! also end the wait for a block that can never come.
 //!
-//! Each wrapper takes the work as a future and passes its result on, so they can be nested. `waiting_for` and the two
+//! A wrapper takes the work as a future and passes its result on, so they can be nested. `waiting_for` and the two
 //! `naming_` functions only print. `needing_blocks`, `awaiting_blocks` and `unless_lost` can also fail, and then drop
 //! the unfinished work. `health::lasting` gives up only after it has found a problem several times without a new block.
 //!
@@ -12,8 +12,8 @@ use crate::cli::{
     output::Output,
 };
 use std::{future::pending, pin::pin, time::Duration};
-use taonet_chain::{AccountId, Code, Hash};
-use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Preparation};
+use taonet_chain::{Code, Hash};
+use taonet_node::{ApiError, Client, ErrorName, cli::Global, client::Submitted, proto::ExecutedTransaction};
 use taonet_orchestrator::{
     network::{
         health::{self, Health},
@@ -135,28 +135,18 @@ pub(crate) async fn naming_paused_nodes<T>(
     }
 }
 
-/// A transaction that has been submitted.
-pub(crate) struct Sent<'a> {
-    pub(crate) signer: &'a AccountId,
-    /// The node's branch and the signer's next nonce, from before the submission.
-    pub(crate) before: &'a Preparation,
-    /// Whether the transaction takes the nonce of one that was already pending.
-    pub(crate) replaces: bool,
-}
-
-/// Runs `wait` for the receipt of a transaction, but fails if the node loses the transaction.
+/// Waits for the receipt of a transaction on a development network, but fails if the node loses the transaction.
 ///
 /// A lost transaction gets no receipt. It is lost after a revert, which starts a new branch, or if it is a call without
-/// a fee that has become invalid. In the second case the signer's next nonce falls back to its earlier value.
-pub(crate) async fn unless_lost<T>(
-    client: &Client,
-    Sent { signer, before, replaces }: Sent<'_>,
-    wait: impl Future<Output = Result<T, ApiError>>,
-) -> Result<T, ApiError> {
+/// a fee that has become invalid. In the second case the signer's next nonce falls back to that of the transaction.
+pub(crate) async fn unless_lost(client: &Client, sent: &Submitted) -> Result<ExecutedTransaction, ApiError> {
+    let wait = client.wait_for_transaction(&sent.id, sent.wait_until);
+    let body = &sent.transaction.body;
+
     // If the node does not answer, `wait` reports that.
-    let loss = async || match client.prepare(signer).await.ok()? {
-        now if now.branch != before.branch => Some(ApiError::reverted()),
-        now if now.nonce <= before.nonce && !replaces => Some(ApiError::named(
+    let loss = async || match client.prepare(&body.signer).await.ok()? {
+        now if now.branch != sent.branch => Some(ApiError::reverted()),
+        now if now.nonce <= body.nonce => Some(ApiError::named(
             Code::Expired,
             ErrorName::Dropped,
             "the node dropped the transaction",
@@ -187,23 +177,10 @@ pub(crate) async fn unless_lost<T>(
     }
 }
 
-/// Whether a request has failed because the node has ended, or the connection to it has.
-fn is_disconnected(error: &ApiError) -> bool {
-    error.known_name().is_some_and(ErrorName::is_disconnection)
-}
-
-/// Adds to an error what has become of the transaction that was being sent.
-pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&Hash>) -> ApiError {
-    if is_disconnected(&error) {
-        let what = if client.status().await.is_ok() { &error.sentence } else { "the node exited" };
-        error.sentence = format!("{what}; the transaction may have been executed");
-        let check = id.map_or("check the state".to_owned(), |id| format!("run `taonet query tx {id}`"));
-        error.remedy =
-            format!("Run `taonet status` to check the nodes. Before you resend the transaction, {check}.");
-    } else if let Some(id) = id
-        && error.known_name().is_some_and(ErrorName::leaves_transaction_pending)
-    {
+/// Adds to an error what has become of the transaction with this id.
+pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: &Hash) -> ApiError {
+    if error.known_name().is_some_and(ErrorName::leaves_transaction_pending) {
         error.sentence += &format!("; the transaction {id} is still pending");
     }
-    error
+    client.with_unknown_outcome(error, id).await
 }

@@ -188,18 +188,16 @@ impl Node {
                 names.require_trusted(&status)?;
                 confirm(names.global().yes, call.name(), &status)?;
 
-                let before = client.prepare(&origin).await?;
                 let signer = client.signer(key);
                 let submitted = signer.submit(call.clone()).await?;
 
                 // Wait for the receipt, but fail if no block can come, or if the node loses the transaction.
-                let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
-                let executed = stall_reports::needing_blocks(names.global(), client, executed);
-                let sent = stall_reports::Sent { signer: &origin, before: &before, replaces: false };
-                let executed = match stall_reports::unless_lost(client, sent, executed).await {
+                let receipt =
+                    client.receipt_from(&submitted, || stall_reports::unless_lost(client, &submitted));
+                let executed = match stall_reports::needing_blocks(names.global(), client, receipt).await {
                     Ok(executed) => executed,
                     Err(error) => {
-                        return Err(stall_reports::with_fate(error, client, Some(&submitted.id)).await);
+                        return Err(stall_reports::with_fate(error, client, &submitted.id).await);
                     }
                 };
 

@@ -13,6 +13,7 @@ pub(crate) mod page;
 mod pasted_input;
 mod questions;
 mod runtimes;
+mod shared_signers;
 mod tables;
 mod values;
 mod widths;
