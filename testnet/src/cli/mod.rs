@@ -35,7 +35,7 @@ use std::{
 };
 use taonet_node::{
     cli::{Global, NodeCommand},
-    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names},
+    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_hints, use_names},
 };
 use taonet_orchestrator::{
     network::{process::open_files, wrap},
@@ -171,7 +171,8 @@ pub fn run() -> ExitCode {
         layout::use_terminal(stdout_width);
     }
     layout::complete_commands_with(|command| same_network::complete(command, is_command));
-    taonet_node::telemetry::wrap_lines_with(|line| fit_log(&layout::complete_commands(line), stderr_width()));
+    taonet_node::telemetry::wrap_lines_with(|line| fit_log(line, stderr_width()));
+    use_hints(|hint| layout::pastable(hint));
 
     if let Some(code) = explain::terms::instead_of_topic(&words) {
         return stdout::finish(code);
@@ -224,9 +225,6 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Na
     same_network::remember(matches, names.global());
 
     let typed = commands::typed(commands, matches);
-    let is_ask = matches.subcommand_name() == Some("ask");
-    output::MAY_SHOW_USERS_TEXT.store(typed.is_some() || is_ask, Ordering::Relaxed);
-
     let is_query = typed.is_some_and(|(command, _)| matches!(command.action, commands::Action::Query(_)));
     if is_query || matches.subcommand_name() == Some("explain") {
         // A command that changes nothing may read ambiguous hex digits as a seed.

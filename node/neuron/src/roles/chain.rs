@@ -503,6 +503,19 @@ pub(super) fn name(account: &AccountId) -> String {
     NAMES.get().and_then(|name_of| name_of(account)).unwrap_or_else(|| account.to_string())
 }
 
+static HINTS: OnceLock<fn(&str) -> String> = OnceLock::new();
+
+/// Sets the function that adds options, such as `-n`, to the commands that the log suggests. Only the first call has an
+/// effect.
+pub fn use_hints(complete: fn(&str) -> String) {
+    HINTS.get_or_init(|| complete);
+}
+
+/// A hint whose commands act on the network of this process. It must not contain what a user or a miner has written.
+pub(super) fn pastable(hint: &str) -> String {
+    HINTS.get().map_or_else(|| hint.to_owned(), |complete| complete(hint))
+}
+
 /// Loads the key, and creates a client for each node in `args`. The nodes do not have to be running yet.
 pub fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
     // The argument is a path, unless it looks like a secret and no such file exists.

@@ -212,9 +212,8 @@ impl<'c, C: Chain> Customer<'c, C> {
         let channel = Channel { payer: self.key.account(), payee: miner.hotkey, netuid: question.netuid };
         let view = self.chain.channel(channel).await.map_err(|error| error.to_string())?;
         if let Some(block) = view.closes_at {
-            return Err(format!(
-                "the channel is closing; run `taonet channel close` again at block {block} or later"
-            ));
+            let command = chain::pastable("`taonet channel close`");
+            return Err(format!("the channel is closing; run {command} again at block {block} or later"));
         }
 
         // The voucher raises the channel's total by the price. If the channel cannot cover that, deposit first.

@@ -20,7 +20,7 @@ pub(super) use server::{Server, Source};
 
 use super::{
     activity::Activity,
-    chain::{Chain, HeadFollower, Owners, RoleArgs, Subnet, invalid, name, open, subnet_name},
+    chain::{Chain, HeadFollower, Owners, RoleArgs, Subnet, invalid, name, open, pastable, subnet_name},
     customer::Customer,
     own,
     protocol::{self, CONNECTION_TIME, ENVELOPE_BYTES, Job, MAX_BODY_BYTES, MAX_OWN_WORK_TIME},
@@ -354,9 +354,8 @@ async fn log_incentive<C: Chain>(chain: &C, subnet: &Subnet, server: &Server) {
             );
         }
         Some(me) if me.incentive == 0 => {
-            tracing::info!(
-                "block {height}: no reward in the last epoch; see `taonet explain neuron {name} -u {netuid}`"
-            );
+            let command = pastable(&format!("`taonet explain neuron {name} -u {netuid}`"));
+            tracing::info!("block {height}: no reward in the last epoch; see {command}");
         }
         Some(me) => {
             let percent = f64::from(me.incentive) * 100.0 / f64::from(u16::MAX);
@@ -364,9 +363,8 @@ async fn log_incentive<C: Chain>(chain: &C, subnet: &Subnet, server: &Server) {
         }
         None => {
             let coldkey = coldkey_to_register(owners);
-            tracing::warn!(
-                "{name} has no UID: run `taonet subnets register -u {netuid} -H {name} -k {coldkey}`"
-            );
+            let command = pastable(&format!("`taonet subnets register -u {netuid} -H {name} -k {coldkey}`"));
+            tracing::warn!("{name} has no UID: run {command}");
         }
     }
 }
@@ -428,6 +426,6 @@ async fn commit<C: Chain>(chain: &C, server: &Server, miner: &own::StartedMiner,
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
     match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
         Ok(()) => tracing::info!("published on chain: validators can now reach this miner at {address}"),
-        Err(error) => tracing::warn!("failed to publish {address}: {error} {}", error.remedy),
+        Err(error) => tracing::warn!("failed to publish {address}: {error} {}", pastable(&error.remedy)),
     }
 }

@@ -39,7 +39,7 @@ mod work;
 mod tests;
 
 pub use activity::Activity;
-pub use chain::{RoleArgs, use_names};
+pub use chain::{RoleArgs, use_hints, use_names};
 pub use customer::{BuyerArgs, Market, Purchase};
 pub use gateway::Gateway;
 pub use miner::MinerArgs;

@@ -23,7 +23,8 @@ pub(super) mod scores;
 use super::{
     activity::{self, Activity},
     chain::{
-        Chain, Head, HeadFollower, Neuron, RevealTiming, RoleArgs, Rules, Subnet, name, open, subnet_name,
+        Chain, Head, HeadFollower, Neuron, RevealTiming, RoleArgs, Rules, Subnet, name, open, pastable,
+        subnet_name,
     },
     customer::Customer,
     own::{self, AskError, Round, RoundReport, Rounds, Weights},
@@ -537,7 +538,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             let result = set.await;
             if let Err(error) = &result {
                 let sentence = error.to_string();
-                tracing::warn!("weights were not set: {}. {}", sentence.trim_end_matches('.'), error.remedy);
+                tracing::warn!(
+                    "weights were not set: {}. {}",
+                    sentence.trim_end_matches('.'),
+                    pastable(&error.remedy)
+                );
             }
             JobResult::WeightsSet { accepted: result.is_ok() }
         }

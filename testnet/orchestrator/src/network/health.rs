@@ -47,6 +47,7 @@ use taonet_node::{
     health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
     proto::{Control, Production, Status},
 };
+use taonet_simulator::layout::pastable;
 use tokio::time::sleep;
 
 /// How many checks in a row must find a problem before a wait fails. A node restarts in less time than they take.
@@ -90,7 +91,7 @@ fn missed_revert_error(snapshot: &HealthSnapshot) -> Option<ApiError> {
     }
 
     let remedy = "Follow the advice above to bring all nodes onto the same branch.";
-    let sentence = format!("{}; {}", problem.sentence, problem.remedy);
+    let sentence = format!("{}; {}", problem.sentence, pastable(&problem.remedy));
     Some(ApiError::named(Code::Internal, problem.name, sentence, remedy))
 }
 
@@ -209,6 +210,7 @@ impl Health {
         self.ask_other_computers().await;
 
         let mut verdict = self.snapshot.verdict();
+        verdict.notes = verdict.notes.iter().map(pastable).collect();
         if !self.record.nodes.iter().any(NodeRecord::is_running)
             && !verdict.problems.iter().any(Problem::stops_blocks)
         {
@@ -347,7 +349,7 @@ impl Health {
     /// The lines that tell a user of the problem, or else of vacant seats.
     pub fn warnings(&self) -> Vec<String> {
         match self.problem() {
-            Some(problem) => vec![problem.sentence, problem.remedy],
+            Some(problem) => vec![problem.sentence, pastable(problem.remedy)],
             None => self.vacancies().iter().map(Vacancy::remedy).collect(),
         }
     }

@@ -42,10 +42,9 @@ pub fn fit_log(text: &str, width: Option<usize>) -> String {
     Vec::from_iter(lines).join("\n")
 }
 
-/// Completes the commands in a text, and fits it to the terminal of stderr. In a log, its lines stay whole.
+/// Fits a text to the terminal of stderr. In a log, its lines stay whole.
 pub fn fit_stderr(text: &str) -> String {
-    let text = layout::complete_commands(text);
-    stderr_width().map(|width| layout::fit(&text, width)).unwrap_or(text)
+    stderr_width().map_or_else(|| text.to_owned(), |width| layout::fit(text, width))
 }
 
 /// Prints a note or a warning on stderr, fitted to its terminal and with its control characters escaped.

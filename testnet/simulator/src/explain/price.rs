@@ -4,6 +4,7 @@
 //! whether the chain would allow the trade.
 
 use super::{long_decimal, ratio};
+use crate::layout::pastable;
 use serde::Serialize;
 use taonet_chain::{
     CallError,
@@ -186,7 +187,7 @@ fn refusal(state: &dyn StateRead, netuid: u16, order: Order) -> Option<Refused> 
         return None;
     };
 
-    let sentence = format!("{} {}", error.sentence(), error.remedy());
+    let sentence = format!("{} {}", error.sentence(), pastable(error.remedy()));
     Some(Refused { name: error.name().to_owned(), sentence })
 }
 

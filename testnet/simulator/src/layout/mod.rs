@@ -5,7 +5,7 @@
 //!    command: a line break inside either would spoil it for copying.
 //! 2. Without a terminal, the layout is fixed: paragraphs have [`WIDTH`] columns, and tables keep all their columns.
 //! 3. Text that only helps to read a result goes through [`legend`], so that `--quiet` omits it.
-//! 4. Text goes through [`complete_commands`] before it is printed, so that a pasted hint acts on the same network.
+//! 4. A hint goes through [`pastable`] where it is written, so that its commands act on the same network.
 //!
 //! The module is in this crate because the screens of `explain` are. It never looks for a terminal itself: the
 //! program calls [`use_terminal`], so a library's users and tests always get the fixed layout.
@@ -50,9 +50,15 @@ pub fn complete_commands_with(complete: fn(&str) -> String) {
     COMPLETE_COMMAND.get_or_init(|| complete);
 }
 
-/// Adds the missing options to each command in a text.
-pub fn complete_commands(text: &str) -> String {
-    COMPLETE_COMMAND.get().map_or_else(|| text.to_owned(), |complete| text::map_commands(text, complete))
+/// Adds to each command in a hint the options, such as `-n`, with which the running command has chosen its network.
+///
+/// Pass only taonet's own words. Whatever a user or a program has written may look like a command too, so join it to
+/// the result. Stored text gets no options.
+pub fn pastable(hint: impl AsRef<str>) -> String {
+    match COMPLETE_COMMAND.get().filter(|_| !IGNORES_TERMINAL.get()) {
+        Some(complete) => text::map_commands(hint.as_ref(), complete),
+        None => hint.as_ref().to_owned(),
+    }
 }
 
 /// The width of the terminal that shows the results; `None` if they go to a pipe or a file.

@@ -31,6 +31,7 @@ use taonet_node::{
 };
 use taonet_orchestrator::network::neurons::TOUR;
 use taonet_simulator::explain;
+use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
     registry::AnyTask,
@@ -112,7 +113,7 @@ impl Buyer {
         // A payment channel opens with a deposit, which needs a block. Tell the user why there may be a wait.
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
             output.warn(
-                "blocks are produced manually: to confirm a deposit, run `taonet dev mine 1` in another terminal",
+                pastable("blocks are produced manually: to confirm a deposit, run `taonet dev mine 1` in another terminal"),
             );
         } else if !status.dev {
             output.note("the first payment to each miner must wait until its deposit is in a block");
@@ -216,9 +217,9 @@ impl Ask {
             if self.wait {
                 output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
-                    output.warn(
+                    output.warn(pastable(
                         "timed block production is off: run `taonet dev blocks interval` in another terminal",
-                    );
+                    ));
                 }
             }
 
@@ -311,7 +312,7 @@ async fn check_question_without_gap(client: &Client, netuid: u16, names: &Names)
         return Ok(());
     }
 
-    let remedy = format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
+    let remedy = pastable(format!("Use {GAP} for the missing word: taonet ask text \"off with her {GAP}\""));
     let counters = methods.iter().filter(|method| ["frequency", "left", "sides"].contains(method)).count();
     if counters == serving.len() {
         return Err(ApiError::invalid(

@@ -25,6 +25,7 @@ use taonet_node::{
 use taonet_orchestrator::network::{
     faults::links::Quorum, health::node_requests::in_time, stored::seats::dependence,
 };
+use taonet_simulator::layout::pastable;
 
 /// The authorities that the chain will have once all pending elections are over.
 struct FutureAuthorities {
@@ -223,18 +224,17 @@ fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, name
              to produce blocks"
         ))
     } else if !after.is_chosen && (before.is_chosen || leaves_but_keeps_seat || sets_mode) {
-        Some(format!(
+        Some(pastable(format!(
             "too few candidates qualify for an election, so these authorities keep their seats, and their nodes must \
              keep running: {seats}. To switch to the appointed authorities, run \
              `taonet authorities set-mode authority`"
-        ))
+        )))
     } else if after.mode == ConsensusMode::Stake && matches!(call, Call::SetAuthorities { .. }) {
-        Some(
+        Some(pastable(
             "this list is ignored while authorities are elected. It applies after `taonet \
              authorities set-mode authority`. An elected \
-             authority that stays offline loses its seat once it has missed too many slots (see max_missed_slots)"
-                .to_owned(),
-        )
+             authority that stays offline loses its seat once it has missed too many slots (see max_missed_slots)",
+        ))
     } else {
         None
     }

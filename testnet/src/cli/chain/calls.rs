@@ -24,6 +24,7 @@ use taonet_orchestrator::network::{
     calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
     faults::neuron_links::{Traffic, traffic},
 };
+use taonet_simulator::layout::pastable;
 
 /// How many of the newest failed calls get advice of their own. Each costs a few requests to the node.
 const MAX_ADVISED: usize = 20;
@@ -120,7 +121,7 @@ async fn why_waiting(session: &Session, calls: &Calls) -> Result<Vec<String>, Ap
                  restart any client that tracks nonces itself"
             )
         } else if client.control().await.is_ok_and(|control| control.production() == Production::Manual) {
-            "the next block; run `taonet dev mine 1`".to_owned()
+            pastable("the next block; run `taonet dev mine 1`")
         } else {
             "the next block".to_owned()
         };
@@ -190,10 +191,9 @@ pub(super) async fn first_refusal(
 
     let among = if calls.is_cut { " in recent history" } else { "" };
     let name = names.show(&hotkey);
-    let sentence = format!(
-        "Its first refused call{among} that it has not corrected was at {first}.{since} `taonet calls {name}` \
-         lists its calls."
-    );
+    let hint = pastable(format!("`taonet calls {name}` lists its calls."));
+    let sentence =
+        format!("Its first refused call{among} that it has not corrected was at {first}.{since} {hint}");
     Ok(Some((first.clone(), sentence)))
 }
 
@@ -256,7 +256,11 @@ fn explain_errors(rows: &[Row]) -> String {
 
     let mut text = String::new();
     for ((name, call), error) in newest {
-        text += &format!("{call}, {name}: {}. {}\n", error.sentence.trim_end_matches('.'), error.remedy);
+        text += &format!(
+            "{call}, {name}: {}. {}\n",
+            error.sentence.trim_end_matches('.'),
+            pastable(&error.remedy)
+        );
     }
     text
 }

@@ -31,6 +31,7 @@ use serde_json::Value;
 use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc, sync::Arc};
 use taonet_chain::{AccountId, Call, state::StateRead};
 use taonet_node::{ApiError, Client, proto::SubmitTransactionReply};
+use taonet_simulator::layout::pastable;
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 20] = [
@@ -272,7 +273,7 @@ impl ChainCommand {
                 let reply = SubmitTransactionReply { id: id.to_string() };
                 let text =
                     "stopped waiting: the transaction was submitted and will be executed in the next block";
-                output.result(&reply, || format!("{text}\n  taonet query tx {id}"));
+                output.result(&reply, || pastable(format!("{text}\n  taonet query tx {id}")));
             }
             ExitCode::from(EXIT_INTERRUPTED)
         };

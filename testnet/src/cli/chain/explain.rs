@@ -39,6 +39,7 @@ use taonet_node::{
     proto,
     roles::MinerScore,
 };
+use taonet_simulator::layout::pastable;
 use taonet_simulator::{
     HarnessError,
     explain::{
@@ -583,16 +584,16 @@ impl Node {
             let text =
                 screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default() + &about_change;
             let heading = "The validators' current scores".to_owned()
-                + &legend(format!(" (all miners: taonet explain scores -u {netuid})"));
+                + &legend(pastable(format!(" (all miners: taonet explain scores -u {netuid})")));
             if !scores.is_empty() {
                 format!("{text}\n{heading}\n{}", screens::scores(&scores, &self.names))
             } else if self.is_past
                 && neuron.weights.is_empty()
                 && !score_reports(&self.client, self.names.global(), netuid).is_empty()
             {
-                text + &legend(format!(
+                text + &legend(pastable(format!(
                     "\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
-                ))
+                )))
             } else {
                 text
             }
@@ -609,9 +610,10 @@ impl Node {
             let name = without_control_codes(&report.validator);
             match report.scores {
                 Ok(scores) => all.extend(scores.miners.into_iter().map(|score| (name.clone(), score))),
-                Err(error) => self
-                    .output
-                    .note(format!("failed to get the scores of {name}; see `taonet status` ({error})")),
+                Err(error) => self.output.note(format!(
+                    "failed to get the scores of {name}; see {} ({error})",
+                    pastable("`taonet status`")
+                )),
             }
         }
 

@@ -25,6 +25,7 @@ use taonet_simulator::explain::{
     numbered,
     payout::{is_received, is_withheld},
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::Tao;
 
 /// How many epochs are shown by default, if the node has that many.
@@ -155,9 +156,9 @@ pub(super) async fn next_epoch_hint(client: &Client, subnet: &proto::Subnet) -> 
 
     // Only the nodes of a development network answer this. On any other network, blocks come by themselves.
     if client.control().await.is_ok_and(|now| now.production() != proto::Production::Interval) {
-        format!("Skip to the next epoch with `taonet dev warp --epochs 1 -u {}`.", subnet.netuid)
+        pastable(format!("Skip to the next epoch with `taonet dev warp --epochs 1 -u {}`.", subnet.netuid))
     } else {
-        format!("Wait for the next epoch with `taonet query block {next} --wait`.")
+        pastable(format!("Wait for the next epoch with `taonet query block {next} --wait`."))
     }
 }
 

@@ -7,6 +7,7 @@ use crate::cli::{
 use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc, time::Duration};
 use taonet_chain::{AccountId, Call, Hash, state::StateRead};
 use taonet_node::{ApiError, Client, client::BlockingClient, proto::Production};
+use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::Tao;
 
 /// A connection to a node, together with the command's settings for output and signing.
@@ -134,8 +135,9 @@ impl Session {
 
         let needs_peers = status.authorities.iter().any(|authority| authority.account != status.node_id);
         if status.height == 0 && status.peers == 0 && needs_peers {
-            self.output
-                .warn("warning: this node has no peers and is at block 0; run `taonet status` for details");
+            self.output.warn(pastable(
+                "warning: this node has no peers and is at block 0; run `taonet status` for details",
+            ));
         }
     }
 
@@ -145,9 +147,9 @@ impl Session {
         if now.production() != Production::Interval && now.horizon.max(now.height) < height {
             // `u64::MAX` means that the caller waits for no particular block.
             let missing = if height == u64::MAX { 1 } else { height - now.height };
-            self.output.warn(format!(
+            self.output.warn(pastable(format!(
                 "blocks are produced on request: run `taonet dev mine {missing}` in another terminal"
-            ));
+            )));
         }
     }
 }

@@ -43,6 +43,7 @@ use taonet_node::{
     client::Submitted,
     proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// The account that signs on development networks if no key is given.
@@ -367,8 +368,9 @@ impl Session {
 
         if signing.no_wait {
             let reply = SubmitTransactionReply { id: submitted.id.to_string() };
-            self.output
-                .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
+            self.output.result(&reply, || {
+                pastable(format!("submitted; see the result with\n  taonet query tx {}", reply.id))
+            });
             return Ok(());
         }
 
@@ -459,7 +461,9 @@ impl Session {
     async fn wait(&self, submitted: &Submitted, status: &Status) -> Result<ExecutedTransaction, ApiError> {
         // `ChainCommand::run` reads this to tell the user the transaction's ID after Ctrl-C or an error.
         let _ = self.submitted.set(submitted.id);
-        let what = "a block with the transaction; `taonet status` shows whether blocks are being produced";
+        let what = &pastable(
+            "a block with the transaction; `taonet status` shows whether blocks are being produced",
+        );
 
         let client = &self.client;
         if !status.dev {
@@ -473,7 +477,8 @@ impl Session {
         if no_block_comes && self.makes_blocks {
             dev::make_block(self.client.address()).await?;
         } else if no_block_comes {
-            self.output.warn("blocks are produced manually: run `taonet dev mine 1` in another terminal");
+            self.output
+                .warn(pastable("blocks are produced manually: run `taonet dev mine 1` in another terminal"));
         }
 
         let receipt = client.receipt_from(submitted, || stall_reports::unless_lost(client, submitted));

@@ -1,7 +1,7 @@
 //! Writes the commands that hints suggest, so that they can be pasted.
 //!
 //! Rules:
-//! 1. A suggested command names no network. `same_network.rs` adds that when it is printed.
+//! 1. A suggested command names no network. `layout::pastable` adds that.
 //! 2. The typed command is repeated with its corrections, unless it may contain a secret. Error messages end up in
 //!    terminal histories and CI logs.
 
@@ -69,7 +69,9 @@ impl CommandLine {
     /// The sentence that asks the user to run the commands `first`, and then this command again.
     pub(crate) fn retry_after(&self, first: &[String]) -> String {
         // The Python package sends its commands through `taonet pipe`, so they are not among the arguments.
-        let is_hidden = |word: &String| word == "pipe" || may_be_secret(word) || joins_flags(word);
+        // A backtick would end the quoted command early.
+        let is_hidden =
+            |word: &String| word == "pipe" || word.contains('`') || may_be_secret(word) || joins_flags(word);
         let can_repeat = !self.words.is_empty() && !self.has(TOKEN) && !self.words.iter().any(is_hidden);
 
         if can_repeat && !self.corrections.is_empty() {

@@ -66,6 +66,7 @@ use taonet_node::{
     ApiError, Client, ErrorName, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
 use taonet_orchestrator::network::stored::{accounts::Named, names};
+use taonet_simulator::layout::pastable;
 use taonet_simulator::{explain, scenario::file::nearest};
 
 /// The names that one command knows. Its parsers and threads share them through clones.
@@ -587,7 +588,9 @@ impl Names {
         };
 
         self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
-        let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
+        let all = ask(global, Client::subnets)
+            .map_err(|error| format!("{error}. {}", pastable(&error.remedy)))?
+            .subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
 
         match found.as_slice() {
@@ -596,10 +599,13 @@ impl Names {
                 let right = nearest(text, all.iter().map(|subnet| subnet.name.as_str()));
                 let tip = right.map(|right| format!("did you mean `{}`? ", without_control_codes(right)));
                 let tip = tip.unwrap_or_default();
-                Err(format!("no subnet has this name; {tip}`taonet subnets list` shows all subnets"))
+                Err(format!(
+                    "no subnet has this name; {tip}{} shows all subnets",
+                    pastable("`taonet subnets list`")
+                ))
             }
             // Subnet names are not unique, because an owner can choose any name.
-            _ => Err("several subnets have this name; use the number from `taonet subnets list`".into()),
+            _ => Err(pastable("several subnets have this name; use the number from `taonet subnets list`")),
         }
     }
 }

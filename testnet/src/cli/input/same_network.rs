@@ -1,7 +1,7 @@
 //! Makes a pasted hint act on the same network as the command that has printed it.
 //!
-//! Hints are written without `-n` or `--rpc`. [`complete`] adds them while an error, a note, a line of progress or a
-//! result is printed.
+//! Hints are written without `-n` or `--rpc`, and passed to `layout::pastable`, which calls [`complete`] for each of
+//! their commands.
 //!
 //! Rules:
 //! 1. Only typed options are repeated. The environment applies to the pasted command anyway.
@@ -58,7 +58,7 @@ pub(crate) fn complete(command: &str, is_command: impl Fn(&str) -> bool) -> Stri
     let (own, rest) = command.split_at(end);
     let words = Vec::from_iter(own.split_whitespace().map(str::to_owned));
 
-    if options.is_empty() || !lacks_network(&words) || !is_command(&words[1]) {
+    if own.ends_with(&options) || !lacks_network(&words) || !is_command(&words[1]) {
         return command.to_owned();
     }
     format!("{own}{options}{rest}")

@@ -53,6 +53,7 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
     halving::halvings,
@@ -247,7 +248,7 @@ impl Dev {
                     .number("PENDING TRANSACTIONS", |checkpoint| checkpoint.transactions);
 
                 let text = if all.is_empty() {
-                    "no checkpoints; create one with: taonet dev checkpoint NAME".to_owned()
+                    pastable("no checkpoints; create one with: taonet dev checkpoint NAME")
                 } else {
                     table.to_string()
                 };

@@ -26,6 +26,7 @@ use taonet_orchestrator::{
     load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
     screen::Screen,
 };
+use taonet_simulator::layout::pastable;
 
 /// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
 const WARM_UP: usize = 8;
@@ -122,7 +123,9 @@ impl Load {
         if let Some((address, access)) = target.nodes.first()
             && access.lazy(address)?.control().await.is_ok_and(|now| now.production() == Production::Manual)
         {
-            screen.line("blocks are produced manually: run `taonet dev blocks interval` in another terminal");
+            screen.line(pastable(
+                "blocks are produced manually: run `taonet dev blocks interval` in another terminal",
+            ));
         }
 
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };

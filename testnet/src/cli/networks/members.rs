@@ -27,6 +27,7 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 
@@ -169,7 +170,7 @@ fn announce(screen: &Mutex<Screen>, election: &Election) {
     screen.line(format!("waiting for the election in block {}, in about {time}", election.block));
 
     if let Some(command) = &election.warp {
-        screen.line(format!("to skip the wait, run {command} in another terminal"));
+        screen.line(pastable(format!("to skip the wait, run {command} in another terminal")));
     }
 }
 
@@ -194,7 +195,9 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
     }
     if let Some(old) = &added.replaced {
         lines.push(if record.member_names().any(|name| name == old) {
-            format!("it replaced {old}, which now has no UID; to remove {old}: taonet net remove {old}")
+            pastable(format!(
+                "it replaced {old}, which now has no UID; to remove {old}: taonet net remove {old}"
+            ))
         } else {
             format!("it replaced {old}")
         });

@@ -10,6 +10,7 @@ use std::{path::PathBuf, process::ExitCode};
 use taonet_chain::text::{printable, quoted};
 use taonet_node::cli::Global;
 use taonet_orchestrator::network::programs::isolation;
+use taonet_simulator::layout::pastable;
 
 #[derive(Debug, Args)]
 pub(crate) struct Save {
@@ -30,8 +31,10 @@ impl Save {
         // The file does not contain the guest nodes, so a network that needs them as authorities cannot run from it
         // alone.
         if let Some(sentence) = &written.dependence {
-            let remedy = "To make the file self-contained, remove those authorities with `taonet \
-                authorities set` first.";
+            let remedy = pastable(
+                "To make the file self-contained, remove those authorities with `taonet \
+                authorities set` first.",
+            );
             Output::from(global)
                 .warn(for_stderr("warning: ", &format!("in this file, {sentence}. {remedy}")).trim_end());
         }

@@ -22,6 +22,7 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
+use taonet_simulator::layout::pastable;
 use tokio::time::{sleep, timeout};
 
 /// How often a command checks whether a node has been paused.
@@ -82,8 +83,9 @@ pub(crate) async fn needing_blocks<T>(
     }
 
     if keys::of_neuron().is_none() {
-        Output::from(global)
-            .warn("still waiting for a block; `taonet status` shows whether the network is healthy");
+        Output::from(global).warn(pastable(
+            "still waiting for a block; `taonet status` shows whether the network is healthy",
+        ));
     }
     work.await
 }
@@ -128,9 +130,9 @@ pub(crate) async fn naming_paused_nodes<T>(
             return done;
         }
         for NodeRecord { name, .. } in running.extract_if(.., |node| is_paused(node)) {
-            output.warn(format!(
+            output.warn(pastable(format!(
                 "{name} has been paused, so this command is waiting for `taonet net resume {name}`"
-            ));
+            )));
         }
     }
 }

@@ -37,7 +37,7 @@ use taonet_orchestrator::{
     },
     screen::{with_colored_states, wrapping::wrap_fields},
 };
-use taonet_simulator::layout;
+use taonet_simulator::layout::{self, pastable};
 
 /// Lists every network that has a `network.json`.
 pub(crate) fn list(output: Output) -> CommandResult {
@@ -105,7 +105,8 @@ fn accounts_heading(record: &NetworkRecord) -> String {
         ("ed25519", "btcli and the SDK use sr25519 keys, so their addresses differ.")
     };
 
-    let notes = legend(format!("\n  {note}\n  For a current balance: taonet wallet balance ACCOUNT"));
+    let notes =
+        legend(pastable(format!("\n  {note}\n  For a current balance: taonet wallet balance ACCOUNT")));
     format!("Accounts and their initial balances ({scheme}, development only, never reuse){notes}")
 }
 

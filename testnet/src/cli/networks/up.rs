@@ -55,6 +55,7 @@ use taonet_simulator::harness::{
     Preset,
     spec::{SDK_SLOT_MS, SDK_TEMPO},
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
 #[derive(Debug, Args)]
@@ -330,7 +331,7 @@ impl Up {
             } else {
                 "each transaction produces a block"
             };
-            screen.done("blocks", format!("paused at {height}; {next}"));
+            screen.done("blocks", pastable(format!("paused at {height}; {next}")));
         }
 
         let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };

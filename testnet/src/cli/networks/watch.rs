@@ -30,6 +30,7 @@ use taonet_orchestrator::{
     },
 };
 use taonet_simulator::layout::display_width;
+use taonet_simulator::layout::pastable;
 use tokio::time::{sleep, timeout};
 
 /// After this many slots without a block, the status line reports that blocks have stopped.
@@ -127,7 +128,7 @@ impl Watch<'_> {
         for (index, node) in self.record.nodes.iter().enumerate() {
             let runs = node.is_running();
             if !runs && self.ended.insert(index) {
-                let restart = format!("{} net restart {}", program(), node.name);
+                let restart = pastable(format!("{} net restart {}", program(), node.name));
                 self.screen.line(format!(" ✘ {} exited; restart it with: {restart}", node.name));
             } else if runs && self.ended.remove(&index) {
                 self.screen.line(format!(" ✔ {} is back", node.name));

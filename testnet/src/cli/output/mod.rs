@@ -14,6 +14,8 @@
 //!    never wrapped.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
 //! 6. Numbers are formatted by [`figures`]. Text in a result that `--quiet` should omit goes through [`legend`].
+//! 7. A suggested command goes through [`pastable`] where it is written. The `remedy` of an error is the exception: a
+//!    node may have written it, so it is completed here. Users' text therefore belongs in the error's sentence.
 
 mod exit_code;
 pub(crate) mod stdout;
@@ -35,10 +37,7 @@ use std::{
     io::{self, IsTerminal, Write},
     os::fd::AsFd,
     process::ExitCode,
-    sync::{
-        Mutex,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::Mutex,
     thread,
     time::Duration,
 };
@@ -53,7 +52,7 @@ use taonet_orchestrator::{
         wrapping::{fit_stderr, print_stderr, stderr_width},
     },
 };
-use taonet_simulator::layout;
+use taonet_simulator::layout::{self, pastable};
 use tokio::{
     io::Interest,
     net::unix::pipe::Sender,
@@ -73,14 +72,17 @@ impl Display for CliError {
             writeln!(f, "{}", fit_stderr(&printable_lines(rest)))?;
         }
         if !remedy.is_empty() {
-            f.write_str(&for_stderr(log_marks::HINT, remedy))?;
+            f.write_str(&for_stderr(log_marks::HINT, &pastable(remedy)))?;
         }
 
         match paid {
             Some(paid) => {
                 let fee = exact(paid.fee);
                 let height = grouped(paid.height);
-                let line = format!("paid:  {fee} τ in fees, in block {height}; taonet query tx {}", paid.id);
+                let line = pastable(format!(
+                    "paid:  {fee} τ in fees, in block {height}; taonet query tx {}",
+                    paid.id
+                ));
                 writeln!(f, "{}", fit_stderr(&line))
             }
             None => Ok(()),
@@ -95,7 +97,7 @@ pub(crate) fn wrap(label: &str, indent: usize, text: &str) -> String {
 
 /// Wraps a text behind its label, for the terminal of stderr.
 pub(crate) fn for_stderr(label: &str, text: &str) -> String {
-    let text = layout::complete_commands(&on_one_line(text));
+    let text = on_one_line(text);
     let lines = match stderr_width() {
         Some(width) => layout::fit_line(&format!("{label}{text}"), label.len(), width.min(WIDTH)),
         // No-break spaces keep even a long first word beside the label, where scripts look for it.
@@ -107,19 +109,6 @@ pub(crate) fn for_stderr(label: &str, text: &str) -> String {
 /// Joins the words of a text with single spaces, and escapes their control characters.
 fn on_one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace().map(printable)).join(" ")
-}
-
-/// Whether the result of the running command can contain text that a user has written, such as a description.
-pub(crate) static MAY_SHOW_USERS_TEXT: AtomicBool = AtomicBool::new(false);
-
-/// Completes the commands in the text of a result, unless they may be part of what a user has written. That is so if
-/// the result's data mentions a command too.
-fn with_complete_hints(text: String, value: &impl Serialize) -> String {
-    let completed = layout::complete_commands(&text);
-    let is_in_data = || serde_json::to_string(value).is_ok_and(|json| json.contains("taonet "));
-
-    let is_users = completed != text && MAY_SHOW_USERS_TEXT.load(Ordering::Relaxed) && is_in_data();
-    if is_users { text } else { completed }
 }
 
 /// How a command prints.
@@ -140,7 +129,6 @@ impl From<&Global> for Output {
 impl Output {
     /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(crate) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
-        let text = || with_complete_hints(text(), value);
         self.verbatim(value, || match layout::terminal_width() {
             Some(width) => layout::fit(&for_terminal(&text(), true), width),
             None => text(),
@@ -182,7 +170,7 @@ impl Output {
     /// Prints an error and returns the exit code.
     pub(crate) fn error(self, error: &CliError) -> ExitCode {
         if self.json {
-            let remedy = layout::complete_commands(&error.error.remedy);
+            let remedy = pastable(&error.error.remedy);
             let mut document = json!({ "error": ApiError { remedy, ..error.error.clone() }.to_detail() });
             if let Some(paid) = &error.error.paid {
                 document["transaction"] = json!({ "id": paid.id, "height": paid.height, "fee": paid.fee });

@@ -246,6 +246,54 @@ fn errors_notes_and_results_repeat_the_typed_network_once() {
 }
 
 #[test]
+fn what_users_and_programs_have_written_gets_no_options() {
+    let shell = Shell::on_network(&["--name", "lab"]);
+    let own = "see `taonet down`";
+    shell.prepare(&[
+        &format!("subnets set-identity -u 1 --subnet-name '{own}' --description '{own}'"),
+        "weights set -u 1 --uids m1 --weights 1 -k val-a",
+        "dev warp --epochs 1",
+    ]);
+
+    for command in [
+        "status",
+        "history -u 1",
+        "explain epoch -u 1",
+        "explain price -u 1",
+        "subnets get-identity -u 1",
+        "explain 'x: taonet down'",
+        "subnets show -u 'see `taonet dawn`'",
+        "net add x --miner --run 'taonet down --help | head -0; echo \"try: taonet down\"; exit 3'",
+    ] {
+        let printed = shell.says(&format!("-n lab {command}"), "taonet down");
+        assert!(!printed.contains("taonet down -n"), "{command}: {printed}");
+    }
+
+    // A hint beside such a text is still completed.
+    let printed = shell.says("-n lab subnets show -u 1", own);
+    assert!(printed.contains("taonet explain neuron NAME -n lab"), "{printed}");
+}
+
+#[test]
+fn hints_in_results_notes_and_errors_name_the_network() {
+    let shell = Shell::on_network(&["--name", "lab", "--blocks", "manual"]);
+    for (command, hint) in [
+        ("status", "taonet dev blocks interval"),
+        ("accounts", "taonet wallet balance ACCOUNT"),
+        ("dev checkpoints", "taonet dev checkpoint NAME"),
+        ("dev fund //Zed 1 --no-wait", "taonet query tx"),
+        ("calls //Alice", "taonet dev mine 1"),
+        ("explain bonds", "taonet explain bond VALIDATOR MINER"),
+        ("explain stake //Zed", "taonet stake add"),
+        ("weights show -u 1", "taonet weights commits"),
+        ("history -u 1", "taonet dev warp --epochs 1 -u 1"),
+    ] {
+        let printed = shell.says(&format!("-n lab {command}"), hint);
+        assert_eq!(printed.matches(" -n lab").count(), printed.matches("taonet ").count(), "{printed}");
+    }
+}
+
+#[test]
 fn an_empty_wallet_is_told_how_much_it_needs_on_each_kind_of_network() {
     let shell = Shell::on_network(&["--name", "lab"]);
     let transfer = "wallet transfer --to //Zed --amount 5 -k poor -y";

@@ -23,6 +23,7 @@ use taonet_node::{
     ApiError, ErrorName, files,
     proto::{Checkpoint, Control, RevertRequest},
 };
+use taonet_simulator::layout::pastable;
 use tokio::time::{Instant, timeout};
 
 /// The last branch that a command has begun on the network in this folder.
@@ -129,12 +130,10 @@ impl NetworkRecord {
     /// Makes a checkpoint to which the owner can revert if guest nodes stop the chain. Returns a line for the user.
     pub async fn checkpoint_for_guests(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {
-            Ok(name) => {
-                format!(
-                    "if the guest nodes leave permanently, return to this block with \
+            Ok(name) => pastable(format!(
+                "if the guest nodes leave permanently, return to this block with \
                      `taonet dev revert {name}`"
-                )
-            }
+            )),
             Err(error) => {
                 format!("there is no checkpoint to revert to if the guest nodes leave: {}", error.sentence)
             }

@@ -47,6 +47,7 @@ use taonet_node::{
     client::Client,
     proto::{Control, Mined, Production, Subnet, mine_request::Until},
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::Policy;
 
 /// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
@@ -90,7 +91,7 @@ impl Productions {
                 self.each()
             ),
         };
-        Some(format!("blocks: {how}"))
+        Some(pastable(format!("blocks: {how}")))
     }
 
     /// Lists the mode of each node: `n0 interval, n1 manual`.
@@ -113,7 +114,7 @@ impl Absent {
     /// The command that resumes or restarts the node.
     pub fn remedy(&self) -> String {
         let verb = if self.state == NodeState::Paused { "resume" } else { "restart" };
-        format!("taonet net {verb} {}", self.name)
+        pastable(format!("taonet net {verb} {}", self.name))
     }
 }
 

@@ -13,6 +13,7 @@ use crate::{
 };
 use std::{io, time::Duration};
 use taonet_node::{ApiError, health::Facts};
+use taonet_simulator::layout::pastable;
 use tokio::time::{Instant, sleep};
 
 /// The command stops waiting if the node has got no block for this time.
@@ -102,7 +103,7 @@ async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut 
     }
 
     screen.end_status();
-    screen.line(format!(
+    screen.line(pastable(format!(
         "{name} has no database, and has not synced the chain yet; run `taonet status` for details"
-    ));
+    )));
 }

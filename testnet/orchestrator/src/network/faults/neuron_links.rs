@@ -30,6 +30,7 @@ use taonet_node::{
     ApiError, Client, ErrorName, Permission, neuron_links,
     proto::{self, NeuronFaults},
 };
+use taonet_simulator::layout::pastable;
 use traffic::Reports;
 
 /// A change to the faults of a neuron. What is `None` or `false` stays as it is.
@@ -236,7 +237,7 @@ pub(crate) fn notes(record: &NetworkRecord) -> impl Iterator<Item = String> {
     let has_fault =
         |neuron: &&NeuronRecord| OwnLink::of(neuron).is_some_and(|own| own.faults != NeuronFaults::default());
     record.neurons.iter().filter(has_fault).map(|NeuronRecord { name, .. }| {
-        format!("{name}'s connection has an injected fault; clear it with `taonet net heal {name}`")
+        pastable(format!("{name}'s connection has an injected fault; clear it with `taonet net heal {name}`"))
     })
 }
 

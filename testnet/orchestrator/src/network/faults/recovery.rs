@@ -31,6 +31,7 @@ use taonet_node::{
     health::{AskFacts, Facts, HealthSnapshot, Problem, Process},
     last_signed_in,
 };
+use taonet_simulator::layout::pastable;
 use tokio::time::{Instant, sleep};
 
 /// A command stops waiting if no node has answered or got a block for this long. That is longer than a node waits
@@ -380,6 +381,6 @@ pub(crate) async fn resume_if_safe(
 impl NotResumed {
     pub(crate) fn warn(&self, screen: &mut Screen) {
         screen.line(format!("warning: {}", self.problem.sentence));
-        screen.line(format!("try:     {}", self.problem.remedy));
+        screen.line(format!("try:     {}", pastable(&self.problem.remedy)));
     }
 }

@@ -21,6 +21,7 @@ use crate::network::{
 };
 use std::{collections::BTreeMap, env, fs, io, path::Path};
 use taonet_node::ApiError;
+use taonet_simulator::layout::pastable;
 
 /// What the options say about the neurons of a network.
 pub(crate) struct Programs {
@@ -91,7 +92,9 @@ impl Programs {
         }
 
         let names = self.missing.join(" ");
-        Some(format!(" neurons in the file but not in the network: {names}; add them with `taonet net add`"))
+        Some(pastable(format!(
+            " neurons in the file but not in the network: {names}; add them with `taonet net add`"
+        )))
     }
 }
 

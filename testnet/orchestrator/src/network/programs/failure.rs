@@ -154,8 +154,8 @@ fn with_remedy(neuron: &NeuronRecord, error: ApiError) -> Diagnosis {
     let remedy = match (hint, &neuron.program) {
         (Some(hint), _) => hint,
         _ if neuron.folder().opened_wallet().is_set() => wallet::DECLARE.to_owned(),
-        (_, Some(program)) if !neuron.is_killed() => {
-            let remedy = format!("fix the program `{program}`; {restart}");
+        (_, Some(_)) if !neuron.is_killed() => {
+            let remedy = format!("fix the program of {}; {restart}", neuron.name);
             return Diagnosis { error: ApiError { remedy, ..error }, blames_program: true };
         }
         _ => restart,

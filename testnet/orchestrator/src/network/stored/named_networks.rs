@@ -39,6 +39,7 @@ use crate::{
 };
 use std::{io, path::Path, sync::Arc};
 use taonet_node::{ApiError, files, proto::Block, store::Syncs};
+use taonet_simulator::layout::pastable;
 
 /// The name of a new network, and what it is created from.
 #[derive(Clone, Copy)]
@@ -332,7 +333,7 @@ impl Running {
         }
 
         if has_faults || self.nodes.len() < all {
-            screen.line(" the network still has faults: see `taonet net show`");
+            screen.line(pastable(" the network still has faults: see `taonet net show`"));
         } else if height > 0 && !is_split {
             screen.status(&format!(" waiting for block {height} on every node"));
             screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;

@@ -8,6 +8,7 @@ use crate::network::faults::links::Quorum;
 use std::io::{self, Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
 use taonet_node::files;
+use taonet_simulator::layout::pastable;
 
 /// Nodes have the development keys with numbers below this.
 pub(crate) const KEYS: u16 = 128;
@@ -38,7 +39,7 @@ pub struct Vacancy {
 
 impl Vacancy {
     pub(crate) fn remedy(&self) -> String {
-        format!("{0} has an authority seat, but no node; run `taonet net add {0}`", self.name)
+        pastable(format!("{0} has an authority seat, but no node; run `taonet net add {0}`", self.name))
     }
 }
 

@@ -1,6 +1,7 @@
 //! The halvings of each subnet's alpha. They follow the rule of TAO, but each subnet counts its own alpha.
 
 use crate::explain::amount;
+use crate::layout::pastable;
 use serde::Serialize;
 use taonet_chain::{
     BlockContext, Hash,
@@ -72,11 +73,11 @@ pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
 pub fn halved_note(state: &dyn StateRead, netuid: u16) -> Option<String> {
     let count = halvings(alpha_issuance(state, netuid).units());
     (count > 0 && netuid != ROOT).then(|| {
-        format!(
+        pastable(format!(
             "note: subnet {netuid} emits {} α per block instead of 1 α, because its emission halved at an issuance \
              of {} α (see `taonet explain halving`)",
             amount(alpha_per_block(state, netuid)),
             amount(threshold(count))
-        )
+        ))
     })
 }

@@ -5,6 +5,7 @@ use super::{Epoch, Neuron};
 use crate::{
     explain::{Names, percent, whole},
     figures::rounded,
+    layout::pastable,
 };
 use taonet_chain::{
     AccountId, BlockContext, Call, Hash, dispatch,

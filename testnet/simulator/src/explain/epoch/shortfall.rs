@@ -1,5 +1,6 @@
 //! The participants that can earn on a subnet, and the sentences that say why their rewards are missing or low.
 
+use crate::layout::pastable;
 use serde::Serialize;
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
@@ -144,11 +145,11 @@ pub fn why_no_alpha(
     }
 
     Some(if is_started {
-        format!(
+        pastable(format!(
             "registration is off: sudo can run `taonet hparams set registration_allowed true --netuid {netuid}`"
-        )
+        ))
     } else {
         let key = owner_key().map_or_else(|| "COLDKEY".to_owned(), |key| taonet_chain::text::quoted(&key));
-        format!("it has not started: its owner can run `taonet subnets start -u {netuid} -k {key}`")
+        pastable(format!("it has not started: its owner can run `taonet subnets start -u {netuid} -k {key}`"))
     })
 }

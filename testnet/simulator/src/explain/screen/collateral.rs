@@ -2,6 +2,7 @@
 
 use super::{Page, rounded};
 use crate::explain::collateral::Locked;
+use crate::layout::pastable;
 
 /// The text about collateral; empty if there is none.
 pub fn collateral(all: &[Locked]) -> String {
@@ -27,7 +28,8 @@ pub fn collateral(all: &[Locked]) -> String {
                 "{floor} α; the owner's earnings are locked until the collateral reaches this floor"
             );
         } else if collateral.min_locked > 0 {
-            step!(page, " floor", "{floor} α stay locked until `taonet collateral set-min` lowers the floor");
+            let command = pastable("`taonet collateral set-min`");
+            step!(page, " floor", "{floor} α stay locked until {command} lowers the floor");
         }
 
         step!(page, " earned", "{earned} α since the collateral was locked");

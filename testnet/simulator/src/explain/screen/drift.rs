@@ -2,6 +2,7 @@
 
 use super::{Page, amount, grouped, percent, price_of_whole};
 use crate::explain::drift::Drift;
+use crate::layout::pastable;
 use taonet_chain::ledger::subnets::ROOT;
 
 /// The text about the movement of a price.
@@ -59,6 +60,6 @@ pub fn drift(drift: &Drift) -> String {
     let injected = amount(drift.injected.unsigned_abs());
     step!(page, " liquidity", "{injected} τ was added along with new alpha, which does not move the price");
 
-    page.legend(0, &format!("To preview a trade: taonet explain price -u {netuid} --buy 100"));
+    page.legend(0, &pastable(format!("To preview a trade: taonet explain price -u {netuid} --buy 100")));
     page.finish()
 }

@@ -2,6 +2,7 @@
 
 use super::{Page, grouped, percent, title};
 use crate::explain::emission::{Emission, GateEffect, Gated, SplitEffect, Waiting};
+use crate::layout::pastable;
 
 /// Adds the emission gate's threshold (the *bar*), and what each subnet gains or loses at the gate.
 pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
@@ -41,7 +42,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     if gate.subnets.iter().any(|subnet| subnet.before > gate.bar && subnet.kept < 0.25) {
         let why = "← if a share is far above the bar, the calculation overflows and the subnet keeps \
                    nothing, as in subtensor. To raise the bar: taonet dev set-param emission_bar_rank 1";
-        page.step("", why);
+        page.step("", &pastable(why));
     }
 }
 

@@ -13,6 +13,7 @@ use super::{
     grouped, percent,
     price::{Price, Trade},
 };
+use crate::layout::pastable;
 use crate::{
     figures::{self, price_of_whole, rounded, share},
     layout::{self, Column, ColumnKind, Table},
@@ -176,7 +177,7 @@ pub fn errors(errors: &[Explained]) -> String {
     for error in errors {
         page.line(&format!("{} ({}, {})", error.name, error.number, error.code));
         page.step(" means", error.sentence);
-        page.step(" try", error.remedy);
+        page.step(" try", &pastable(error.remedy));
         page.line("");
     }
     page.finish().trim_end().to_owned()
@@ -242,7 +243,7 @@ pub fn emission(emission: &Emission, rules: &NewerRules, formulas: bool) -> Stri
     let lagging: Vec<String> =
         emission.subnets.iter().filter(lags).map(|subnet| subnet.netuid.to_string()).collect();
     if !lagging.is_empty() && follows_price {
-        step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
+        step!(page, "", "← subnet {}: {}", lagging.join(", "), pastable(SLOW_MOVING_PRICE));
     }
 
     // A moving price can start above 1. It then counts in full, until it has sunk.

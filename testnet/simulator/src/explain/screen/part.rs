@@ -22,6 +22,7 @@ use crate::explain::{
     },
     ratio,
 };
+use crate::layout::pastable;
 use std::cmp::Reverse;
 
 /// One kind of payment.
@@ -270,7 +271,7 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
         ("root", pending.root),
     ];
     page.list(" 1 set aside", &parts.map(|(name, units)| format!("{name} {} α", amount(units))));
-    page.step(" 2 rule", kind.rule);
+    page.step(" 2 rule", &pastable(kind.rule));
     if epoch.validators_get_miners_part() {
         page.step("", "← no miner earned anything, so validators get the miners' part too");
     }

@@ -8,6 +8,7 @@ use crate::explain::{
     removal::{Candidate, Ranking, Removal, Removed},
     stake::{Kind, Position, Stake, StakeChange},
 };
+use crate::layout::pastable;
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
 /// The maximum number of past trades, or past removals, that a text lists.
@@ -21,7 +22,9 @@ pub fn stake(stake: &Stake, dissolutions: &[Dissolution], blocks: (u64, u64)) ->
     if stake.subnets.is_empty() {
         page.step(
             " holds",
-            "nothing. `taonet stake add` buys a subnet's alpha with TAO; the price of alpha can fall.",
+            &pastable(
+                "nothing. `taonet stake add` buys a subnet's alpha with TAO; the price of alpha can fall.",
+            ),
         );
     }
 
@@ -103,8 +106,9 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         step!(
             page,
             " result",
-            "{} τ from claimed root dividends{older} (for unclaimed ones: taonet root claims)",
-            signed(held.gain)
+            "{} τ from claimed root dividends{older} (for unclaimed ones: {})",
+            signed(held.gain),
+            pastable("taonet root claims")
         );
         page.step(" risk", "no price risk: stake on root is held in TAO");
         return;
@@ -147,7 +151,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         for change in &held.largest {
             page.step("", &trade(change));
         }
-        page.step("", "the chain itself also buys and sells alpha; see `taonet explain price`");
+        page.step("", &pastable("the chain itself also buys and sells alpha; see `taonet explain price`"));
     }
 
     if !held.hotkeys.is_empty() {

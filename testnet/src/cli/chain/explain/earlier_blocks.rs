@@ -20,6 +20,7 @@ use taonet_simulator::explain::{
     },
     grouped, removal, screen,
 };
+use taonet_simulator::layout::pastable;
 
 /// The numbers of the events of hotkey swaps.
 const SWAPS: [u8; 2] = [EventKind::HotkeySwapped.number(), EventKind::HotkeySwappedOnSubnet.number()];
@@ -115,10 +116,10 @@ impl Node {
         if let Some((swap, command)) = swapped {
             self.output.note(format!("note: {swap}, after this epoch. See: {command}"));
         } else if current_uid.is_err() {
-            self.output.note(format!(
+            self.output.note(pastable(format!(
                 "the neuron has been deregistered since this epoch. To see why: taonet explain \
                  deregistration {name} -u {netuid}"
-            ));
+            )));
         }
 
         Ok((uid, taken_over))
@@ -199,7 +200,7 @@ impl Node {
                 self.name(&new),
                 grouped(block)
             );
-            (sentence, format!("taonet explain neuron {new} -u {netuid}"))
+            (sentence, pastable(format!("taonet explain neuron {new} -u {netuid}")))
         }))
     }
 

@@ -8,6 +8,7 @@ use taonet_simulator::explain::{
     epoch::pay::{Participant, Pay, Shortfall},
     screen,
 };
+use taonet_simulator::layout::pastable;
 
 /// The most subnets whose epochs run again for one screen.
 const MAX_SUBNETS: usize = 8;
@@ -84,9 +85,9 @@ impl Node {
         }
 
         if let Some((netuid, _)) = subnets.get(MAX_SUBNETS) {
-            all.sentences.push(format!(
+            all.sentences.push(pastable(format!(
                 "Subnets {netuid} and above were not checked. Run: taonet explain payment stakers -u {netuid}"
-            ));
+            )));
         }
 
         all

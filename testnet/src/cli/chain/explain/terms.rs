@@ -22,6 +22,7 @@ use std::{ffi::OsString, process::ExitCode};
 use taonet_chain::params::{Param, Scope, names};
 use taonet_node::cli::Global;
 use taonet_orchestrator::network::record::{Home, NetworkRecord};
+use taonet_simulator::layout::pastable;
 use taonet_simulator::{
     explain::error,
     scenario::{facts, file::nearest},
@@ -235,8 +236,9 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
 
     let text = |meaning: &Meaning| {
         let kind = if meaning.kind == "word" { String::new() } else { format!(" ({})", meaning.kind) };
-        let see = meaning.see.as_ref().map(|command| format!("  see: {command}\n")).unwrap_or_default();
-        format!("{}{kind}\n{}{see}", meaning.term, wrap("  ", 2, &meaning.meaning))
+        let see =
+            meaning.see.as_ref().map(|command| pastable(format!("  see: {command}\n"))).unwrap_or_default();
+        format!("{}{kind}\n{}{see}", meaning.term, wrap("  ", 2, &pastable(&meaning.meaning)))
     };
     output.result(&found, || found.iter().map(text).collect::<Vec<_>>().join("\n"));
     Ok(ExitCode::SUCCESS)

@@ -14,6 +14,7 @@ use serde_json::Value;
 use taonet_chain::ledger::{baskets::ESCROW, stakes::DEFAULT_TAKE};
 use taonet_node::proto;
 use taonet_simulator::explain::stakers::Staker;
+use taonet_simulator::layout::pastable;
 
 pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
     let mut lines = Fields::new(names)
@@ -39,7 +40,7 @@ pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
     }
 
     let name = names.of(&account.account);
-    let stakers = legend(format!("To see who stakes with {name}: taonet explain stakers {name}\n"));
+    let stakers = legend(pastable(format!("To see who stakes with {name}: taonet explain stakers {name}\n")));
     if account.stakes.is_empty() {
         format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
     } else {
@@ -155,10 +156,10 @@ pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
     if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
         lines = lines.add_wrapped(
             "no UID",
-            &format!(
+            &pastable(format!(
                 "to see whether it was deregistered: taonet explain deregistration {}",
                 names.of(&hotkey.hotkey)
-            ),
+            )),
         );
     }
 

@@ -34,6 +34,7 @@ use std::{
 };
 use taonet_chain::event::EventKind;
 use taonet_node::proto;
+use taonet_simulator::layout::pastable;
 
 pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
     let proto::Status { network, era, consensus_mode, .. } = status;
@@ -111,7 +112,7 @@ pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> 
         Some(error) => lines
             .add("result", format_args!("{} ({}, {})", error.name, error.number, error.code))
             .add("", &error.sentence)
-            .add("try", &error.remedy),
+            .add("try", pastable(&error.remedy)),
     };
 
     lines.0 + &events(&events::with_addresses(&without_price(&executed.events)), names)
@@ -214,7 +215,7 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
         _ => "\nNobody misses a slot in blocks from `dev mine` or `dev warp`.\n",
     });
     if answer.accounts.iter().any(|account| account.jail.is_some()) {
-        text += &legend("\nTo release a jailed authority: taonet authorities unjail -k ACCOUNT\n");
+        text += &legend(pastable("\nTo release a jailed authority: taonet authorities unjail -k ACCOUNT\n"));
     }
     text
 }

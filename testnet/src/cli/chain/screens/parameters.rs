@@ -6,6 +6,7 @@ use crate::cli::{
 };
 use taonet_chain::params::{Param, ParamId, Unit};
 use taonet_node::proto;
+use taonet_simulator::layout::pastable;
 
 /// What the parameters with [`Unit::Count`] count. The others, such as a version, are plain numbers.
 const COUNTED: &[(&str, &[ParamId])] = &[
@@ -118,6 +119,6 @@ pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
         .add("default", shown(parameter, &parameter.default_value))
         .add("range", parameter_range(parameter))
         .add("set by", set_by)
-        .add("meaning", &parameter.doc)
+        .add("meaning", pastable(&parameter.doc))
         .0
 }

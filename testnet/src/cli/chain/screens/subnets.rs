@@ -18,6 +18,7 @@ use crate::cli::{
 use taonet_chain::{AccountId, params::ParamId};
 use taonet_node::{ApiError, Client, proto, roles::MinerScore};
 use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
+use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
 
 /// The network's rules about root. A subnet's figures depend on them, but a node does not send them along.
@@ -82,7 +83,7 @@ pub(crate) fn subnets((answer, rules): &(proto::Subnets, RootRules), _: &Names) 
         .drop_first(&["TEMPO", "POOL(α)", "REGISTER(τ)", "MOVING(τ)"]);
 
     if answer.subnets.iter().any(gets_little_tao) {
-        format!("{table}{}", legend(wrap("little TAO: ", 12, SLOW_MOVING_PRICE)))
+        format!("{table}{}", legend(wrap("little TAO: ", 12, &pastable(SLOW_MOVING_PRICE))))
     } else {
         table.to_string()
     }
@@ -119,7 +120,7 @@ pub(crate) fn subnet(answer: &(proto::Metagraph, RootRules), names: &Names) -> S
         lines = lines.add("no emission", reason);
     }
     if moving_price_lags(subnet) {
-        lines.0 += &legend(Fields::new(names).add_wrapped("moving price", SLOW_MOVING_PRICE).0);
+        lines.0 += &legend(Fields::new(names).add_wrapped("moving price", &pastable(SLOW_MOVING_PRICE)).0);
     }
 
     format!("{}\n{}", lines.0, metagraph(answer, names))
@@ -170,9 +171,9 @@ pub(crate) fn why_no_emission(subnet: &proto::Subnet, names: &Names) -> Vec<Stri
     let owner_key = || Some(names.key_of(&subnet.owner.parse::<AccountId>().ok()?));
     let mut reasons = Vec::from_iter(why_no_alpha(netuid, subnet.started, subnet.emits, owner_key));
     if !subnet.emission_enabled && netuid != 0 {
-        reasons.push(format!(
+        reasons.push(pastable(format!(
             "no TAO emissions: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`"
-        ));
+        )));
     }
     reasons
 }
@@ -229,12 +230,13 @@ pub(crate) fn metagraph((metagraph, rules): &(proto::Metagraph, RootRules), name
         .address("AXON", names, |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default())
         .drop_first(&["AXON", "COLDKEY", "UPDATED", "CONSENSUS", "VTRUST", "STAKE_WEIGHT"]);
 
-    let mut text = wrap("", 0, &format!("STAKE_WEIGHT is {}. {METAGRAPH_LEGEND}", rules.stake_weight()));
+    let mut text =
+        wrap("", 0, &pastable(format!("STAKE_WEIGHT is {}. {METAGRAPH_LEGEND}", rules.stake_weight())));
     if split.len() > 1 {
         let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the actual rewards, \
                     because each mechanism's share is applied twice, as on mainnet. `taonet explain epoch` shows \
                     the actual rewards.";
-        text += &wrap(&format!("{} mechanisms: ", split.len()), 14, note);
+        text += &wrap(&format!("{} mechanisms: ", split.len()), 14, &pastable(note));
     }
     text += &withheld(metagraph, |_| true);
 
@@ -291,7 +293,10 @@ pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>),
     };
 
     if weights.rows.is_empty() {
-        format!("no weights{}", legend("; `taonet weights commits` lists weights that are not revealed yet"))
+        format!(
+            "no weights{}",
+            legend(pastable("; `taonet weights commits` lists weights that are not revealed yet"))
+        )
     } else {
         weights.rows.iter().map(line).collect()
     }

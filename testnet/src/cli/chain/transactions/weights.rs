@@ -43,6 +43,7 @@ use taonet_chain::{
 use taonet_node::{ApiError, ErrorName, proto};
 use taonet_orchestrator::network::record::Home;
 use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
+use taonet_simulator::layout::pastable;
 use taonet_subnets::yuma::{
     mechanisms::storage_index,
     submission::{Commitment, WeightsPayload},
@@ -454,7 +455,8 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
                 "the next commit can be revealed in epoch {epoch}; the current epoch is {}",
                 commits.epoch
             );
-            let warp = format!("taonet dev warp --epochs {} -u {}", epoch - commits.epoch, commits.netuid);
+            let warp =
+                pastable(format!("taonet dev warp --epochs {} -u {}", epoch - commits.epoch, commits.netuid));
             let hint =
                 &format!("Wait for that epoch. On a development network, run `{warp}`, then try again.");
             ApiError::named(Code::TooEarly, ErrorName::Call(CallError::RevealTooEarly), sentence, hint)

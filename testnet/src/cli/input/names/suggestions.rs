@@ -8,6 +8,7 @@ use crate::cli::input::{
 use taonet_chain::{AccountId, keys::DEV_ACCOUNTS, text::quoted};
 use taonet_node::config;
 use taonet_orchestrator::network::stored::names::is_development;
+use taonet_simulator::layout::pastable;
 
 /// Stands for a key that this computer does not have.
 const UNKNOWN_KEY: &str = "KEY";
@@ -56,17 +57,17 @@ impl Names {
         // A key from the environment signs the suggested command too.
         let is_same_signer = self.0.signing_key.get().is_some_and(|(account, _)| account == signer);
         if is_same_signer && !self.command_line().has(KEY) {
-            return format!("taonet {arguments}");
+            return pastable(format!("taonet {arguments}"));
         }
 
         let (own, wrapped) = arguments.split_at(arguments.find(" -- ").unwrap_or(arguments.len()));
-        format!("taonet {own} -k {}{wrapped}", quoted(&self.key_of(signer)))
+        pastable(format!("taonet {own} -k {}{wrapped}", quoted(&self.key_of(signer))))
     }
 
     /// The command with which `coldkey` claims from the basket of `hotkey`.
     pub(crate) fn claim_command(&self, hotkey: &AccountId, coldkey: &AccountId) -> String {
         let key = quoted(&self.key_of(coldkey));
-        format!("taonet root claim --hotkey {} -k {key}", self.argument(hotkey))
+        pastable(format!("taonet root claim --hotkey {} -k {key}", self.argument(hotkey)))
     }
 
     /// Finds an account among the typed addresses and those that have names.

@@ -16,6 +16,7 @@ use taonet_orchestrator::network::{
     record::NetworkRecord,
     waits::readiness,
 };
+use taonet_simulator::layout::pastable;
 use taonet_subnets::values;
 
 /// The period of a limit on requests unless `--per` gives another, in milliseconds.
@@ -85,10 +86,10 @@ pub(super) async fn change(
     let row =
         neuron_links::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
     if row.connections == 0 && !row.is_partial && record.neurons[index].program.is_some() {
-        output.warn(format!(
+        output.warn(pastable(format!(
             "{name} has not connected to its assigned RPC address, so the fault has no effect yet; \
              check with `taonet net show`"
-        ));
+        )));
     }
 
     Ok(line(&row).unwrap_or_else(|| format!("{name} has no fault")))
@@ -114,10 +115,10 @@ pub(super) async fn give_uids_back(
     let mut lines = Vec::new();
     for name in names {
         if let Some(Replaced { uid, by, .. }) = record.give_uid_back(name).await? {
-            lines.push(format!(
+            lines.push(pastable(format!(
                 "healed: {name} has UID {uid} again, and {by} has none; \
                  to publish {name}'s axon again, run: taonet restart {name}"
-            ));
+            )));
         }
     }
     Ok(lines)

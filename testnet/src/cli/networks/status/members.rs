@@ -9,6 +9,7 @@ use taonet_node::{
     proto::{Status, Subnet},
 };
 use taonet_orchestrator::network::record::{NetworkRecord, NeuronRecord, NodeRecord};
+use taonet_simulator::layout::pastable;
 
 /// The authorities and the subnets, according to the node with the highest block.
 pub(super) struct Members {
@@ -59,9 +60,9 @@ impl Members {
                 [name] => format!("{name} has"),
                 _ => format!("{} have", names.join(", ")),
             };
-            notes.push(format!(
+            notes.push(pastable(format!(
                 "{subject} no UID on subnet {netuid}; see: taonet explain deregistration -u {netuid}"
-            ));
+            )));
         }
         notes
     }

@@ -17,6 +17,7 @@ use taonet_orchestrator::network::{
     health::node_requests::{in_order, in_time},
     remote::export::max_missed_slots,
 };
+use taonet_simulator::layout::pastable;
 
 pub(super) fn show(global: &Global) -> CommandResult {
     let output = Output::from(global);
@@ -28,10 +29,10 @@ pub(super) fn show(global: &Global) -> CommandResult {
         && let Some(limit) =
             global.rpc.iter().find_map(|address| suggested_limit(global, address).ok()).flatten()
     {
-        verdict.notes.push(format!(
+        verdict.notes.push(pastable(format!(
             "an absent authority keeps being re-elected because max_missed_slots is 0. Governance can remove it \
              with `taonet hparams set max_missed_slots {limit}`"
-        ));
+        )));
     }
 
     // Sorting by length first puts n2 before n10.
@@ -104,6 +105,7 @@ async fn check_health(global: &Global) -> Result<(Verdict, HealthSnapshot), CliE
     }
 
     let mut verdict = snapshot.verdict();
+    verdict.notes = verdict.notes.iter().map(pastable).collect();
     for (address, error) in errors {
         let sentence = format!("failed to query {address}: {}", error.sentence);
         let remedy = "start or restart that node on its computer".into();

@@ -13,6 +13,7 @@ use std::{
 };
 use taonet_chain::AccountId;
 use taonet_node::health::{HealthSnapshot, Kind, Verdict};
+use taonet_simulator::layout::pastable;
 use tokio::time::{Instant, sleep};
 
 /// How long a problem that may be temporary is tolerated. Nodes reconnect in less time.
@@ -116,7 +117,7 @@ pub(super) fn text(verdict: &Verdict) -> String {
     }
 
     for problem in &verdict.problems {
-        let remedy = problem.remedy.replace("; ", ";\n       ");
+        let remedy = pastable(&problem.remedy).replace("; ", ";\n       ");
         text += &format!("{}  try: {remedy}\n", wrap("unhealthy: ", 2, &problem.sentence));
     }
 

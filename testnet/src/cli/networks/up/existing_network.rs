@@ -38,6 +38,7 @@ use taonet_orchestrator::{
     screen::Screen,
 };
 use taonet_simulator::harness::{NetworkSpec, Preset, spec::SDK_SLOT_MS};
+use taonet_simulator::layout::pastable;
 
 /// The options that have an effect only when a network is created.
 const FIXED: [&str; 11] = [
@@ -109,7 +110,7 @@ impl Up {
             screen.line(" --workdir has no effect: no programs from the --setup file are being started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
-            screen.line(" the file's `link` only applies to scenarios; use `taonet net link`");
+            screen.line(pastable(" the file's `link` only applies to scenarios; use `taonet net link`"));
         }
     }
 
@@ -240,7 +241,7 @@ impl Up {
 
             return refuse(match present.or(old) {
                 Some(count) if option == "nodes" => {
-                    format!("with --nodes {count}; add more with `taonet net add`")
+                    pastable(format!("with --nodes {count}; add more with `taonet net add`"))
                 }
                 None if stored.is_empty() => {
                     format!("and has no record of its original --{option} value")

@@ -19,6 +19,7 @@ use taonet_orchestrator::{
         wrapping::{progress_width, stderr_width, wrapped},
     },
 };
+use taonet_simulator::layout::pastable;
 use taonet_simulator::layout::stack_descriptions;
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 
@@ -40,7 +41,7 @@ impl Up {
         screen.line(format!(" RPC      {:<26}with metrics at /metrics", first.rpc));
         screen.line(match start.production {
             Some(Production::Instant) => " Blocks   with every transaction\n".to_owned(),
-            Some(Production::Manual) => format!(" Blocks   manually: {program} dev mine 1\n"),
+            Some(Production::Manual) => pastable(format!(" Blocks   manually: {program} dev mine 1\n")),
             _ => format!(" Blocks   every {} ms\n", record.slot_ms),
         });
 
@@ -59,7 +60,9 @@ impl Up {
         commands.push(("status".to_owned(), "all nodes and neurons"));
 
         let margin = " ".repeat(10);
-        let rows = commands.iter().map(|(words, effect)| format!("{margin}{program} {words:<17}  {effect}"));
+        let rows = commands
+            .iter()
+            .map(|(words, effect)| pastable(format!("{margin}{program} {words:<17}  {effect}")));
         let rows = stack_descriptions(&Vec::from_iter(rows).join("\n"), stderr_width().unwrap_or(usize::MAX));
         screen.line(format!(" Try      {}", rows.trim_start()));
 

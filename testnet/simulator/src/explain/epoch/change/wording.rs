@@ -11,6 +11,7 @@ use crate::explain::{
     epoch::{Epoch, Neuron},
     percent,
 };
+use crate::layout::pastable;
 
 /// A weight or a share of the stake that has changed by less than this is not named.
 const NOTABLE: f64 = 0.000_1;
@@ -135,7 +136,7 @@ impl Pair<'_> {
             ));
         }
         if earlier.splits.iter().any(|old| *old != later.splits[1]) {
-            known.push("the subnet's emission split has changed (see `taonet subnets split`)".to_owned());
+            known.push(pastable("the subnet's emission split has changed (see `taonet subnets split`)"));
         }
         if later.recycles_root && !earlier.recycles_root {
             known.push("the moving prices sum to at most 1 now, so root dividends are recycled".to_owned());
@@ -152,11 +153,11 @@ impl Pair<'_> {
             let blocks = u64::try_from(of.blocks()).unwrap_or(1);
             [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
         });
-        format!(
+        pastable(format!(
             "each block set aside {} α on average ({} α for root), compared with {} α ({} α for root) \
              before (see `taonet explain emission`)",
             new[0], new[1], old[0], old[1]
-        )
+        ))
     }
 
     /// The largest change of a weight, or of a validator's activity. A change that concerns `neuron` comes before all
