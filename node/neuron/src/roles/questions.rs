@@ -9,8 +9,8 @@
 //! 5. So is a file without tabs whose lines have a comma or a semicolon in their first word, outside a number.
 //! 6. Anything else is `ANSWER INPUT`, and stays as it is.
 //!
-//! Comments ([`is_comment`]) have no part in that decision, and become empty lines. A file is refused if its columns may
-//! be in the wrong order (`order.rs`), or if some rows do not fit (`unfit.rs`). If a single line could also mean
+//! Comments ([`is_comment`]) have no part in that decision, and become empty lines. A file is refused if its columns
+//! may be in the wrong order (`order.rs`), or if some rows do not fit (`unfit.rs`). If a single line could also mean
 //! something else, for example a comment, the result has a remark that tells the user so (`doubts.rs`).
 //!
 //! The validator and the reader of network files call `Questions::read`; the decision is made in `Reading::convert`.
@@ -123,6 +123,11 @@ impl Reading<'_> {
         self.subnet == SENTENCES
     }
 
+    /// The extension of the file, in lower case.
+    fn extension(self) -> String {
+        self.file.extension().unwrap_or_default().to_string_lossy().to_lowercase()
+    }
+
     fn read(self, text: &str) -> Result<Questions, Refusal> {
         let words = if self.are_sentences() { text.split_whitespace().count() } else { 0 };
         for (count, what) in [(text.lines().count(), "lines"), (words, "words")] {
@@ -167,7 +172,7 @@ impl Reading<'_> {
                 .to_owned());
         }
 
-        let extension = self.file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        let extension = self.extension();
         let is_json =
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
@@ -175,7 +180,7 @@ impl Reading<'_> {
             return Ok(Form { name: "JSON Lines", separator: None, has_names: true, doubts: Vec::new() });
         }
 
-        if let Some(separator) = table::separator(whole, &extension, self) {
+        if let Some(separator) = table::separator(whole, self) {
             return table::read(whole, separator, self, lines);
         }
 
@@ -266,7 +271,13 @@ fn without_header(text: &str, are_sentences: bool) -> String {
     let first = text.trim_start().lines().next().unwrap_or_default();
     let words = Vec::from_iter(first.split_whitespace());
     let is_header = words.len() == 2 && names::columns(&words) == Some((0, 1));
-    if is_header && !are_sentences { text.replacen(first, "", 1) } else { text.to_owned() }
+    if !is_header || are_sentences {
+        return text.to_owned();
+    }
+
+    // Like all converted text, this ends with a line end.
+    let end = if text.ends_with('\n') { "" } else { "\n" };
+    text.replacen(first, "", 1) + end
 }
 
 fn object(line: &str) -> serde_json::Result<Map<String, Value>> {

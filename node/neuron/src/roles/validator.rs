@@ -78,8 +78,9 @@ pub struct ValidatorArgs {
     /// cabal:ADDRESS,ADDRESS.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
     pub policy: Policy<String>,
-    /// A file with your own questions. Each line has the right answer, a space or a tab, and the input. CSV and JSON
-    /// Lines work too, with columns or keys `answer` and `input`. For the `text` subnet, each line is a sentence.
+    /// A file with your own questions. Each line has the right answer, a space or a tab, and the input, in at most 900
+    /// bytes. CSV and JSON Lines work too, with columns or keys `answer` and `input`. For the `text` subnet, each line
+    /// is a sentence.
     #[arg(long, env = "TAONET_QUESTIONS", value_name = "FILE")]
     pub questions: Option<PathBuf>,
     /// Serve the score of each miner as JSON at this address, under /scores. Port 0 picks a free port. Off by default.

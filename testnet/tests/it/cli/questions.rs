@@ -72,6 +72,25 @@ fn columns_in_the_right_order_are_accepted_without_a_note() {
 }
 
 #[test]
+fn the_questions_of_an_exported_network_file_are_accepted_again() {
+    let home = Home::new();
+    let path = |name: &str| home.0.path().join(name).to_string_lossy().into_owned();
+    let export = || home.taonet(&["export", "kubernetes", "--setup", &path("n.toml")]);
+
+    // Without their headers, these look swapped.
+    for content in ["answer,input\nWho wrote Emma?,Jane Austen", "answer input\nEmma? Austen"] {
+        fs::write(path("q.txt"), content).expect("written");
+        fs::write(path("n.toml"), "[[subnet]]\nname = \"mine\"\nquestions = \"q.txt\"\n").expect("written");
+
+        let manifests = String::from_utf8(export().stdout).expect("text");
+        let copy =
+            manifests.lines().find_map(|line| line.trim().strip_prefix("network.toml: ")).expect(content);
+        fs::write(path("n.toml"), serde_json::from_str::<String>(copy).expect("a string")).expect("written");
+        assert!(export().status.success(), "{content}: {}", said(&export()));
+    }
+}
+
+#[test]
 fn one_error_counts_the_rows_that_do_not_fit_and_its_command_keeps_the_others() {
     let home = Home::new();
     let long = "x".repeat(900);

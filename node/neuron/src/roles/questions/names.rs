@@ -1,7 +1,7 @@
 //! The names of the columns in a header, and of the keys in JSON.
 //!
-//! Case does not matter, and a name may end in an `s`. `q` and `a` count only together, and not beside `b`, where `a` is
-//! the first option of a multiple-choice question.
+//! Case does not matter, and a name may end in an `s`. `q` and `a` count only together, and not beside `b`, where `a`
+//! is the first option of a multiple-choice question.
 
 /// The names of the column with the answers, in the order in which they are tried.
 pub(super) const ANSWERS: [&str; 9] =

@@ -1,7 +1,7 @@
 //! Refuses a file whose answers may not be where they are read from.
 //!
-//! Without a header, the answer comes first. A file that has it elsewhere would give miners the answers and ask them for
-//! the questions, and nothing would fail. So each sign of that refuses the file, and the hint names the header that
+//! Without a header, the answer comes first. A file that has it elsewhere would give miners the answers and ask them
+//! for the questions, and nothing would fail. So each sign of that refuses the file, and the hint names the header that
 //! settles it. A false alarm costs the user that one line.
 
 use super::{Form, Pair, Refusal, names};
@@ -66,11 +66,11 @@ fn of_plain_lines(pairs: &[Pair<'_>]) -> Option<Refusal> {
 
 fn of_table(pairs: &[Pair<'_>], separator: char) -> Option<Refusal> {
     let headers = if separator == '\t' {
-        "`answer` and `input`, with a tab between them,".to_owned()
+        "the words `answer` and `input`, with a tab between them,".to_owned()
     } else {
-        format!("`answer{separator}input` or `input{separator}answer`,")
+        format!("the line `answer{separator}input` or `input{separator}answer`,")
     };
-    let add_header = format!("Begin the file with the line {headers} in the order of its columns.");
+    let add_header = format!("Begin the file with {headers} in the order of its columns.");
 
     if most(pairs, |(_, _, input)| input.contains('\t')) {
         let sentence =

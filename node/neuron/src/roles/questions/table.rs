@@ -148,12 +148,15 @@ fn is_well_quoted(mut written: &str, cells: &StringRecord) -> bool {
 /// The row that names the columns. Titles may stand above it; in a copy, only those with a single cell.
 fn header(text: &str, separator: char, reading: Reading<'_>) -> Option<Row> {
     let mut sample = rows(text, separator, true).take(SAMPLE);
-    if reading.are_sentences() {
-        return sample.next().filter(|row| row.columns(true).is_some());
+    let is_header = |row: &Row| row.columns(reading.are_sentences()).is_some();
+
+    // In a file of plain sentences, any line can have commas.
+    if reading.are_sentences() && !["csv", "tsv"].contains(&&*reading.extension()) {
+        return sample.next().filter(is_header);
     }
 
     let titles = if reading.is_copy { 0 } else { MAX_WIDE_TITLES };
-    sample.filter(|row| row.width() > 1).take(titles + 1).find(|row| row.columns(false).is_some())
+    sample.filter(|row| row.width() > 1).take(titles + 1).find(is_header)
 }
 
 /// Remarks on the rows above the header that could be questions too.
@@ -166,9 +169,9 @@ fn doubtful_titles(text: &str, separator: char, header: &Row) -> Option<String> 
     ))
 }
 
-/// The separator of a table; `None` if the text is no table. `extension` is that of the file, in lower case. The checks
-/// go from the most certain sign to the weakest, and the first that applies decides.
-pub(super) fn separator(text: &str, extension: &str, reading: Reading<'_>) -> Option<char> {
+/// The separator of a table; `None` if the text is no table. The checks go from the most certain sign to the weakest,
+/// and the first that applies decides.
+pub(super) fn separator(text: &str, reading: Reading<'_>) -> Option<char> {
     // A header shows the separator for certain. Later rows are text, in which another separator may seem to give one.
     let with_header = |separator: char| {
         let header = header(text, separator, reading).filter(|row| row.width() > 1)?;
@@ -193,6 +196,7 @@ pub(super) fn separator(text: &str, extension: &str, reading: Reading<'_>) -> Op
     let split_rows = |separator| widths(separator).into_iter().filter(|width| *width > 1).count();
 
     // A `.csv` file is a table if the best separator splits at least half of its rows.
+    let extension = reading.extension();
     let best =
         SEPARATORS.into_iter().max_by_key(|separator| (split_rows(*separator), first_cells(*separator)))?;
     if extension == "csv" && split_rows(best) > 0 && 2 * split_rows(best) >= widths(best).len() {

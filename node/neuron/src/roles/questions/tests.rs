@@ -80,7 +80,7 @@ fn an_answer_a_space_and_an_input_keep_their_meaning() {
     let remark = |text| Questions::read(text, "q".as_ref(), "qa").expect(text).remark;
     assert!(remark("New York,largest city").is_some_and(|remark| remark.contains("if this is CSV")));
     assert!(
-        remark("Paris\tcapital\nMy cities").is_some_and(|remark| remark.starts_with("line 2 has no tab"))
+        remark("Paris\tcapital?\nMy cities").is_some_and(|remark| remark.starts_with("line 2 has no tab"))
     );
     assert_eq!(remark("Paris capital of France?"), None);
 }
@@ -147,6 +147,7 @@ fn sentences_are_whole_lines_or_a_named_column() {
     let text = |text| Questions::read(text, "q.csv".as_ref(), "text").expect(text).text;
     assert_eq!(text("Well, said the queen\n"), "Well, said the queen\n");
     assert_eq!(text("id,sentence\n1,\"Well, said the queen\"\n"), "\nWell, said the queen\n");
+    assert_eq!(text("Alice,\nid,sentence\n1,Off with her head\n"), "\n\nOff with her head\n");
     assert_eq!(text("{\"text\":\"Well, said the queen\"}"), "Well, said the queen\n");
 }
 

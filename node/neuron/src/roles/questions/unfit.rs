@@ -43,7 +43,8 @@ impl Unfit {
             let script = self.deletions(fitting, text.lines().count());
             let [file, copy] = [file, &copy].map(|path| quoted(&path.to_string_lossy()));
             remedy += &format!(
-                " To go on with the other {}, use the file that this command writes: `sed -e '{script}' {file} > {copy}`",
+                " To go on with the other {}, use the file that this command writes: \
+                 `sed -e '{script}' {file} > {copy}`",
                 fitting.len()
             );
         }
