@@ -5,9 +5,9 @@
 //! drops a transaction, its nonce is used again.
 //!
 //! From asking for the nonce until the node has answered the submission, a signer holds a lock (`signer_lock.rs`). So
-//! the commands and threads of one computer never choose the same nonce at the same node. Other clients take no part in
-//! that. If one of them takes the nonce first, the node refuses the transaction, and the signer signs again. After a lost
-//! answer it never does (`lost_answers.rs`).
+//! the commands and threads of one computer never choose the same nonce. Other clients take no part in that. If one of
+//! them takes the nonce first, the node refuses the transaction, and the signer signs again. After a lost answer it
+//! never does (`lost_answers.rs`).
 //!
 //! There is one exception. The owner of a stolen coldkey can freeze the coldkey, or dispute its swap. For these calls
 //! the signer takes the nonce from the state and ignores the mempool. If the thief has left a transaction with the same
@@ -19,14 +19,20 @@
 //! A development network can jump between signing and submitting. After mining, the signer signs again. After a revert,
 //! the state that the call was made for is gone, so a refusal has the name `Reverted`.
 
-use super::{Client, other_version, signer_lock::SignerLock};
+use super::{
+    Client, other_version,
+    signer_lock::{LastSent, POLL_INTERVAL, SignerLock},
+};
 use crate::{
     api_error::{ApiError, ErrorName},
     proto,
 };
 use taonet_chain::{AccountId, Body, Call, Code, Hash, SigningKey, Transaction};
 use taonet_subnets::amount::Tao;
-use tokio::sync::{Mutex, OnceCell};
+use tokio::{
+    sync::{Mutex, OnceCell},
+    time::sleep,
+};
 
 /// For how many blocks a transaction is valid: two minutes of 250 ms blocks, almost two hours of 12 s blocks.
 pub const VALIDITY_BLOCKS: u64 = 512;
@@ -114,8 +120,47 @@ impl Signer {
         let _submitting = self.submitting.lock().await;
         let account = self.account();
         let ask = || async { genesis_of(&self.client.prepare(&account).await?) };
-        let lock = SignerLock::take(self.genesis.get_or_try_init(ask).await?, &account).await;
+        let genesis = self.genesis.get_or_try_init(ask).await?;
 
+        let Some(lock) = SignerLock::take(genesis, &account).await else {
+            return self.sign_and_send(call).await;
+        };
+        self.wait_for_last_sent(&lock).await?;
+
+        let submitted = self.sign_and_send(call).await?;
+        lock.note(&LastSent {
+            address: self.client.address.clone(),
+            network: self.network(),
+            branch: submitted.branch,
+            nonce: submitted.transaction.body.nonce,
+        });
+        Ok(submitted)
+    }
+
+    fn network(&self) -> Option<String> {
+        self.client.headers.network.map(|id| id.to_string())
+    }
+
+    /// Waits until the node has heard of a transaction that this account has just sent to another node.
+    async fn wait_for_last_sent(&self, lock: &SignerLock) -> Result<(), ApiError> {
+        while let Some(last) = lock.last_sent() {
+            let is_other_network =
+                last.network.zip(self.network()).is_some_and(|(theirs, own)| theirs != own);
+            if last.address == self.client.address || is_other_network {
+                break;
+            }
+
+            let at = self.client.prepare(&self.account()).await?;
+            if at.nonce > last.nonce || at.branch != last.branch || self.client.status().await?.peers == 0 {
+                break;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    async fn sign_and_send(&self, call: Call) -> Result<Submitted, ApiError> {
+        let account = self.account();
         let mut signatures = 0;
         loop {
             let at = self.client.prepare(&account).await?;
@@ -130,7 +175,6 @@ impl Signer {
                 let Err(error) = self.client.send_again(&submitted, error).await else {
                     return Ok(submitted);
                 };
-                drop(lock);
                 return Err(self.client.with_unknown_outcome(error, &submitted.id).await);
             }
             if matches!(error.code, Code::Unknown | Code::Internal) {

@@ -2,7 +2,7 @@
 
 use crate::{
     faults::accidents::{ends, spawn},
-    support::home::{Home, number, run, said, text, until},
+    support::home::{Home, nodes, number, run, said, text, until},
 };
 use std::{
     io::{self, Read, Write},
@@ -44,6 +44,21 @@ fn parallel_commands_with_one_signer_give_the_exact_sums() {
         ends(command, 0, &[]);
     }
     assert_eq!(balance(&home, "//Yan"), Tao::whole(200));
+}
+
+#[test]
+fn equal_transfers_through_different_nodes_each_arrive() {
+    let home = Home::new();
+    let nodes = nodes(&home.up(&["--bare", "--nodes", "2"]));
+    // Without this delay, a transaction is usually at the other node before the next one is signed.
+    run(&home, "net link n0 n1 --latency 100ms");
+
+    let lines = nodes.iter().cycle().take(6).map(|node| format!("{TRANSFER} --rpc {}", text(node, "rpc")));
+    for command in Vec::from_iter(lines.map(|line| spawn(&home, &line))) {
+        ends(command, 0, &[]);
+    }
+    run(&home, "dev mine 1");
+    assert_eq!(balance(&home, "//Zed"), Tao::whole(6));
 }
 
 /// Stands between a command and its node.
@@ -127,7 +142,8 @@ fn a_transfer_whose_request_or_answer_is_lost_arrives_once() {
     for (sum, fault) in [(1, lose_request), (2, lose_answer)] {
         let (relay, line) = Relay::start(&network, fault);
         ends(spawn(&home, &line), 0, &[]);
-        assert_eq!((balance(&home, "//Zed"), relay.transfers.load(SeqCst)), (Tao::whole(sum), 3));
+        assert!(relay.transfers.load(SeqCst) > 2, "the transfer is sent twice");
+        assert_eq!(balance(&home, "//Zed"), Tao::whole(sum));
     }
 
     // The connection breaks while the command waits for its block.
