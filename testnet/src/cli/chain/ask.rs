@@ -112,9 +112,10 @@ impl Buyer {
 
         // A payment channel opens with a deposit, which needs a block. Tell the user why there may be a wait.
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
-            output.warn(
-                pastable("blocks are produced manually: to confirm a deposit, run `taonet dev mine 1` in another terminal"),
-            );
+            output.warn(pastable(
+                "blocks are produced manually: to confirm a deposit, run `taonet dev mine 1` in another \
+                 terminal",
+            ));
         } else if !status.dev {
             output.note("the first payment to each miner must wait until its deposit is in a block");
         }

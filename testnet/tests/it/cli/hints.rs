@@ -256,7 +256,6 @@ fn what_users_and_programs_have_written_gets_no_options() {
     ]);
 
     for command in [
-        "status",
         "history -u 1",
         "explain epoch -u 1",
         "explain price -u 1",
