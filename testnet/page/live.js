@@ -161,9 +161,9 @@ function showParameter() {
 function buttons() {
   const { netuid, network: { production, nodes, checkpoints, trader } } = state;
   const [hotkey, parameter, saved] = ['hotkey', 'parameter', 'saved'].map(id => $(`#${id}`).value.trim());
-  // A value in a command is one word of ASCII: `0.5 τ` becomes `0.5TAO`.
-  const [amount, value] = ['amount', 'value'].map(id =>
-    $(`#${id}`).value.trim().replace(/\s+(?=\D)/g, '').replace(/τ$/, 'TAO').replace(/α$/, 'alpha'));
+  // A value in a command is one word of ASCII: `0.5 τ` becomes `0.5TAO`. Errors suggest values in quotes.
+  const [amount, value] = ['amount', 'value'].map(id => $(`#${id}`).value.trim().replace(/^"(.*)"$/, '$1')
+    .replace(/\s+(?=\D)/g, '').replace(/τ$/, 'TAO').replace(/α$/, 'alpha'));
   const order = verb => {
     // Only a command of `dev` mines the block that a paused network needs.
     const start = production === 'manual' ? `dev impersonate ${trader} -- ${verb}-stake` : `stake ${verb} -k ${trader}`;

@@ -2,11 +2,11 @@
 //!
 //! Rules:
 //! 1. A number with a point or a unit means what it says: `0.5`, `50%`, `0.5 TAO`.
-//! 2. An integer without a unit is the *raw* value that the chain stores, as in subtensor. `32767 raw` says so
-//!    explicitly.
-//! 3. For a fixed-point parameter, a whole number of a plausible size is an exception: `2` is 2.0.
-//! 4. A stored genesis must keep its state. So [`Param::parse`] makes that exception only where the raw value would be
-//!    out of range. What a person has typed goes through [`Param::read`].
+//! 2. `50 raw` is the *raw* value that the chain stores. So is an integer without a unit, as in subtensor.
+//! 3. But a person may mean a small integer as whole tokens, a percentage or a factor. [`Param::read`] refuses it.
+//! 4. For a fixed-point parameter, a whole number of a plausible size is the value itself: `2` is 2.0.
+//! 5. A stored genesis must keep its state. So [`Param::parse`] ignores rule 3, and follows rule 4 only where the raw
+//!    value would be out of range.
 //!
 //! `Number::split` (`taonet_subnets::values`) separates a number from its unit. A number is *plain* if it is written
 //! without a point and an exponent, and *whole* if its value has no fraction: `1e3` is whole, but not plain.
@@ -15,11 +15,15 @@
 use super::{Param, ParamId, Unit};
 use taonet_subnets::{
     Error,
+    amount::{MAX_SUPPLY, RAO_PER_TAO},
     values::{self, Currency, Number, is_one_of},
 };
 
-/// Up to this size, a whole number is never taken for the raw bits of a fixed-point number.
+/// Up to this size, a whole number may be meant as a percentage or a factor.
 const SMALL: u128 = 100;
+
+/// Up to this size, a whole number may be meant as whole TAO or alpha.
+const MAX_TOKENS: u128 = (MAX_SUPPLY / RAO_PER_TAO) as u128;
 
 impl Unit {
     /// The integer that stands for 1, if the unit is a ratio or a factor.
@@ -158,11 +162,24 @@ impl Param {
     /// let kappa = Param::by_name("kappa").unwrap();
     /// assert!(["0.5", "50 %", "32767"].iter().all(|text| kappa.read(text) == Ok(32_767)));
     /// assert_eq!(kappa.display(32_767), "50 %");
+    /// assert!(kappa.read("50").is_err() && kappa.read("50 raw") == Ok(50));
     /// ```
     ///
     /// # Errors
     /// The text is no value of this parameter's unit, or it has two meanings.
     pub fn read(&self, text: &str) -> Result<i128, Error> {
+        let value = self.read_dumped(text)?;
+        if self.is_ambiguous(text) {
+            return Err(Error::Parse(format!("it is ambiguous; {}", self.both_spellings(text, value))));
+        }
+        Ok(value)
+    }
+
+    /// Like [`Param::read`], for a value in a dump, where an ambiguous integer is the raw value.
+    ///
+    /// # Errors
+    /// The text is no value of this parameter's unit.
+    pub fn read_dumped(&self, text: &str) -> Result<i128, Error> {
         let value = match self.whole_number(text) {
             Some(value) => value,
             None => self.read_unit(text)?,
@@ -211,46 +228,31 @@ impl Param {
         self.parse(shown).map_or_else(|| shown.to_owned(), |value| self.display(value))
     }
 
-    /// A note for the user if `text` was taken as the raw `value`, although it may have been meant in another unit.
-    pub fn remark(&self, text: &str, value: i128) -> Option<String> {
-        let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
+    /// Whether `text` is an integer that may be meant as the raw value, but also as tokens, a percentage or a factor.
+    pub fn is_ambiguous(&self, text: &str) -> bool {
+        let largest = match (self.unit.currency(), self.unit.one()) {
+            (Some(_), _) => MAX_TOKENS,
+            (None, Some(_)) if self.unit.fraction_bits().is_none() => SMALL,
+            _ => return false,
+        };
+        bare_integer(text).is_some_and(|integer| (1..=largest).contains(&integer.unsigned_abs()))
+    }
 
-        let alternative = self.with_unit(raw)?;
-        let hint = if self.accepts(&alternative) {
-            // Double quotes work in a shell, in a file and in Python.
-            let quote = if alternative.contains(' ') { "\"" } else { "" };
-            format!("; if you meant a larger value, use `{quote}{alternative}{quote}`")
-        } else {
-            String::new()
+    /// Says how to write each meaning of the integer `raw`, which was typed as `text`.
+    pub(crate) fn both_spellings(&self, text: &str, raw: i128) -> String {
+        let text = text.trim();
+        let meant = match self.unit {
+            Unit::Rao => format!("{raw} TAO"),
+            Unit::Alpha => format!("{raw} alpha"),
+            Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths if raw != 1 => format!("{raw}%"),
+            _ => format!("{raw}.0"),
         };
 
-        Some(format!(
-            "{self} = {raw} is read as a raw on-chain value, which is {}{hint}",
-            self.display(value)
-        ))
-    }
+        // A tiny fraction is shown as its raw integer anyway.
+        let shown = Some(self.display(raw)).filter(|shown| !shown.ends_with(" raw"));
+        let meaning = shown.map(|shown| format!(", which is {shown}")).unwrap_or_default();
 
-    /// If `text` was taken as the raw `value` but would also be valid with a unit, returns it with that unit.
-    pub fn other_reading(&self, text: &str, value: i128) -> Option<String> {
-        let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
-
-        self.with_unit(raw).filter(|alternative| self.accepts(alternative))
-    }
-
-    fn accepts(&self, text: &str) -> bool {
-        self.unit.read(text).is_ok_and(|value| self.allows(value))
-    }
-
-    /// Writes an integer with the unit that the user may have had in mind; `None` if the parameter is a plain number.
-    fn with_unit(&self, raw: i128) -> Option<String> {
-        Some(match (self.unit, self.unit.one()) {
-            (Unit::Rao, _) => format!("{raw} TAO"),
-            (Unit::Alpha, _) => format!("{raw} alpha"),
-            (Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths, _) if raw != 1 => {
-                format!("{raw}%")
-            }
-            (_, Some(_)) => format!("{raw}.0"),
-            (_, None) => return None,
-        })
+        // Double quotes work in a shell, in a file and in Python.
+        format!("use `\"{meant}\"`, or `\"{text} raw\"` for the chain's integer{meaning}")
     }
 }

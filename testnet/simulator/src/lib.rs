@@ -84,6 +84,9 @@ pub enum HarnessError {
     /// A parameter does not exist, or the given value is invalid for that parameter.
     #[error("invalid value {0} for the parameter {1}; {hint}", hint = harness::keys::param_hint(.1))]
     Param(String, String),
+    /// A value could mean two things. The text has the spelling of each.
+    #[error("{0}")]
+    Ambiguous(String),
     /// A condition did not become true in time.
     #[error("the condition did not become true within {0}; wait longer, or inspect the network's state")]
     Timeout(String),

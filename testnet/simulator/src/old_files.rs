@@ -173,7 +173,7 @@ authorities = 2
 slot_ms = 500
 new_subnet = { kappa = 30000 }
 [params]
-min_stake = "500"
+min_stake = "500 raw"
 [[accounts]]
 name = "whale"
 [[subnets]]
@@ -196,7 +196,7 @@ params = { tempo = 11 }
         let spec = read_setup(OLD).unwrap();
         let NetworkSettings { preset, authorities, slot_ms, params, new_subnet, .. } = &spec.network;
         assert_eq!((spec.seed, *preset, *authorities, *slot_ms), (3, Preset::Mainnet, 2, Some(500)));
-        assert_eq!((params["min_stake"].0.as_str(), new_subnet["kappa"].0.as_str()), ("500", "30000"));
+        assert_eq!((params["min_stake"].0.as_str(), new_subnet["kappa"].0.as_str()), ("500 raw", "30000"));
         assert_eq!(spec.accounts[0].name, "whale");
         let subnets = spec.subnets.iter().map(|one| (one.timeout_ms, one.params["tempo"].0.as_str()));
         assert_eq!(subnets.collect::<Vec<_>>(), [(900, "10"), (750, "11")]);

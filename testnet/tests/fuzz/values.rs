@@ -4,7 +4,7 @@
 use fuzzing::{Random, damaged_text, fuzz};
 use taonet_chain::{
     DevOptions, Genesis,
-    genesis::spellings::remarks,
+    genesis::spellings::{check_integers, remarks},
     params::{Param, Unit},
 };
 use taonet_subnets::{
@@ -105,11 +105,14 @@ fn a_parameter_is_read_as_people_think_of_it() {
     assert_refused(param("fee_rate").read("0.0001%"), "rounded to 0");
     assert_refused(param("tempo").read("12s"), "a whole number of blocks");
     assert_eq!(param("collateral_drain_ratio").read("20"), Ok(20 << 64), "out of range, but not raw bits");
-    let remark = param("max_burn").remark("200000000", 200_000_000).expect("a remark");
-    assert!(remark.ends_with("which is 0.2 τ"), "{remark}");
-    let remark = param("kappa").remark("50", 50).expect("a remark");
-    assert!(remark.contains("0.077 %") && remark.contains("`50%`"), "{remark}");
-    assert_eq!([param("kappa").remark("50%", 32_767), param("tempo").remark("50", 50)], [None, None]);
+    assert_refused(
+        param("kappa").read("50"),
+        "`\"50%\"`, or `\"50 raw\"` for the chain's integer, which is 0.077 %",
+    );
+    for (name, largest) in [("kappa", 100), ("activity_cutoff_factor", 100), ("max_burn", 21_000_000)] {
+        let is_read = |raw: i128| param(name).read(&raw.to_string()) == Ok(raw);
+        assert_eq!([0, 1, largest, largest + 1].map(is_read), [true, false, false, true], "{name}");
+    }
 }
 
 #[test]
@@ -140,7 +143,9 @@ fn no_small_integer_of_a_genesis_means_base_units_without_a_remark() {
         ("[[subnets.stakes]]\nalpha = 700000", Some("use \"700000\"")),
         ("[limits]\nfee_per_cost = 1", Some("use \"1\"")),
         ("[limits]\njail_burn = 100", Some("use \"100\"")),
-        ("[params]\nstake_threshold = \"1000\"", Some("use `\"1000 alpha\"`")),
+        ("[params]\nstake_threshold = \"1000\"", Some("which is 0.000001 α")),
+        ("[params]\nstake_threshold = \"100000\"", Some("which is 0.0001 α")),
+        ("[subnets.params]\nmin_burn = \"500000\"", None),
         ("[params]\nstake_threshold = \"1000000000000\"", None),
         ("[subnets.params]\ntao_reservoir = 5", Some("use \"5000000000\"")),
         ("[subnets.params]\ntao_reservoir = \"5\"", Some("use \"5000000000\"")),
@@ -158,6 +163,44 @@ fn no_small_integer_of_a_genesis_means_base_units_without_a_remark() {
         let found = remarks(text, true);
         assert_eq!(found.len(), usize::from(says.is_some()), "{text}: {found:?}");
         assert!(says.is_none_or(|says| found[0].ends_with(says)), "{text}: {found:?}");
+    }
+}
+
+#[test]
+fn an_integer_of_a_genesis_is_refused_if_it_has_two_meanings_and_taonet_never_writes_it() {
+    for (text, says) in [
+        ("[[subnets]]\nburn = 2", "use \"2\" if you meant tokens, or \"0.000000002\""),
+        ("[subnets.params]\ntao_reservoir = 5", "use \"5000000000\" if you meant tokens, or \"5\""),
+        ("[params]\nstake_threshold = 1000", "`\"1000 alpha\"`, or `\"1000 raw\"`"),
+        ("[params]\nsubnet_moving_alpha = 1", "`\"1.0\"`, or `\"1 raw\"`"),
+        ("[new_subnet]\nkappa = 50", "`\"50%\"`, or `\"50 raw\"`"),
+    ] {
+        let error = check_integers(text).expect_err(text);
+        assert!(error.starts_with("line 2") && error.contains(says), "{error}");
+    }
+
+    let dump = "[[subnets]]\nparams = { max_weight_limit = 65535, min_burn = 500000 }";
+    let clear = "[new_subnet]\nkappa = 32767\ntempo = 5\nburn_increase_mult = 2\nmin_burn = \"500000\"";
+    for text in [dump, clear, "[[fork.collateral]]\nlocked = 50"] {
+        assert_eq!(check_integers(text), Ok(()));
+    }
+}
+
+#[test]
+fn a_genesis_with_units_has_the_same_values() {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.params.insert("stake_threshold".into(), 1_000.into());
+    genesis.new_subnet.insert("fee_rate".into(), 40.into());
+
+    let spelled = genesis.clone().with_units();
+    assert_eq!(
+        [&spelled.params["stake_threshold"].0, &spelled.new_subnet["fee_rate"].0],
+        ["1000 RAO", "40 raw"]
+    );
+    assert_eq!(remarks(&spelled.to_toml(), true), [""; 0]);
+    for (name, text) in genesis.params.iter().chain(&genesis.new_subnet) {
+        let with_unit = spelled.params.get(name).unwrap_or_else(|| &spelled.new_subnet[name]);
+        assert_eq!(param(name).parse(&with_unit.0), param(name).parse(&text.0), "{name}");
     }
 }
 
@@ -212,7 +255,6 @@ fn fuzzed_texts_are_read_or_refused_by_every_reader() {
         let param = random.pick(&params).expect("a parameter");
         if let Ok(value) = param.read(&text) {
             assert!(param.parse(&text).is_some() && !param.display(value).is_empty(), "{param} {text}");
-            assert!(param.remark(&text, value).is_none_or(|remark| remark.contains(param.name)), "{text}");
         }
     });
 }

@@ -281,11 +281,6 @@ def test_a_sim_refuses_a_swap_to_a_coldkey_that_cannot_take_over(taonet):
         sim.send("tx", "announce-coldkey-swap", "//Eve", "--key", "//Dave")
 
 
-def test_a_sim_says_that_a_bare_integer_in_a_dict_is_in_rao(taonet, capfd):
-    taonet.sim({"subnet": [{"name": "s", "params": {"min_burn": 600000}}]})
-    assert "min_burn = 600000 is read as a raw on-chain value" in capfd.readouterr().err
-
-
 def test_a_score_that_is_rounded_to_0_has_a_warning():
     with Sim(NETWORK) as sim, pytest.warns(UserWarning, match="rounded to 0") as caught:
         sim.set_weights("judge", {"good": 1, "fair": 0.00001})

@@ -1,4 +1,4 @@
-"""A test fails if weights are lost. It is warned of others that do not count, and of misleading numbers."""
+"""A test fails if weights are lost, and is warned of others that do not count. An ambiguous number is refused."""
 
 import itertools
 import re
@@ -293,12 +293,13 @@ def test_a_program_without_the_shim_warns(taonet):
 
 
 @pytest.mark.parametrize("start", [Taonet.up, Taonet.sim])
-def test_an_integer_in_base_units_warns(taonet, start):
-    with pytest.warns(UserWarning, match="stake_threshold = 10000 is read as a raw on-chain value.*10000 alpha"):
-        net = start(taonet, network(None, {"bonds_penalty": 1.0}, stake_threshold=10000))
-    assert net.params()["bonds_penalty"] == 1
+def test_an_integer_with_two_meanings_is_refused(taonet, start):
+    with pytest.raises(TaonetError, match='"10000 alpha"`, or `"10000 raw"'):
+        start(taonet, network(None, stake_threshold=10000))
 
-    with pytest.warns(UserWarning, match="bonds_penalty = 1 is read as"):
+    net = start(taonet, network(None, {"bonds_penalty": 1.0}), params={"kappa": 1, "max_burn": 5})
+    assert [net.params()[name] for name in ("bonds_penalty", "kappa", "max_burn")] == [1, 1, 5]
+    with pytest.raises(TaonetError, match='"1.0"`, or `"1 raw"'):
         net.set_param("bonds_penalty", "1")
 
 

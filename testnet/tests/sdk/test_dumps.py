@@ -9,7 +9,7 @@ from conftest import PINNED
 PARAMS = """
 tempo = 30
 kappa = 40000
-min_burn = 7
+min_burn = "7 RAO"
 max_difficulty = "18446744073709551615"
 bonds_moving_avg = 800000
 alpha_sigmoid_steepness = 200

@@ -115,7 +115,7 @@ def started():
         for command in [
             f"subnets register -u 1 -k //Bob -H {HOTKEY}",
             f"stake add -u 1 -k //Bob -H {HOTKEY} --amount 5000",
-            "dev set-param 1 kappa 100",
+            "dev set-param 1 kappa 100raw",
             "dev set-param 1 commit_reveal_enabled 1",
             "dev set-param 1 weights_set_rate_limit 0",
             "dev warp --epochs 1",

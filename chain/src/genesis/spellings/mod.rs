@@ -4,10 +4,11 @@
 //! 1. A number with a fraction, an exponent or more than 64 bits counts as the text of its digits: `0.5` is `"0.5"`.
 //! 2. Where a key takes an integer or a boolean, any spelling of [`values`] will do: `"1,000"`, `1e3`, `"True"`. A key
 //!    that ends in `_ms` takes a duration: `"1.5s"`.
-//! 3. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
+//! 3. In a genesis, [`check_integers`] refuses an integer with two meanings, unless taonet itself writes it that way.
+//!    Where another integer means base units or the chain's own integer, [`remarks`] says how it is read.
 //!
-//! Only `reader.rs` decides how a file is read. `remarks` and `check_holdings` parse the text again, without types, and
-//! recognize amounts by the names of their keys. A new amount in the file format gets a note only if its key is in one
+//! Only `reader.rs` decides how a file is read. `remarks` and `check_integers` parse the text again, without types, and
+//! recognize amounts by the names of their keys. A new amount in the file format is checked only if its key is in one
 //! of the lists below. Both ignore text that is not valid TOML, which the real parser reports.
 //!
 //! A genesis and a network file (`is_genesis` is false) read parameters differently. A genesis uses `Param::parse`,
@@ -55,8 +56,8 @@ const PRICES: [&str; 3] = ["burn", "fee_per_cost", "jail_burn"];
 /// The keys of the table `[fork]` whose amounts taonet writes in base units.
 const BASE_UNITS: [&str; 5] = ["burned", "locked", "min_locked", "earned", "waiting"];
 
-/// Among parameters, taonet writes amounts as base units in quotes. A smaller amount was probably typed by a person.
-const SMALL_PARAMETER: u64 = 100_000;
+/// taonet writes the reservoirs of a pool as base units in quotes. A smaller amount was probably typed by a person.
+const SMALL_RESERVOIR: u64 = 100_000;
 
 /// How many remarks on one file are spelled out.
 const REMARKS: usize = 5;
@@ -105,17 +106,22 @@ pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     let Ok(mut file) = DeTable::parse(text) else { return Vec::new() };
     let (on_parameters, in_dumps) = remarks_on_subnets(file.get_ref(), is_genesis);
 
-    let mut found = remarks_on_holdings(file.get_ref()).unwrap_or_default();
+    let mut on_integers = remarks_on_holdings(file.get_ref()).unwrap_or_default();
+    let mut dumped = Vec::new();
     each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
-        if let Some(remark) = remark(keys, value.get_ref(), is_genesis) {
-            found.push((value.span().start, remark));
+        let at = value.span().start;
+        if in_dumps.contains(&at) {
+            let is_ambiguous = |(param, text): (&Param, String)| param.is_ambiguous(&text);
+            dumped.extend(
+                parameter(keys).zip(text_of(value.get_ref())).is_some_and(is_ambiguous).then_some(at),
+            );
+        } else if is_genesis && let Some(remark) = remark(keys, value.get_ref()) {
+            on_integers.push((at, remark));
         }
     });
 
-    // A dump has many integers. They all share one remark, at the first of them.
-    let (dumped, mut on_integers): (Vec<_>, Vec<_>) =
-        found.into_iter().partition(|(at, _)| in_dumps.contains(at));
-    if let Some((at, _)) = dumped.into_iter().min() {
+    // The integers of dumps share one remark, at the first that would be refused elsewhere.
+    if let Some(at) = dumped.into_iter().min() {
         let remark = "in a dump, integers are read as raw on-chain values, as the SDK and btcli print them";
         on_integers.push((at, remark.to_owned()));
     }
@@ -164,51 +170,81 @@ fn remarks_on_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<Remark>, BTr
     (found, in_dumps)
 }
 
-/// Refuses a holding without quotes that could be whole tokens as well as base units. taonet never writes such a value,
-/// so a person has typed it.
+/// Refuses an integer without quotes in a genesis that could mean two things. taonet never writes such a value, so a
+/// person has typed it.
 ///
 /// # Errors
 /// The first such line, with both spellings.
-pub fn check_holdings(text: &str) -> Result<(), String> {
+pub fn check_integers(text: &str) -> Result<(), String> {
     let Ok(mut file) = DeTable::parse(text) else { return Ok(()) };
+    let (_, in_dumps) = remarks_on_subnets(file.get_ref(), true);
 
     let mut found = Vec::new();
     each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
-        let [first, .., key] = keys else { return };
-        let is_holding = HOLDINGS.contains(&key.as_str()) && !(first == extras::FORK.key && key == "locked");
-        if is_holding
-            && value.get_ref().is_integer()
-            && let Some(units) = text_of(value.get_ref()).and_then(|written| written.parse().ok())
-            && could_be_whole_tokens(units)
-        {
-            found.push((value.span().start, key.clone(), units));
+        let at = value.span().start;
+        if value.get_ref().is_integer() && !in_dumps.contains(&at) {
+            found.extend(
+                text_of(value.get_ref()).and_then(|written| refusal(keys, &written)).map(|why| (at, why)),
+            );
         }
     });
 
-    let Some((at, key, units)) = found.into_iter().min() else { return Ok(()) };
-    Err(format!(
-        "line {}: {key} = {units} could be whole tokens or base units; use \"{units}\" if you meant tokens, \
-         or \"{}\" if you meant RAO",
-        line_at(text, at),
-        values::show_amount(units)
+    let Some((at, why)) = found.into_iter().min() else { return Ok(()) };
+    Err(format!("line {}: {why}", line_at(text, at)))
+}
+
+/// Why an integer without quotes is refused in a genesis. `keys` leads to it.
+fn refusal(keys: &[String], written: &str) -> Option<String> {
+    let [first, .., key] = keys else { return None };
+    if let Some(param) = parameter(keys) {
+        // A genesis takes a fixed-point parameter's `1` for raw bits, and a network file for 1.0.
+        let raw = param.parse(written)?;
+        let is_ambiguous = param.is_ambiguous(written) || param.read_dumped(written) != Ok(raw);
+        return is_ambiguous
+            .then(|| format!("{key} = {written} is ambiguous; {}", param.both_spellings(written, raw)));
+    }
+
+    let units = written.parse().ok().filter(|units| could_be_whole_tokens(*units))?;
+    let (as_tokens, as_units) = match key.as_str() {
+        "locked" if first == extras::FORK.key => return None,
+        key if HOLDINGS.contains(&key) || PRICES.contains(&key) => (units, values::show_amount(units)),
+        // No overflow: these tokens are within the maximum supply.
+        key if extras::OF_SUBNET.contains(&key) => (units * RAO_PER_TAO, units.to_string()),
+        _ => return None,
+    };
+    Some(format!(
+        "{key} = {units} could be whole tokens or base units; use \"{as_tokens}\" if you meant tokens, or \
+         \"{as_units}\" if you meant RAO"
     ))
 }
 
-/// The remark on one value, if it may not mean what its writer thinks. `keys` leads to the value.
-fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<String> {
+/// The parameter to which these keys lead, if any.
+fn parameter(keys: &[String]) -> Option<&'static Param> {
+    let [.., table, key] = keys else { return None };
+    Param::by_name(names::own(key)).filter(|_| table == "params" || table == "new_subnet")
+}
+
+/// The remark on one value of a genesis, if it may not mean what its writer thinks. `keys` leads to the value.
+fn remark(keys: &[String], value: &DeValue<'_>) -> Option<String> {
     let [.., table, key] = keys else { return None };
     let written = text_of(value)?;
     let is_bare = value.is_integer();
 
-    if table == "params" || table == "new_subnet" {
-        return remark_on_parameter(key, &written, is_bare, is_genesis);
-    }
-    if !is_genesis {
-        return None;
+    // Earlier releases wrote parameters as integers in quotes, so these cannot be refused.
+    if let Some(param) = parameter(keys) {
+        let raw =
+            param.parse(&written).filter(|raw| param.is_ambiguous(&written) && *raw != param.default)?;
+        return Some(format!(
+            "{key} = \"{written}\" is read as raw; {}",
+            param.both_spellings(&written, raw)
+        ));
     }
 
-    // What remains are the amounts of a genesis.
     let units = positive_integer(&written)?;
+    if extras::OF_SUBNET.contains(&key.as_str()) {
+        return (is_bare || units < SMALL_RESERVOIR).then(|| base_units_remark(key, units, false));
+    }
+
     let is_of_fork = keys[0] == extras::FORK.key;
     let is_doubtful = if (is_of_fork && BASE_UNITS.contains(&key.as_str())) || table == "pending" {
         // Such an integer is usually taonet's own, unless it could be a number of whole tokens.
@@ -221,25 +257,6 @@ fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<Stri
     let takes_whole = key != "min_locked";
     let is_base_units = is_bare || !takes_whole;
     (is_doubtful && is_base_units).then(|| base_units_remark(key, units, takes_whole))
-}
-
-/// The remark on an entry in a table of parameters. The value `is_bare` if it is an integer without quotes.
-fn remark_on_parameter(key: &str, written: &str, is_bare: bool, is_genesis: bool) -> Option<String> {
-    let units = positive_integer(written);
-    let is_small = units.is_some_and(|units| units < SMALL_PARAMETER);
-
-    if extras::OF_SUBNET.contains(&key) {
-        let units = units?;
-        return (is_genesis && (is_bare || is_small)).then(|| base_units_remark(key, units, false));
-    }
-
-    let param = Param::by_name(names::own(key))?;
-    let value = if is_genesis { param.parse(written)? } else { param.read(written).ok()? };
-
-    // Only a value that a person has probably typed gets a remark.
-    let is_amount = matches!(param.unit, Unit::Rao | Unit::Alpha);
-    let is_typed = is_bare || !is_genesis || (is_small && is_amount);
-    if is_typed { param.remark(written, value) } else { None }
 }
 
 fn positive_integer(text: &str) -> Option<u64> {
@@ -278,7 +295,7 @@ fn could_be_whole_tokens(units: u64) -> bool {
 pub fn as_typed(params: &mut ParamTexts) {
     for (name, text) in params {
         let Some(param) = Param::by_name(names::own(name)) else { continue };
-        if let Ok(value) = param.read(&text.0)
+        if let Ok(value) = param.read_dumped(&text.0)
             && param.parse(&text.0) != Some(value)
         {
             *text = ParamText(param.show(value));
@@ -294,5 +311,22 @@ impl Genesis {
         }
         as_typed(&mut self.params);
         as_typed(&mut self.new_subnet);
+    }
+
+    /// Adds the unit to the parameters that are amounts or ambiguous, for a file that a person may edit. This changes
+    /// the hash, but no value.
+    pub fn with_units(mut self) -> Genesis {
+        let of_subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
+        let tables = of_subnets.chain([&mut self.params, &mut self.new_subnet, &mut self.root.params]);
+
+        for (name, ParamText(text)) in tables.flatten() {
+            match Param::by_name(name) {
+                _ if text.parse::<i128>().is_err() => {}
+                Some(Param { unit: Unit::Rao | Unit::Alpha, .. }) => text.push_str(" RAO"),
+                Some(param) if param.is_ambiguous(text) => text.push_str(" raw"),
+                _ => {}
+            }
+        }
+        self
     }
 }

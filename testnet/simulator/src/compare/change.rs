@@ -58,12 +58,6 @@ impl fmt::Display for Setting {
 }
 
 impl Setting {
-    /// Says how the value is read, if it is the chain's integer.
-    pub fn remark(&self) -> Option<String> {
-        let param = Param::by_name(&self.name)?;
-        param.remark(&self.value, param.read(&self.value).ok()?)
-    }
-
     /// Whether this is a parameter of the whole network, not of a subnet.
     fn is_of_network(&self) -> bool {
         self.subnet.is_none() && Param::by_name(&self.name).is_some_and(|param| param.scope == Scope::Network)

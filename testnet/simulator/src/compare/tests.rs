@@ -119,7 +119,7 @@ fn a_wrong_setting_is_refused_with_its_reason() {
     }
     let checked = read(FILE).expect("a valid scenario");
     for (text, says) in
-        [("other.kappa=1", "unknown name `other`"), ("emission_bar_rank=1", "425 does not have")]
+        [("other.kappa=1.0", "unknown name `other`"), ("emission_bar_rank=1", "425 does not have")]
     {
         let error =
             scenario(&checked, &changing(&[text]), &start, &mut |_, _| {}).expect_err(text).to_string();

@@ -127,8 +127,20 @@ pub fn set_param(netuid: Option<u16>, name: &str, value: impl fmt::Display) -> R
     let invalid = || HarnessError::Param(text.clone(), name.to_owned());
     let (name, value) = names::own_setting(name, &text);
     let param = Param::by_name(name).ok_or_else(invalid)?;
+    check_unambiguous(name, value)?;
     let value = param.read(value).ok().filter(|value| param.allows(*value)).ok_or_else(invalid)?;
     Ok(Call::SetParam { netuid, param: param.id, value })
+}
+
+/// Refuses an integer that could mean two values of the parameter `name`, with both spellings.
+pub(super) fn check_unambiguous(name: &str, text: &str) -> Result<(), HarnessError> {
+    let Some(param) = Param::by_name(names::own(name)).filter(|param| param.is_ambiguous(text)) else {
+        return Ok(());
+    };
+
+    let refusal =
+        |why| HarnessError::Ambiguous(format!("invalid value `{text}` for the parameter `{name}`: {why}"));
+    param.read(text).map(drop).map_err(refusal)
 }
 
 /// What to do about a setting of the parameter `name` that was refused.

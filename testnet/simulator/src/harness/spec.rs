@@ -550,6 +550,7 @@ impl NetworkSpec {
             return Err(HarnessError::Authorities(self.network.authorities).into());
         }
         self.check_limits()?;
+        self.check_integers()?;
 
         // Start from the preset, and apply the settings of the network.
         let mut genesis = self.preset();

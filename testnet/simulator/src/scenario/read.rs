@@ -383,8 +383,9 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     // The genesis checks these settings, which are no parameters.
     extras::SUBSTRATE_HASHES.remove(&mut params);
     extras::REVISION.remove(&mut params);
-    check_params("network.params", &params, true)?;
-    check_params("network.new_subnet", &setup.network.new_subnet, false)?;
+    let defaults = setup.network.defaults;
+    check_params("network.params", &params, true, defaults)?;
+    check_params("network.new_subnet", &setup.network.new_subnet, false, defaults)?;
 
     for (index, subnet) in setup.subnets.iter().enumerate() {
         let mut params = subnet.params.clone();
@@ -392,7 +393,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         if dumps::is_dump(&params) {
             params.retain(|name, value| unbounded(name, &value.0).is_none());
         }
-        check_params(&format!("subnet.{index}.params"), &params, false)?;
+        check_params(&format!("subnet.{index}.params"), &params, false, defaults)?;
     }
 
     check_references(setup)?;
@@ -403,10 +404,11 @@ fn check_network(setup: &NetworkSpec) -> Valid {
 }
 
 /// Checks the table of parameters at `path`. `of_network` says whether it is the network's table or a subnet's.
-fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
+fn check_params(path: &str, params: &ParamTexts, of_network: bool, defaults: Defaults) -> Valid {
+    let takes_raw = defaults.takes_raw(params);
     for (name, ParamText(value)) in &dumps::settings(params, Runtime::LATEST) {
         let path = format!("{path}.{name}");
-        check_param(name, value, of_network, At::Key(path.clone()), At::Value(path))?;
+        check_param(name, value, of_network, takes_raw, At::Key(path.clone()), At::Value(path))?;
     }
     Ok(())
 }
@@ -414,14 +416,16 @@ fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
 /// Checks a parameter's name and value as they are checked in a file.
 pub(crate) fn check_setting(name: &str, value: &str, of_network: bool) -> Result<(), String> {
     let params = ParamTexts::from([(name.to_owned(), value.into())]);
-    check_params("", &params, of_network).map_err(|Invalid(_, sentence)| sentence)
+    check_params("", &params, of_network, Defaults::Current).map_err(|Invalid(_, sentence)| sentence)
 }
 
-/// Returns the parameter with this name, after checking its scope (network or subnet) and the value.
+/// Returns the parameter with this name, after checking its scope (network or subnet) and the value. With
+/// `takes_raw`, an ambiguous integer is the raw value.
 fn check_param(
     name: &str,
     value: &str,
     of_network: bool,
+    takes_raw: bool,
     name_at: At,
     value_at: At,
 ) -> Valid<&'static Param> {
@@ -463,7 +467,8 @@ fn check_param(
         ));
     }
 
-    let reason = match param.read(value) {
+    let read = if takes_raw { Param::read_dumped } else { Param::read };
+    let reason = match read(param, value) {
         Ok(number) if param.allows(number) => return Ok(param),
         Ok(_) => String::new(),
         Err(error) => format!(": {error}"),
@@ -473,7 +478,11 @@ fn check_param(
     let [shown, raw] = [Param::display, Param::show]
         .map(|show| format!("{} to {}", show(param, param.min), show(param, param.max)));
     let range = if shown == raw { shown } else { format!("{shown} (raw value: {raw})") };
-    Err(Invalid(value_at, format!("invalid value `{value}` for the parameter `{name}`{reason}; use {range}")))
+    let advice = if param.is_ambiguous(value) { "the range is" } else { "use" };
+    Err(Invalid(
+        value_at,
+        format!("invalid value `{value}` for the parameter `{name}`{reason}; {advice} {range}"),
+    ))
 }
 
 /// Checks that every subnet or participant named in a trade or a policy exists.
@@ -552,7 +561,7 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
 
     for (index, scheduled) in scenario.actions.iter().enumerate() {
         check_block(scheduled.block, format!("at.{index}.block"))?;
-        check_set_param(&scheduled.action, &format!("at.{index}.do.set-param"))?;
+        check_set_param(&scheduled.action, &format!("at.{index}.do.set-param"), setup.network.defaults)?;
     }
 
     for (index, assertion) in scenario.assertions.iter().enumerate() {
@@ -608,10 +617,12 @@ fn tempo(setup: &NetworkSpec) -> Option<u64> {
 }
 
 /// Checks an action that sets a parameter while the network runs. Other actions pass.
-fn check_set_param(action: &Action, path: &str) -> Valid {
+fn check_set_param(action: &Action, path: &str, defaults: Defaults) -> Valid {
     let Action::SetParam { subnet, name, value } = action else { return Ok(()) };
     let at = |field| At::Value(format!("{path}.{field}"));
-    if check_param(name, value, subnet.is_none(), at("name"), at("value"))?.who == WhoMaySet::Fixed {
+    let takes_raw = defaults == Defaults::Old;
+    if check_param(name, value, subnet.is_none(), takes_raw, at("name"), at("value"))?.who == WhoMaySet::Fixed
+    {
         return Err(Invalid(
             at("name"),
             format!("`{name}` cannot change after the network starts; set it under `params`"),

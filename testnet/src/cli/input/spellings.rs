@@ -31,11 +31,10 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{
-    Code,
     genesis::spellings,
     params::{Param, Unit, names, unused},
 };
-use taonet_node::{ApiError, ErrorName};
+use taonet_node::ApiError;
 use taonet_simulator::scenario::{Document, read::unused::unused_parameters};
 use taonet_subnets::{
     Error,
@@ -202,9 +201,9 @@ pub(crate) fn seconds(text: &str) -> Result<Duration, Error> {
     values::millis(text, Some(1_000)).map(Duration::from_millis)
 }
 
-/// Reads the value of a parameter. In a terminal, asks about a number that could mean two values, unless `yes` is set.
-pub(crate) fn parameter(param: &Param, text: &str, yes: bool) -> Result<i128, ApiError> {
-    let value = param.read(text).map_err(|error| {
+/// Reads the value of a parameter.
+pub(crate) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
+    param.read(text).map_err(|error| {
         let sentence = format!("invalid value `{text}` for `{param}`: {error}");
         // For a flag or a choice, the sentence already lists the values.
         if param.unit == Unit::Flag || !param.unit.choices().is_empty() {
@@ -214,26 +213,7 @@ pub(crate) fn parameter(param: &Param, text: &str, yes: bool) -> Result<i128, Ap
             sentence,
             &format!("Use a value from {} to {}.", param.display(param.min), param.display(param.max)),
         )
-    })?;
-
-    if let Some(remark) = param.remark(text, value) {
-        output::remark(&remark);
-    }
-
-    if !yes
-        && let Some(other) = param.other_reading(text, value)
-        && output::ask(&format!("Set {param} to {} rather than {other}?", param.display(value)))
-            == Some(false)
-    {
-        let hint = format!("Pass `{other}` if you meant that, or add --yes to use the raw on-chain integer.");
-        return Err(ApiError::named(
-            Code::PolicyViolation,
-            ErrorName::NotConfirmed,
-            format!("{param} was not set"),
-            &hint,
-        ));
-    }
-    Ok(value)
+    })
 }
 
 /// Remarks on the integers of a genesis, a network file or a scenario.
@@ -267,8 +247,7 @@ fn remark_on_actions(file: &str, value: &toml::Value) {
         let value = param.read(&text).ok()?;
 
         // The other parameters may have changed by the time of the action, so they count as unknown.
-        let note = unused::note(param.id, &|id| (id == param.id).then_some(value));
-        note.or_else(|| param.remark(&text, value))
+        unused::note(param.id, &|id| (id == param.id).then_some(value))
     };
     if let Some(text) = value.get("set-param").and_then(of_action) {
         output::remark(&format!("{file}: {text}"));

@@ -11,7 +11,7 @@ use super::{
     scenario::{backend_kind, sources, write, write_report},
 };
 use crate::cli::output::{
-    CliError, CommandResult, Output, block_on, grouped, legend, printable, remark, table::Table, wrap,
+    CliError, CommandResult, Output, block_on, grouped, legend, printable, table::Table, wrap,
 };
 use clap::Args;
 use std::{fs, path::PathBuf, process::ExitCode};
@@ -63,10 +63,6 @@ type Compared = (Comparison, Vec<(Checked, Report)>);
 
 impl Compare {
     pub(crate) fn run(self, output: Output) -> CommandResult {
-        for text in self.set.iter().filter_map(Setting::remark) {
-            remark(&text);
-        }
-
         let mut screen = output.screen();
         let compared =
             if self.is_fork() { self.fork(&mut screen, output) } else { self.scenario(&mut screen) };

@@ -25,7 +25,7 @@ use taonet_chain::{
         extras::{FORK, REVISION},
         fork::check_whole_subnets,
         runtime,
-        spellings::check_holdings,
+        spellings::check_integers,
     },
     params::{revisions::Revision, runtimes::Runtime},
 };
@@ -72,7 +72,7 @@ impl ForkCommand {
         FORK.remove(&mut plain.params);
         let mut value = json!(plain);
         value[FORK.key] = json!(genesis.fork());
-        output.verbatim(&value, || toml_strings::escaped(genesis.to_toml()));
+        output.verbatim(&value, || toml_strings::escaped(genesis.with_units().to_toml()));
 
         // The downloaded pages are kept until the genesis is known to have been printed.
         if !stdout::has_failed() {
@@ -221,8 +221,8 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
     }
 
     let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
-    check_holdings(&text).map_err(|error| {
-        CliError::new(format!("{file}, {error}"), "Put the amount in quotes, using either suggested value.")
+    check_integers(&text).map_err(|error| {
+        CliError::new(format!("{file}, {error}"), "Write one of these two values, with its quotes.")
     })?;
     spellings::remark_on_file(file, &text, true);
 

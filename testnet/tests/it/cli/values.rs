@@ -193,8 +193,18 @@ fn flags_and_parameters_take_every_spelling() {
         assert_eq!(value(&format!("{name} -u 1")), stored);
         says(&home, "hparams list -u 1", true, &[&format!("{name} {shown}")]);
     }
-    says(&home, "dev set-param min_burn 1 -u 1", true, &["a raw on-chain value, which is 0.000000001 τ"]);
-    says(&home, "dev set-param subnet_moving_alpha 12885", true, &["which is 0.000003"]);
+    for (line, spellings) in [
+        ("dev set-param min_burn 1 -u 1", "`\"1 TAO\"`, or `\"1 raw\"`"),
+        ("hparams set stake_threshold 5000 --yes --quiet", "`\"5000 alpha\"`, or `\"5000 raw\"`"),
+        ("tx sudo-set-alpha-values -u 1 --low 70 --high 90%", "`\"70%\"`, or `\"70 raw\"`"),
+        ("compare clipping --set kappa=60", "`\"60%\"`, or `\"60 raw\"`"),
+    ] {
+        says(&home, line, false, &[spellings]);
+    }
+    for (typed, stored) in [("60~raw", "60"), ("61raw", "61"), ("32767", "32767")] {
+        assert!(!says(&home, &format!("dev set-param kappa {typed} -u 1"), true, &[]).contains("note"));
+        assert_eq!(value("kappa -u 1"), stored);
+    }
     says(&home, "weights set 1 -k judge --uids [1,~m-2] --weights 25%,~0.75 --dry-run", true, &[]);
     says(&home, "dev mine 1_0", true, &[]);
     says(&home, "wait block 1e1 --timeout 1.5min", true, &[]);
@@ -211,14 +221,20 @@ fn flags_and_parameters_take_every_spelling() {
 }
 
 #[test]
-fn a_fork_and_a_scenario_say_how_they_read_an_integer() {
+fn a_fork_and_a_scenario_refuse_an_integer_with_two_meanings() {
     let home = Home::new();
     let scenario = "schema = 1\nname = 'raw'\ntime.until.blocks = '1_0'\n\
                     subnet = [{ name = 'mine', params.kappa = 50 }]\n\
                     at = [{ block = 5, do.set-param = { subnet = 'mine', name = 'min_burn', value = 1 } }]\n\
                     assert = [{ expr = 'supply_conserved()' }]\n";
-    let check = format!("scenario check {}", secret_file(home.0.path(), "raw.toml", scenario.as_bytes()));
-    says(&home, &check, true, &["line 4: kappa = 50 is read as", "min_burn = 1 is read as"]);
+    let check = |name: &str, text: &str| {
+        format!("scenario check {}", secret_file(home.0.path(), name, text.as_bytes()))
+    };
+    says(&home, &check("a.toml", scenario), false, &["a.toml:4", "`\"50%\"`, or `\"50 raw\"`"]);
+    let scenario = scenario.replace("= 50", "= '50%'");
+    says(&home, &check("b.toml", &scenario), false, &["b.toml:5", "`\"1 TAO\"`, or `\"1 raw\"`"]);
+    says(&home, &check("c.toml", &scenario.replace("value = 1", "value = '1 raw'")), true, &[]);
+
     let written = Genesis::dev(DevOptions::default()).to_toml();
     let fork_with = |key: &str, units: u64| {
         let line = written.lines().find(|line| line.starts_with(&format!("{key} = "))).expect(key);

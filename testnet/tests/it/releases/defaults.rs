@@ -6,7 +6,7 @@ use std::fs;
 use taonet_chain::{Genesis, params::runtimes::Runtime};
 use taonet_simulator::{
     harness::spec::Defaults,
-    scenario::{self, Report, read_setup},
+    scenario::{self, Document, Report, read_setup},
 };
 
 const SUBNET: &str = r#"[[subnet]]
@@ -22,6 +22,15 @@ fn write(home: &Home, network: &str) -> String {
     let file = home.0.path().join("subnet.toml");
     fs::write(&file, format!("[network]\nauthorities = 1\n{network}\n{SUBNET}")).expect("written");
     file.display().to_string()
+}
+
+/// The hash that 0.10.0 stored for a network file.
+fn old_hash(file: &str) -> String {
+    let mut setup =
+        Document::new(&fs::read_to_string(file).expect("a file")).setup_of_any_age().expect("valid");
+    setup.network.defaults = Defaults::Old;
+    setup.network.params.insert("revision".into(), 4.into());
+    setup.genesis().expect("valid").hash().to_string()
 }
 
 fn genesis_in(home: &Home, folder: &str) -> Genesis {
@@ -78,7 +87,10 @@ fn a_file_resumes_the_chain_that_0_10_0_made_of_it() {
 
     for (network, hash) in table {
         let home = Home::new();
-        let up = format!("{UP} --name kept --blocks manual --setup {}", write(&home, network));
+        let file = write(&home, network);
+        assert_eq!(old_hash(&file), hash);
+
+        let up = format!("{UP} --name kept --blocks manual --setup {file}");
         run(&home, &format!("{up} --runtime 425"));
         replace_key(&home.0.path().join("kept/created.json"), "setup", hash);
         assert_eq!(run(&home, &up)["resumed"], true);
@@ -98,6 +110,27 @@ fn a_scenario_need_be_valid_only_under_the_runtime_of_the_flag() {
     refused(&home, &format!("scenario run {file}"), "owner_cut");
     run(&home, &format!("scenario run {file} --runtime 425"));
     run(&home, &format!("compare {file} --runtime 425 --set tempo=20"));
+}
+
+#[test]
+fn a_chain_with_an_ambiguous_integer_resumes_with_its_old_file_and_with_the_corrected_one() {
+    for original in ["600000", "'600000 raw'"] {
+        let home = Home::new();
+        let up = |value: &str| {
+            let file = write(&home, &format!("params.stake_threshold = {value}"));
+            format!("{UP} --name kept --blocks manual --setup {file}")
+        };
+        refused(&home, &up("600000"), "600000 raw");
+        refused(&home, &format!("{} --runtime 425", up("600000")), "600000 raw");
+
+        run(&home, &format!("{} --runtime 425", up("'600000 raw'")));
+        let hash = old_hash(&write(&home, &format!("params.stake_threshold = {original}")));
+        replace_key(&home.0.path().join("kept/created.json"), "setup", &hash);
+        for value in [original, "'600000 raw'"] {
+            assert_eq!(run(&home, &up(value))["resumed"], true, "{value}");
+        }
+        refused(&home, &up("'600000 alpha'"), "describes a different genesis");
+    }
 }
 
 #[test]

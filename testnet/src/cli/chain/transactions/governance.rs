@@ -17,7 +17,9 @@ use crate::cli::{
 };
 use clap::{Args, ValueEnum, parser::ValueSource};
 use taonet_chain::{
-    AccountId, Authority, Call, ConsensusMode, Inner, ledger::governance::HOLDERS, params::ParamId,
+    AccountId, Authority, Call, ConsensusMode, Inner,
+    ledger::governance::HOLDERS,
+    params::{Param, ParamId},
 };
 use taonet_node::ApiError;
 use taonet_subnets::{amount::Tao, values};
@@ -101,7 +103,7 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>, names: &Names) -> Res
 
     // Under the SDK's name, a parameter can have other values.
     let (_, value) = taonet_chain::params::names::own_setting(&name, value);
-    let value = spellings::parameter(param, value, names.global().yes)?;
+    let value = spellings::parameter(param, value)?;
     if param.id == ParamId::restrict_dev {
         return Ok(Call::DevRestrict { enabled: value != 0 });
     }
@@ -121,12 +123,11 @@ struct AlphaValues {
     high: u16,
 }
 
-/// Parses a rate of liquid alpha: either the raw integer, or a fraction or percentage that is scaled to 65,535.
+/// Parses a rate of liquid alpha as a value of `alpha_low`, which has the same unit as `alpha_high`.
 fn bond_rate(text: &str) -> Result<u16, taonet_subnets::Error> {
-    if let Ok(raw) = text.parse() {
-        return Ok(raw);
-    }
-    values::ratio(text, u16::MAX.into()).map(|part| part as u16)
+    let rate = Param::by_id(ParamId::alpha_low).map(|param| param.read(text)).transpose()?;
+    rate.and_then(|rate| u16::try_from(rate).ok())
+        .ok_or_else(|| taonet_subnets::Error::expected("0% to 100%"))
 }
 
 #[derive(Args)]

@@ -172,25 +172,6 @@ fn input_of_the_wrong_form_is_told_the_right_one() {
 }
 
 #[test]
-fn a_number_that_may_be_a_percentage_is_confirmed_first() {
-    let net = Net::new();
-    let kappa = || net.json("hparams get kappa -u 1")["parameters"][0]["value"].take();
-
-    assert!(!answering(&net, "dev set-param kappa 60 -u 1", ""));
-    assert_eq!(kappa(), "32767");
-
-    assert!(answering(&net, "dev set-param kappa 60 -u 1", "y"));
-    assert_eq!(kappa(), "60");
-
-    for clear in ["60%", "32767", "60 --yes"] {
-        assert!(answering(&net, &format!("dev set-param -u 1 kappa {clear}"), "n"), "{clear}");
-    }
-
-    // A script cannot be asked, and gets the chain's integer.
-    net.says("dev set-param kappa 61 -u 1", &["is read as a raw on-chain value"]);
-}
-
-#[test]
 fn the_list_of_calls_names_the_rate_limit_that_refused_each() {
     let net = Net::new();
     net.run("dev set-param owner_hotkey_rate_limit 500; tx set-owner-hotkey -u 1 -H //one");

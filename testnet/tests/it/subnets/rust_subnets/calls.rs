@@ -125,8 +125,11 @@ fn a_float_keeps_its_meaning_in_every_builder_and_setter() -> Result<()> {
     assert_eq!(params::network(sim.state()).stake_threshold, Alpha::whole(1).units());
     assert!(sim.set_param("colours", "kappa", 2.0).is_err());
 
-    // An integer is still the chain's raw value.
-    sim.set_param("colours", "kappa", 1)?;
+    // A small integer could be the chain's raw value too.
+    for error in [sim.set_param("colours", "kappa", 1).err(), bare().param("kappa", 1).build().err()] {
+        assert!(error.is_some_and(|error| error.to_string().contains("`\"1.0\"`, or `\"1 raw\"`")));
+    }
+    sim.set_param("colours", "kappa", "1 raw")?;
     assert_eq!(of_subnet(sim.view()).kappa, 1);
     Ok(())
 }
