@@ -14,14 +14,12 @@ import os
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
 from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._description import Function, invalid
 from ._error_names import ErrorName
-from ._hotkeys import CANNOT_PAY, names_receiver, payer_in, plain_name, receivers_in
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
@@ -90,11 +88,10 @@ def uids_of(neurons: Iterable[Neuron]) -> dict[str | int, int]:
 class AnyNetwork(ABC):
     """A `Network` or a `Sim`. Amounts are in TAO and alpha, and proportions are from 0 to 1.
 
-    Methods such as `balance`, `transfer` and `add_stake` choose a neuron's coldkey or hotkey from its name. In `send`
-    and `run`, the name always means the hotkey, and `NAME.cold` means the coldkey. Each transaction makes a block.
-    In a fork, the default `netuid` means the forked subnet. If there is no subnet 1, and only one subnet has neurons,
-    it means that subnet. A new name, such as `"zoe"`, is the key `//zoe`. Rows are dataclasses, so `pandas.DataFrame`
-    takes a list of them. `send` and `run` return amounts in base units.
+    A neuron's name means its coldkey or its hotkey, as its place calls for. `NAME.cold` and `NAME.hot` choose the key.
+    Each transaction makes a block. In a fork, the default `netuid` means the forked subnet. If there is no subnet 1,
+    and only one subnet has neurons, it means that subnet. A new name, such as `"zoe"`, is the key `//zoe`. Rows are
+    dataclasses, so `pandas.DataFrame` takes a list of them. `send` and `run` return amounts in base units.
     """
 
     def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
@@ -129,9 +126,8 @@ class AnyNetwork(ABC):
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its receipt.
 
-        A neuron's name means its hotkey, so write `NAME.cold` to pay or to be paid, as in `send("wallet", "transfer",
-        "-k", "judge.cold", "--to", "smart.cold", "--amount", 5)`. Funds for a hotkey cause a warning, unless you write
-        `NAME.hot`.
+        For example, `send("wallet", "transfer", "-k", "judge", "--to", "smart", "--amount", 5)` pays from coldkey to
+        coldkey.
         """
 
     @abstractmethod
@@ -467,58 +463,6 @@ class AnyNetwork(ABC):
         self._owners[neuron.coldkey] = owner
         self._checked_netuids.add(netuid)
         return neuron
-
-    def _send_checked(self, words: Iterable[object], send: Callable[[list[str]], Any]) -> Any:
-        """Sends a command, and points out a neuron's hotkey that has received funds, or that could not pay."""
-        line = [self._spelled_out(str(word)) for word in words]
-        try:
-            receipt = send(line)
-        except TaonetError as error:
-            if error.name in CANNOT_PAY and (advice := self._advice_for_payer(line)):
-                raise TaonetError(error.name, error.sentence, f"{advice} Otherwise: {error.remedy}") from None
-            raise
-
-        for address in receivers_in(receipt) if receipt else []:
-            neuron = self._with_hotkey(address)
-            if neuron and not names_receiver(line, f"{plain_name(neuron)}.hot"):
-                name = plain_name(neuron)
-                advise(
-                    f"the funds went to the hotkey of {name}, which `balance` and `stake` do not count. To pay its"
-                    f" coldkey, write {self._coldkey_word(neuron)}. If you mean the hotkey, write {name}.hot."
-                )
-        return receipt
-
-    def _spelled_out(self, word: str) -> str:
-        """Resolves `NAME.cold` for a neuron that `register` gave another owner. The program knows no such name."""
-        option, equals, value = word.rpartition("=")
-        name = value.removesuffix(".cold")
-        if name == value or name not in self._neurons or self._address(value):
-            return word
-        return option + equals + self._coldkey(name)
-
-    def _advice_for_payer(self, words: list[str]) -> str | None:
-        """Names the coldkey, if a neuron's hotkey has signed the command."""
-        payer = payer_in(words)
-        neuron = payer and self._with_hotkey(self._address(payer))
-        if not neuron:
-            return None
-        coldkey = self._coldkey_word(neuron)
-        return f"The hotkey of {plain_name(neuron)} has signed. To pay from its coldkey, use `-k {coldkey}`."
-
-    def _with_hotkey(self, address: str | None) -> Any:
-        """The record of the neuron with this hotkey, or `None`."""
-        return next((one for one in self._neurons.values() if one["hotkey"] == address), None)
-
-    def _address(self, word: str) -> str | None:
-        """The account that a word means in a command, if any."""
-        with suppress(TaonetError):
-            return str(self._pipe.ask("get.state.address", account=word))
-        return None
-
-    def _coldkey_word(self, neuron: Any) -> str:
-        """The word for a neuron's coldkey in a command. It is `NAME.cold`, unless the neuron has changed hands."""
-        word, owner = f"{plain_name(neuron)}.cold", self._coldkey(neuron["name"])
-        return word if self._address(self._spelled_out(word)) == self._address(owner) else owner
 
     def _check_weights(self, occasion: Occasion) -> None:
         """Reports the weights that have not counted since the last check."""

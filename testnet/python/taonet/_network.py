@@ -144,7 +144,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     _query = run
 
     def send(self, *words: object) -> Any:
-        return self._send_checked(words, self._send)
+        return self._send([str(word) for word in words])
 
     def _send(self, words: list[str]) -> Any:
         submitted = self.run(*words, "--no-wait")

@@ -291,7 +291,7 @@ class Sim(AnyNetwork):
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
-        return self._send_checked(words, lambda line: self._execute("send", words=line))
+        return self._execute("send", words=[str(word) for word in words])
 
     def checkpoint(self, name: str) -> None:
         """Saves the chain, the neurons, and which of them are stopped."""

@@ -257,7 +257,10 @@ impl Pipe {
             return Err(no_transaction());
         }
 
-        let key = key_of(arguments)?;
+        if let Some(sim) = &self.sim {
+            sim.read_owners(words);
+        }
+        let key = self.names.actor(key_of(arguments)?.as_deref(), command.signer)?;
         let Some(sim) = &mut self.sim else { return self.node.send(command, arguments, key) };
 
         // As on a network of processes, a URI such as `//zoe` becomes a name once a transaction has used it.

@@ -37,49 +37,59 @@ def advised(pattern):
     assert re.search(pattern, str(warning.message))
 
 
-def test_funds_for_a_hotkey_warn_and_name_the_coldkey(net):
-    transfer = "wallet", "transfer", "-k", "judge.cold", "--amount", 5, "--to"
+def test_a_name_pays_and_is_paid_with_its_coldkey(net):
+    transfer = "wallet", "transfer", "-k", "judge", "--amount", 5, "--to"
     for name in "ann", "rig", "both", "zoe", "kid":
         before = net.balance(name)
-        with advised(f"hotkey of {name},.* {name}.cold.* {name}.hot"):
-            net.send(*transfer, name)
         net.send(*transfer, f"{name}.hot")
-        assert net.balance(name) == before
+        assert (net.balance(name), net.balance(f"{name}.hot")) == (before, 5)
 
+        net.send(*transfer, name)
         net.send(*transfer, f"{name}.cold")
-        net.transfer("judge", name, 1)
-        assert net.balance(name) == pytest.approx(before + 6)
+        net.send("dev", "fund", name, 1)
+        assert net.balance(name) == pytest.approx(before + 11)
 
-    with advised("hotkey of ann"):
-        net.send("dev", "fund", "ann", 1)
-    with advised("hotkey of ann"):
-        net.send("stake", "transfer", "-u", 1, "-k", "judge.cold", "-H", "judge", "--dest", "ann", "--amount", 500)
-    with advised("hotkey of judge"):
-        net.send("stake", "transfer", "-u", 1, "-k", "judge.cold", "-H", "judge.hot", "--dest=judge", "--amount", 400)
+    net.send("stake", "transfer", "-u", 1, "-k", "judge", "--dest=ann", "--amount", 500)
+    assert net.stake("ann", "judge") == pytest.approx(500, rel=0.01)
 
 
-def test_a_hotkey_that_cannot_pay_names_its_coldkey(net):
-    net.send("dev", "fund", "kid.hot", 1)
-    stake = "stake", "add", "-u", 1, "-H", "judge", "--amount", 3
+def test_a_name_stakes_to_its_own_hotkey_with_its_coldkey(net):
+    for name, signer in ("rig", ["-k", "rig"]), ("kid", ["--key=kid"]):
+        net.send("stake", "add", "-u", 1, "--amount", 3, *signer)
+        assert net.stake("farm", name) > 0
 
-    for name, error_name in ("rig", "CannotPayFee"), ("kid", "NotEnoughBalanceToStake"):
-        for signer in ["-k", name], [f"--key={name}"]:
-            with pytest.raises(TaonetError, match=f"use `-k {name}.cold`") as caught:
-                net.send(*stake, *signer)
-            assert caught.value.name == error_name
-        net.send(*stake, "-k", f"{name}.cold")
 
-    with pytest.raises(TaonetError) as caught:
-        net.add_stake("ann", "judge", 10**6)
-    assert "hotkey of" not in caught.value.remedy
+def test_a_transfer_to_the_senders_own_coldkey_is_refused(net):
+    for sender, receiver in ("kid.cold", "kid"), ("rig", "kid"), ("kid", "kid.cold"):
+        with pytest.raises(TaonetError, match="`kid.hot` for .* `kid.cold` for"):
+            net.send("wallet", "transfer", "-k", sender, "--to", receiver, "--amount", 1)
+
+
+def test_a_name_follows_its_neuron_to_a_new_coldkey(net):
+    net.register("sold")
+    net.send("tx", "swap-coldkey", "--old-coldkey", "sold", "--new-coldkey", "//buyer")
+    before = net.balance("buyer")
+    net.send("dev", "fund", "sold", 2)
+    assert net.balance("buyer") == net.balance("sold") == pytest.approx(before + 2)
+
+
+def test_the_name_of_an_account_is_no_neuron(net):
+    net.fund("owner", 1)
+    net.send("wallet", "associate-hotkey", "-k", "owner", "-H", "owner")
+    net.send("stake", "add", "-u", 1, "-k", "judge", "-H", "owner", "--amount", 3)
+    assert net.stake("judge", "//owner") > 0
 
 
 def test_a_neuron_named_like_a_coldkey_has_both_keys(net):
     net.register("owner")
     before = net.balance("owner")
+    net.send("dev", "fund", "owner", 1)
     net.send("dev", "fund", "owner.cold", 2)
-    net.send("dev", "fund", "owner.hot", 3)
-    assert net.balance("owner") == pytest.approx(before + 2)
+    net.send("dev", "fund", "owner.hot", 4)
+    assert net.balance("owner") == pytest.approx(before + 3)
+
+    net.send("stake", "add", "-u", 1, "-k", "judge", "-H", "owner", "--amount", 3)
+    assert net.stake("judge", "owner") > 0
 
 
 def test_command_false_runs_nothing(net):

@@ -61,7 +61,7 @@ def test_outdated_weights_are_accepted_and_fail_in_their_block(net):
         assert set_weights(client, net, 7, wait=True)[0]
     calls = net.calls("judge")
     assert (calls[-1].result, calls[-1].counted_in, calls.first_block) == ("executed", calls[-1].block, 1)
-    assert net.run("wallet", "balance", "judge")["nonce"] == len(calls)
+    assert net.run("wallet", "balance", "judge.hot")["nonce"] == len(calls)
 
 
 def test_an_outdated_commit_succeeds_and_fails_at_its_reveal(net):

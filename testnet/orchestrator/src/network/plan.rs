@@ -629,14 +629,16 @@ pub fn names_in_genesis(options: &Options) -> Names {
     let mut names = Names::new();
     let all = Options { bare: false, ..options.clone() }.neurons().unwrap_or_default();
 
+    // If `NAME.cold` is somebody else's key, it comes last, so that output shows the owner's own name.
+    let mut of_others = Names::new();
     for neuron in &all {
-        if neuron.coldkey_uri == coldkey_uri(&neuron.name) {
-            names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri.clone()));
-        }
+        let is_own = neuron.coldkey_uri == coldkey_uri(&neuron.name);
+        let list = if is_own { &mut names } else { &mut of_others };
+        list.push((format!("{}.cold", neuron.name), neuron.coldkey_uri.clone()));
         names.push((neuron.name.clone(), neuron.uri.clone()));
     }
 
-    let Some(setup) = &options.setup else { return names };
+    let Some(setup) = &options.setup else { return [names, of_others].concat() };
     let neurons = if options.bare { Vec::new() } else { all };
     let coldkeys =
         BTreeSet::from_iter(neurons.iter().map(|neuron| (&neuron.coldkey_uri, neuron.sdk_coldkey)));
@@ -653,5 +655,5 @@ pub fn names_in_genesis(options: &Options) -> Names {
         names.push((name.to_owned(), spelled(&uri, is_sdk_key)));
         names.push((format!("{name}.hot"), format!("{uri}//hot")));
     }
-    names
+    [names, of_others].concat()
 }

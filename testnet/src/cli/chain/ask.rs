@@ -32,6 +32,7 @@ use taonet_node::{
 use taonet_orchestrator::network::neurons::TOUR;
 use taonet_simulator::explain;
 use taonet_simulator::layout::pastable;
+use taonet_simulator::harness::keys::KeyName;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
     registry::AnyTask,
@@ -103,7 +104,8 @@ impl Buyer {
         let status = client.status().await?;
 
         let output = Output::from(global);
-        let key = names.key(&names.as_ed25519(&signing::key_name(self.key.clone(), &status)?))?;
+        let key = names.spelled_out(&signing::key_name(self.key.clone(), &status)?, KeyName::Cold)?;
+        let key = names.key(&names.as_ed25519(&key))?;
         let payer = key.account();
 
         // Both checks come before any payment is signed.

@@ -56,7 +56,8 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
 
     let mut accounts = vec![names.account(&account)?];
     // The name of a neuron also stands for its coldkey.
-    accounts.extend(names.find_account(&format!("{account}.cold")).filter(|coldkey| *coldkey != accounts[0]));
+    accounts.push(names.coldkey(&account)?);
+    accounts.dedup();
 
     let mut calls =
         list(names, &session.client, Wanted { accounts: accounts.clone(), since, until, last: last.into() })

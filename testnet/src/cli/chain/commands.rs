@@ -32,6 +32,7 @@ use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc, sync::Arc};
 use taonet_chain::{AccountId, Call, state::StateRead};
 use taonet_node::{ApiError, Client, proto::SubmitTransactionReply};
 use taonet_simulator::layout::pastable;
+use taonet_simulator::harness::keys::KeyName;
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 20] = [
@@ -70,6 +71,8 @@ pub(crate) struct ChainCommand {
     /// Whether it may need old blocks or states even without `--block`.
     reads_history: bool,
     needs_ed25519: bool,
+    /// Which key of a neuron makes the call.
+    pub(crate) signer: KeyName,
     offline_answer: Option<OfflineAnswer>,
 }
 
@@ -114,6 +117,7 @@ impl ChainCommand {
             reads_state: matches!(action, Action::Query(_)),
             reads_history: false,
             needs_ed25519: false,
+            signer: KeyName::Cold,
             offline_answer: None,
             action,
         }
@@ -143,6 +147,11 @@ impl ChainCommand {
     /// Resolves the signer's name to its ed25519 key. `taonet ask` opens payment channels with that key.
     pub(crate) fn signed_by_payer(self) -> ChainCommand {
         ChainCommand { needs_ed25519: true, ..self }
+    }
+
+    /// Lets a neuron's name sign with its hotkey, and not with its coldkey.
+    pub(crate) fn signed_by_hotkey(self) -> ChainCommand {
+        ChainCommand { signer: KeyName::Hot, ..self }
     }
 
     /// Adds more names for the command. `names` is a comma-separated list of full names, such as `stake add`.
@@ -197,6 +206,13 @@ impl ChainCommand {
 
         let mut signing: Signing = read(matches)?;
         signing.omitted_hotkey = missing_arguments::hotkey_flag(&(self.arguments)(Command::new("")), matches);
+        if let Some(real) = &signing.proxy_for {
+            // The proxy pays the fee, and the other account makes the call.
+            signing.key = session.names.actor(signing.key.as_deref(), KeyName::Cold)?;
+            signing.proxy_for = session.names.actor(Some(real), self.signer)?;
+        } else {
+            signing.key = session.names.actor(signing.key.as_deref(), self.signer)?;
+        }
         if self.needs_ed25519 {
             signing.key = signing.key.as_deref().map(|text| session.names.as_ed25519(text));
         }

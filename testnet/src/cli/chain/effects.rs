@@ -26,9 +26,7 @@ use taonet_chain::{
     call::stake_flow::Kind,
     dispatch,
     event::EventKind,
-    ledger::{
-        accounts, added_params, children, governance::governance, neurons, stakes as ledger_stakes, subnets,
-    },
+    ledger::{accounts, added_params, children, governance::governance, neurons, subnets},
     params::{ParamId, unused},
     query,
     state::{Overlay, StateRead},
@@ -211,26 +209,9 @@ fn unused_parameter(state: &dyn StateRead, ExecutedCall { call, .. }: &ExecutedC
     Vec::from_iter(unused::note(param, &|id| added_params::value(state, netuid, id)))
 }
 
-/// Remarks about a transfer: the recipient is a hotkey, or the sender has something left or nothing left.
+/// Remarks about a transfer: the sender has something left or nothing left.
 fn transfers(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &ExecutedCall) -> Vec<String> {
-    let (Call::Transfer { to, .. } | Call::TransferKeepAlive { to, .. } | Call::TransferAll { to, .. }) =
-        call
-    else {
-        return Vec::new();
-    };
-
     let mut remarks = Vec::new();
-    if let Some(owner) = ledger_stakes::owner(state, to)
-        && owner != *to
-    {
-        let to = names.show(to);
-        let owner = names.show(&owner);
-        remarks.push(format!(
-            "{to} is a hotkey. The TAO went to the hotkey's own balance: it is not staked, and did not \
-             go to the coldkey {owner}"
-        ));
-    }
-
     if matches!(call, Call::TransferAll { .. }) {
         if let Some(holdings) = keys::holdings(state, actor) {
             remarks.push(format!("{} still has {holdings}", names.show(actor)));

@@ -643,7 +643,7 @@ impl Node {
 
     /// `taonet explain stake`: what a coldkey's stakes cost and are worth, with its basket shares and its collateral.
     fn stake(&self, account: Option<String>) -> Result<(), CliError> {
-        let account = self.names.account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
+        let account = self.names.coldkey(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
         let (first, events) = self.past_events(&stake::EVENTS)?;
 
         // If the events reach back to the first block, the genesis state completes the history.

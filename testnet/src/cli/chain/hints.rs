@@ -49,9 +49,13 @@ impl Session {
 
     async fn advice(&self, error: &ApiError, signer: AccountId, call: &Call) -> Option<Advice> {
         let invocation = self.invocation.get().copied();
+        let actor = acting(signer, call).0;
+        let is_own_hotkey = self.names.default_hotkey(actor) == actor;
         let attempt = Attempt {
             has_default_key: invocation.is_some_and(|invocation| invocation.has_default_key),
-            omitted_hotkey: invocation.and_then(|invocation| invocation.omitted_hotkey),
+            omitted_hotkey: invocation
+                .and_then(|invocation| invocation.omitted_hotkey)
+                .filter(|_| is_own_hotkey),
             tip: invocation.map_or(Tao::ZERO, |invocation| invocation.tip),
             can_mine: lookup::record(self.names.global()).is_some(),
             ..attempt(error, signer, call)?
@@ -120,11 +124,12 @@ impl Writer<'_> {
                 // Behind a proxy or an impersonation, the key does not decide who makes the call.
                 Change::Key(_) | Change::Call(_) if invocation.signer != self.attempt.origin => return None,
                 Change::Key(key) => {
-                    // An omitted hotkey means the signer, and must not change with it.
+                    // An omitted hotkey follows from the signer, and must not change with it.
                     if invocation.omitted_hotkey.is_some()
                         && !hint.changes.iter().any(|change| matches!(change, Change::Hotkey(_)))
                     {
-                        line = line.with(self.hotkey_flag(), &self.names.show(&self.attempt.origin));
+                        let hotkey = self.names.default_hotkey(self.attempt.origin);
+                        line = line.with(self.hotkey_flag(), &self.names.show(&hotkey));
                     }
                     signer = *key;
                     line.with(KEY, &self.names.key_of(key))
@@ -170,9 +175,10 @@ impl Writer<'_> {
 
     fn transaction(&self, signer: &AccountId, call: &Call) -> Option<String> {
         let name = |account| self.names.argument(account);
+        let coldkey = |account| self.names.coldkey_argument(account);
         let arguments = match call {
             Call::DevFund { account, amount } => {
-                format!("dev fund {} {}", name(account), show_amount(amount.units()))
+                format!("dev fund {} {}", coldkey(account), show_amount(amount.units()))
             }
             Call::DevSetParam { .. } => format!("dev set-param {}", setting(call)?),
             Call::SetParam { .. } => format!("hparams set {}", setting(call)?),
@@ -185,7 +191,7 @@ impl Writer<'_> {
                 format!("stake add -u {netuid} -H {} --amount {}", name(hotkey), show_amount(amount.units()))
             }
             Call::AddProxy { delegate, proxy_type, delay: 0 } => {
-                format!("proxy add {} --type {}", name(delegate), proxy_type.name())
+                format!("proxy add {} --type {}", coldkey(delegate), proxy_type.name())
             }
             Call::SetRejectLockedAlpha { enabled: false } => "lock reject off".to_owned(),
             Call::LeaveSafeMode => "safe-mode leave".to_owned(),

@@ -42,7 +42,7 @@ pub(super) async fn explain(
     hotkey_flag: Option<&str>,
     error: &ApiError,
 ) -> Result<Option<ApiError>, ApiError> {
-    let account = session.names.argument(&actor);
+    let account = session.names.coldkey_argument(&actor);
 
     if error.name == CallError::Deprecated.name() {
         let sentence = format!("{} Nothing was sent.", CallError::Deprecated.sentence());
@@ -64,6 +64,8 @@ pub(super) async fn explain(
         }));
     }
 
+    // A neuron's name as the key has chosen the hotkey too.
+    let hotkey_flag = hotkey_flag.filter(|_| session.names.default_hotkey(actor) == actor);
     let Some(flag) = hotkey_flag else { return missing_stake(session, actor, call, error).await };
     let is_about_hotkey = HOTKEY_ERRORS.iter().any(|known| error.name == known.name());
     if !is_about_hotkey || may_be_hotkey(session, &actor).await? {
@@ -108,7 +110,7 @@ async fn missing_stake(
 
     let name = session.names.show(&actor);
     let hotkey = session.names.show(&hotkey);
-    let list = format!("taonet stake list {}", session.names.argument(&actor));
+    let list = format!("taonet stake list {}", session.names.coldkey_argument(&actor));
     Ok(Some(ApiError {
         sentence: format!("{name} has no stake with {hotkey} on subnet {netuid}; nothing was sent"),
         remedy: format!("Check --key and the hotkey. `{list}` shows the account's stakes."),

@@ -54,7 +54,7 @@ struct Report {
 /// Fetches the value, verifies its proof and prints it.
 pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
     let key = match (wanted.what.as_str(), &wanted.account) {
-        (BALANCE, Some(account)) => accounts::balance_key(&session.names.account(account)?),
+        (BALANCE, Some(account)) => accounts::balance_key(&session.names.coldkey(account)?),
         (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {
             let hint = "Pass the key in hexadecimal, or use `balance ACCOUNT`.";
             ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)

@@ -444,12 +444,12 @@ struct ChannelOf {
 
 impl Account {
     pub(crate) fn account(self, names: &Names) -> Result<AccountId, ApiError> {
-        names.account(&self.text())
+        names.coldkey(&self.text())
     }
 
     /// The account as the payer of a channel. It is the ed25519 key, because no other can sign the channel's vouchers.
     fn payer(self, names: &Names) -> Result<AccountId, ApiError> {
-        names.account(&names.as_ed25519(&self.text()))
+        names.payer(&self.text())
     }
 
     fn text(self) -> String {

@@ -69,7 +69,7 @@ pub(crate) struct Signing {
     pub(crate) key: Option<String>,
     /// Make the call on behalf of this account; the signer must be its proxy
     #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
-    proxy_for: Option<String>,
+    pub(crate) proxy_for: Option<String>,
     /// Pay this tip in addition to the fee, to give the transaction a higher priority (not on mainnet)
     #[arg(long, value_name = "TAO")]
     tip: Option<Tao>,
@@ -268,7 +268,7 @@ impl Session {
         // call succeeds. But if nothing is pending, an `UnstakeAll` without events would only cost its fee.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
-            let list = format!("taonet stake list {}", self.names.argument(&actor));
+            let list = format!("taonet stake list {}", self.names.coldkey_argument(&actor));
             let hint = &format!("Run `{list}` to see which hotkeys the signer has staked to.");
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }

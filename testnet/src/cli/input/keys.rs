@@ -83,6 +83,11 @@ pub(crate) fn bad_file(error: taonet_node::Error) -> ApiError {
     ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, &error, &error.remedy())
 }
 
+/// Whether the user has a key with this name.
+pub(crate) fn is_own(name: &str) -> bool {
+    is_name(name) && folder().join(name).exists()
+}
+
 /// Whether a text can be the name of a key: up to 64 letters, digits, dashes and underscores.
 pub(crate) fn is_name(text: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';

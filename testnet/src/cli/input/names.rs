@@ -21,17 +21,19 @@
 //!    points to, or else from a node of the shared network.
 //! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
 //! 8. A URI has an ed25519 account and an sr25519 account ([`two_accounts`]).
+//! 9. A neuron's name means its hotkey or its coldkey, as its place calls for ([`neuron_keys`]).
 //!
 //! `cli::run` creates one `Names` for a command, and calls `use_network` after the first parse of the command line.
-//! Until then no account has a name. `account`, `signing_key`, `subnet`, `uid` and `neuron` resolve input, and `of`,
-//! `show` and `get` name accounts in output. `known` loads the names, and `digits` and `two_accounts` add the `check_`
-//! methods, which catch input that could mean another key.
+//! Until then no account has a name. `account`, `coldkey`, `signing_key`, `subnet`, `uid` and `neuron` resolve input,
+//! and `of`, `show` and `get` name accounts in output. `address_book` loads the names, and `hex_accounts` and
+//! `two_accounts` add the `check_` methods, which catch input that could mean another key.
 //!
 //! Resolving input has side effects. It may print a remark, and an untrusted name is recorded without an error. So a
 //! command that signs must call `require_trusted` after it has resolved all its arguments.
 
 pub(crate) mod address_book;
 mod hex_accounts;
+mod neuron_keys;
 mod public_keys;
 mod suggestions;
 mod two_accounts;
@@ -67,7 +69,7 @@ use taonet_node::{
 };
 use taonet_orchestrator::network::stored::{accounts::Named, names};
 use taonet_simulator::layout::pastable;
-use taonet_simulator::{explain, scenario::file::nearest};
+use taonet_simulator::{explain, harness::keys::KeyName, scenario::file::nearest};
 
 /// The names that one command knows. Its parsers and threads share them through clones.
 #[derive(Clone)]
@@ -93,6 +95,7 @@ struct Shared {
     signing_key: OnceLock<(AccountId, String)>,
     /// The URI that [`Names::as_ed25519`] has chosen. It needs no second note.
     chosen: OnceLock<String>,
+    transaction: Mutex<neuron_keys::Transaction>,
 }
 
 /// Why a name is not trusted, and what to write instead.
@@ -204,7 +207,7 @@ impl Names {
 
     /// The account that has this name, if any.
     pub(crate) fn find_account(&self, name: &str) -> Option<AccountId> {
-        config::hex_bytes(&self.find(name)?.key).map(AccountId)
+        self.find(name)?.account()
     }
 
     /// Remarks on a URI that differs from a known one only in case, because it is quite another key.
@@ -289,6 +292,7 @@ impl Names {
 
     /// Like [`Names::key`], but also accepts a mnemonic and the key file of an SDK wallet, which can sign transactions.
     pub(crate) fn signing_key(&self, text: &str) -> Result<SigningKey, ApiError> {
+        let text = &self.spelled_out(text, KeyName::Hot)?;
         self.check_signer(text);
         let key = self.read_key(text)?;
         self.0.signing_key.get_or_init(|| (key.account(), text.to_owned()));
@@ -331,9 +335,8 @@ impl Names {
         }
 
         // The user's own keys come first, then files, and then the development keys that have names.
-        let own = keys::folder().join(text);
-        if keys::is_name(text) && own.exists() {
-            return Ok(own.display().to_string());
+        if keys::is_own(text) {
+            return Ok(keys::folder().join(text).display().to_string());
         }
         if Path::new(text).exists() && !Path::new(text).is_dir() {
             return Ok(text.to_owned());
@@ -376,8 +379,9 @@ impl Names {
         ApiError::named(Code::NotFound, ErrorName::UnknownKey, format!("unknown key {shown}"), &(tip + hint))
     }
 
-    /// The account that `text` names.
+    /// The account that `text` names. A neuron's name means its hotkey; see also [`Names::coldkey`].
     pub(crate) fn account(&self, text: &str) -> Result<AccountId, ApiError> {
+        let text = self.spelled_out(text, KeyName::Hot)?;
         let text = text.trim();
         self.check_both(text);
 
@@ -517,6 +521,7 @@ impl Names {
         }
 
         if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/') && !is_secret(text)) {
+            let name = &self.spelled_out(name, KeyName::Hot)?;
             let key = self.as_ed25519(name);
             role.key_file = if is_secret(&key) { key } else { self.locate(name)? }.into();
         }

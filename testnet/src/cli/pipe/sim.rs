@@ -254,6 +254,9 @@ impl Simulation {
         let sellers = setup.take_sellers();
         let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
 
+        // From here on, the names ask no node.
+        names.read_owners(first.state(), &[]);
+
         let mut coldkeys = BTreeMap::new();
         for DescribedNeuron { name, owner, .. } in described_neurons(first.setup()) {
             names.learn(name, &uri(name, KeyName::Hot)?)?;
@@ -318,6 +321,11 @@ impl Simulation {
             })
         };
         described_neurons(self.first.setup()).into_iter().map(record).collect()
+    }
+
+    /// Tells the names who owns the neurons that a command names.
+    pub(super) fn read_owners(&self, words: &[String]) {
+        self.names.read_owners(self.now.sim.state(), words);
     }
 
     /// Adds the transaction of a command to the mempool, and returns its id.

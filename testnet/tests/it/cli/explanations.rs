@@ -298,8 +298,8 @@ fn prices_are_shown_before_and_after_and_explain_the_balance() {
 #[test]
 fn the_author_of_a_block_gets_its_own_fee_back_under_runtime_425() {
     Net::with(&["--runtime", "425"]).says(
-        "wallet transfer -k //Bob --to m5 --amount 1",
-        &["//Bob sent 1.0000 τ to m5", "got the fee back"],
+        "wallet transfer -k //Bob --to m5.hot --amount 1",
+        &["//Bob sent 1.0000 τ to m5.hot", "got the fee back"],
     );
 }
 
@@ -464,7 +464,7 @@ fn no_command_waits_for_manual_blocks_in_silence() {
         "query block 9 --wait",
         "query events",
         "load --tps 1",
-        "wallet transfer -k //Two --to m2 --amount 0",
+        "wallet transfer -k //Two --to m2.hot --amount 0",
     ] {
         let mut command = Command::new(TAONET);
         command.args(line.split(' ')).env("TAONET_HOME", net.0.0.path()).stdin(Stdio::null());
@@ -559,7 +559,7 @@ fn a_learner_is_told_what_a_healthy_network_does() {
     net.run("stake add -u 1 -H val-b -k //Bob --amount 200");
     net.says("explain price", &["rose by", "accounts bought 199.8"]);
 
-    net.says("stake list val-b", &["taonet explain stakers val-b"]);
+    net.says("stake list val-b.hot", &["taonet explain stakers val-b"]);
     net.says("explain stakers val-b", &["//Bob", "nominator", "owner"]);
     net.says("explain vtrust", &["validator trust", "see: taonet explain epoch"]);
     assert_eq!(net.json("explain kappa")[1]["kind"], "parameter");

@@ -306,7 +306,7 @@ fn an_empty_wallet_is_told_how_much_it_needs_on_each_kind_of_network() {
 
     // A later obstacle is not foretold, and a stake that is missing comes before its fee.
     shell.says("stake add -u 9 -H val-a --amount 1 -k poor", "Fund poor: it has 0.0000 τ");
-    shell.says("stake remove -u 1 -H val-b --all -k val-b", "error: val-b has no stake with val-b");
+    shell.says("stake remove -u 1 -H val-b --all -k val-b.hot", "error: val-b has no stake with val-b");
 
     shell.prepare(&["down --keep lab"]);
     let genesis = Path::new(text(&shell.record, "dir")).join("genesis.toml");
@@ -402,7 +402,7 @@ fn a_hint_has_no_secret_and_no_command_that_would_fail() {
         ("stake add -H val-a --amount 1 000", "unexpected argument"),
         ("hparams set max_weight_limit 0.5 -u 1 -k //Bob", "try: `max_weight_limit` is a constant"),
         ("hparams set tempo 400 -k //Bob", "Choose the subnet with -u"),
-        ("stake add -u 1 --amount 1 -k val-b -H //Ferdie", "is a coldkey"),
+        ("stake add -u 1 --amount 1 -k val-b.hot -H //Ferdie", "is a coldkey"),
         ("hparams set runtime 495", "runtime cannot be changed"),
         ("subnets start -u 1 -k //Bob", "already been started"),
     ] {

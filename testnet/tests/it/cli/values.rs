@@ -1,5 +1,6 @@
 //! Commands and files take the values that people type, and never misread one silently.
 
+mod names;
 mod sdk_keys;
 
 use crate::support::home::{Home, TAONET, number, text};

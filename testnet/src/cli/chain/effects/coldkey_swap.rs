@@ -51,7 +51,7 @@ impl Swap {
         let Call::AnnounceColdkeySwap { .. } = call else { return None };
         // The id is that of the field `NewColdkey::new_coldkey` in `transactions/accounts.rs`. If the two differ,
         // the check is silently skipped.
-        let new = names.account(arguments.try_get_one::<String>("new_coldkey").ok()??).ok()?;
+        let new = names.coldkey(arguments.try_get_one::<String>("new_coldkey").ok()??).ok()?;
         Some(Swap { old, new })
     }
 

@@ -84,7 +84,7 @@ pub(super) fn before(
     let old = if let Call::SwapColdkey { old_coldkey, .. } = call { old_coldkey } else { actor };
     let terms = guards::guard(state, old, executed.height).terms;
     let daily = terms.daily.map(|daily| format!(" --daily {}", show_amount(daily.units())));
-    let rescuer = terms.rescuer.map(|rescuer| format!(" --rescuer {}", names.argument(&rescuer)));
+    let rescuer = terms.rescuer.map(|rescuer| format!(" --rescuer {}", names.coldkey_argument(&rescuer)));
     let options: String = daily.into_iter().chain(rescuer).collect();
 
     if let Call::SwapColdkey { new_coldkey, .. } | Call::SwapColdkeyAnnounced { new_coldkey } = call
@@ -176,7 +176,7 @@ pub(super) fn after(
         Call::AnnounceColdkeySwap { new_coldkey_hash } => {
             swaps::announcement(state, actor).map(|announced| {
                 let new = names.account_where(|account| swaps::coldkey_hash(account) == *new_coldkey_hash);
-                let new = new.map_or("NEW_COLDKEY".to_owned(), |account| names.argument(&account));
+                let new = new.map_or("NEW_COLDKEY".to_owned(), |account| names.coldkey_argument(&account));
                 format!(
                     "{} is now blocked from making other calls. In block {} or later, finish the swap with: {}",
                     names.show(actor),

@@ -77,6 +77,19 @@ const ON_ROOT: [(EventKind, &str); 2] = [
     (EventKind::StakeRemoved, "{coldkey} unstaked {tao_out} from {hotkey} on root"),
 ];
 
+/// The fields in which a neuron's plain name would be taken for its coldkey.
+const COLDKEY_FIELDS: [&str; 9] = [
+    "account",
+    "coldkey",
+    "delegatee",
+    "delegator",
+    "destination_coldkey",
+    "from",
+    "origin_coldkey",
+    "to",
+    "who",
+];
+
 /// The fields of an event, parsed from its JSON.
 pub(crate) fn fields(event: &proto::Event) -> Map<String, Value> {
     serde_json::from_str(&event.fields_json).unwrap_or_default()
@@ -267,6 +280,7 @@ fn text(event: &str, fields: &Map<String, Value>, field: &str, value: &Value, na
             ("children", _) => percent(figures::ratio(number, u64::MAX)).replace(' ', JOINER),
             _ => number.to_string(),
         },
+        (Value::String(text), _) if COLDKEY_FIELDS.contains(&field) => printable(&names.exact_of(text)),
         (Value::String(text), _) => printable(&names.of(text)),
         (Value::Array(items), _) => {
             format!(

@@ -99,7 +99,7 @@ pub(crate) fn block(block: &proto::Block, names: &Names) -> String {
 /// Formats the receipt of a transaction, followed by its events.
 pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> String {
     let mut lines = Fields::new(names)
-        .add("call", format_args!("{} by {}", executed.call, names.of(&executed.signer)))
+        .add("call", format_args!("{} by {}", executed.call, names.exact_of(&executed.signer)))
         .add("transaction", &executed.id)
         .add("block", grouped(executed.height))
         .add("fee", format_args!("{} τ", exact(executed.fee)));

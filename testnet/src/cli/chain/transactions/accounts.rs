@@ -32,7 +32,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             })
         })
         .about("Publish the address of a hotkey's axon (signed by the hotkey)")
-        .also("axon set"),
+        .also("axon set")
+        .signed_by_hotkey(),
         tx("serve-prometheus", |endpoint: Endpoint, _, _| {
             let (ip, ip_type) = endpoint.ip();
             let Endpoint { subnet, port, version, .. } = endpoint;
@@ -40,7 +41,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             Ok(Call::ServePrometheus { netuid: subnet.netuid(), prometheus })
         })
         .about("Publish the address of a hotkey's Prometheus metrics (signed by the hotkey)")
-        .also("axon prometheus"),
+        .also("axon prometheus")
+        .signed_by_hotkey(),
         tx("set-commitment", |Commitment { subnet, data, hex, hash, reveal_at, reset_bonds }, _, _| {
             let mut fields = Vec::new();
             for text in data {
@@ -57,7 +59,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             Ok(Call::SetCommitment { netuid: subnet.netuid(), fields })
         })
         .about("Publish a commitment (signed by the hotkey)")
-        .also("axon commit"),
+        .also("axon commit")
+        .signed_by_hotkey(),
         tx(
             "set-identity",
             |AccountIdentity { name, url, github_repo, image, discord, description, additional }, _, _| {
@@ -210,17 +213,17 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         .about("Replace one of the signer's hotkeys with another")
         .also("wallet swap-hotkey"),
         tx("announce-coldkey-swap", |NewColdkey { new_coldkey }, _, names| {
-            Ok(Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&names.account(&new_coldkey)?) })
+            Ok(Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&names.coldkey(&new_coldkey)?) })
         })
         .about("Announce the coldkey that will replace the signer")
         .also("wallet swap-coldkey announce"),
         tx("accept-coldkey-swap", |Coldkey { coldkey }, _, names| {
-            Ok(Call::AcceptColdkeySwap { old_coldkey: names.account(&coldkey)? })
+            Ok(Call::AcceptColdkeySwap { old_coldkey: names.coldkey(&coldkey)? })
         })
         .about("Accept an announced coldkey swap (signed by the new coldkey)")
         .also("wallet swap-coldkey accept"),
         tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _, names| {
-            Ok(Call::SwapColdkeyAnnounced { new_coldkey: names.account(&new_coldkey)? })
+            Ok(Call::SwapColdkeyAnnounced { new_coldkey: names.coldkey(&new_coldkey)? })
         })
         .about("Replace the signer with the announced coldkey")
         .also("wallet swap-coldkey execute"),
@@ -233,13 +236,13 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         .about("Withdraw the signer's announcement of a coldkey swap")
         .also("wallet swap-coldkey clear"),
         tx("reset-coldkey-swap", |Coldkey { coldkey }, _, names| {
-            Ok(Call::ResetColdkeySwap { coldkey: names.account(&coldkey)? })
+            Ok(Call::ResetColdkeySwap { coldkey: names.coldkey(&coldkey)? })
         })
         .about("Cancel an announced coldkey swap, even if it is disputed (signed by sudo)")
         .also("wallet swap-coldkey reset"),
         tx("swap-coldkey", |SwapColdkey { old_coldkey, new_coldkey }, _, names| {
-            let old_coldkey = names.account(&old_coldkey)?;
-            let new_coldkey = names.account(&new_coldkey)?;
+            let old_coldkey = names.coldkey(&old_coldkey)?;
+            let new_coldkey = names.coldkey(&new_coldkey)?;
             Ok(Call::SwapColdkey { old_coldkey, new_coldkey })
         })
         .about("Replace a coldkey immediately (signed by sudo)"),
@@ -291,12 +294,13 @@ struct SwapColdkey {
 pub(super) fn channels() -> Vec<ChainCommand> {
     vec![
         tx("collect-payment", |Collect { netuid, payer, voucher, limit_price }, _, names| {
-            let payer = names.account(&names.as_ed25519(&payer))?;
+            let payer = names.payer(&payer)?;
             let limit = limit_price.units();
             Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
         })
         .about("Redeem a customer's payment voucher and buy alpha with it (signed by the miner's hotkey)")
-        .also("channel collect"),
+        .also("channel collect")
+        .signed_by_hotkey(),
         tx("close-channel", |Close { subnet, hotkey }, _, names| {
             Ok(Call::CloseChannel { payee: names.account(&hotkey)?, netuid: subnet.netuid() })
         })

@@ -27,15 +27,15 @@ impl Subnet {
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct Hotkey {
-    /// The hotkey [default: the signer]
+    /// The hotkey [default: the signer, or the neuron that -k names]
     #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
     hotkey: Option<String>,
 }
 
 impl Hotkey {
-    /// The hotkey that the user named, or else the signer.
+    /// The hotkey that the user named, or else the signer's.
     pub(super) fn or(&self, signer: AccountId, names: &Names) -> Result<AccountId, ApiError> {
-        account_or(self.hotkey.as_ref(), signer, names)
+        hotkey_or(self.hotkey.as_ref(), signer, names)
     }
 }
 
@@ -47,13 +47,13 @@ pub(super) struct HotkeyOnSubnet {
     pub(super) hotkey: Hotkey,
 }
 
-/// Resolves `name` to an account. Without a name, returns the signer.
-pub(super) fn account_or(
+/// Resolves `name` to a hotkey. Without a name, returns the signer, or the hotkey of the neuron that signs.
+pub(super) fn hotkey_or(
     name: Option<&String>,
     signer: AccountId,
     names: &Names,
 ) -> Result<AccountId, ApiError> {
-    name.map_or(Ok(signer), |name| names.account(name))
+    name.map_or(Ok(names.default_hotkey(signer)), |name| names.account(name))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

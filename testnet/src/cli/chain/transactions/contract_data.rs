@@ -15,7 +15,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             })?;
             Ok(Call::AssociateEvmKey { netuid: subnet.netuid(), evm_key: address, block_number, signature })
         })
-        .about("Associate an Ethereum address with a neuron (signed by the hotkey)"),
+        .about("Associate an Ethereum address with a neuron (signed by the hotkey)")
+        .signed_by_hotkey(),
         tx("evm-withdraw", |Withdraw { amount }, signer, _| {
             Ok(Call::EvmWithdraw { address: Address::for_deposits(&signer), amount })
         })

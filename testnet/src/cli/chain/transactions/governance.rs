@@ -65,7 +65,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Set whether authorities are appointed or elected by stake (signed by sudo)")
             .also("authorities set-mode|set-consensus-mode"),
         tx("dev-fund", |Fund { account: to, amount }, _, names| {
-            Ok(Call::DevFund { account: names.account(&to)?, amount })
+            Ok(Call::DevFund { account: names.coldkey(&to)?, amount })
         })
         .about("Mint TAO for an account (development networks only)")
         .also("dev fund"),
@@ -212,8 +212,7 @@ pub(super) struct Impersonate {
 }
 
 async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Plan {
-    let account = session.names.account(&other.account)?;
-    let plan = inner_plan(session, &other.words, account).await?;
+    let (account, plan) = inner_plan(session, &other.words, &other.account).await?;
 
     let call = Inner::new(plan.call).ok_or_else(|| {
         let sentence = "`dev` commands and proposals cannot be sent as another account";
@@ -222,12 +221,20 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Pla
     Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
 }
 
-/// Parses the command line of a wrapped transaction, and builds its call as if `account` were the signer.
-pub(super) async fn inner_plan(session: &Session, words: &[String], account: AccountId) -> Plan {
+/// Parses the command line of a wrapped transaction, and builds its call as if `actor` were the signer. Also returns
+/// the account that `actor` means for this transaction.
+pub(super) async fn inner_plan(
+    session: &Session,
+    words: &[String],
+    actor: &str,
+) -> Result<(AccountId, PlannedCall), ApiError> {
     let commands = super::commands();
     let line = inner_line(&commands, words, &session.names)?;
     let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
-    command.plan(session, matches, account).await
+
+    let actor = session.names.actor(Some(actor), command.signer)?;
+    let account = session.names.account(&actor.unwrap_or_default())?;
+    Ok((account, command.plan(session, matches, account).await?))
 }
 
 /// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Refuses options for signing,
@@ -285,7 +292,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
             .about("Veto a proposal (signed by the guardian)")
             .also("governance veto"),
         tx("hand-over", |HandOver { to }, _, names| {
-            Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { names.account(&to)? } })
+            Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { names.coldkey(&to)? } })
         })
         .about("Offer to transfer governance to another key or to token holders (signed by governance)")
         .also("governance hand-over"),
@@ -293,7 +300,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
             .about("Accept an offer to take over governance")
             .also("governance accept"),
         tx("set-guardian", |Guardian { guardian, .. }, _, names| {
-            Ok(Call::SetGuardian { guardian: names.optional(guardian.as_ref())? })
+            Ok(Call::SetGuardian { guardian: names.optional_coldkey(guardian.as_ref())? })
         })
         .about("Set the key that can veto proposals and enter safe mode (signed by governance)")
         .also("governance set-guardian"),
@@ -316,7 +323,7 @@ pub(super) fn protection() -> Vec<ChainCommand> {
             .about("Remove the signer's spending limit and rescuer key after a delay")
             .also("guard remove"),
         tx("freeze-coldkey", |Freeze { coldkey }, _, names| {
-            Ok(Call::FreezeColdkey { coldkey: names.account(&coldkey)? })
+            Ok(Call::FreezeColdkey { coldkey: names.coldkey(&coldkey)? })
         })
         .about("Freeze a stolen coldkey until governance steps in (signed by the coldkey or its rescuer)")
         .also("guard freeze"),
@@ -337,7 +344,8 @@ async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Plan {
     let mut calls = Vec::new();
     // An accepted proposal is executed in the name of the holders' account, so the calls are built for that signer.
     for words in proposal.words.split(|word| word == AND) {
-        calls.push(inner_plan(session, words, HOLDERS).await?.call);
+        let (_, plan) = inner_plan(session, words, &HOLDERS.to_string()).await?;
+        calls.push(plan.call);
     }
     calls.extend(proposal.note.map(|note| Call::Remark { bytes: note.into() }));
 
@@ -414,7 +422,7 @@ async fn set_guard(session: &Session, new: SetGuard, signer: AccountId) -> Plan 
     let old = session.client.coldkey(&signer).await?.guard.and_then(|guard| guard.terms).unwrap_or_default();
     let daily = if new.no_limit { None } else { new.daily.or(old.daily.map(Tao::new)) };
     let rescuer = if new.no_rescuer { None } else { new.rescuer.or(old.rescuer) };
-    Ok(Call::SetGuard { daily, rescuer: session.names.optional(rescuer.as_ref())? }.into())
+    Ok(Call::SetGuard { daily, rescuer: session.names.optional_coldkey(rescuer.as_ref())? }.into())
 }
 
 #[derive(Args)]

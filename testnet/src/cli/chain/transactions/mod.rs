@@ -49,8 +49,8 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
 
 fn transfers() -> Vec<ChainCommand> {
     vec![
-        tx("transfer|transfer-keep-alive", |Transfer { to, amount, keep_alive }, _, names| {
-            let to = names.account(&to)?;
+        tx("transfer|transfer-keep-alive", |Transfer { to, amount, keep_alive }, signer, names| {
+            let to = names.receiver(&to, signer)?;
             Ok(if keep_alive {
                 Call::TransferKeepAlive { to, amount }
             } else {
@@ -59,13 +59,13 @@ fn transfers() -> Vec<ChainCommand> {
         })
         .about("Transfer TAO to another account")
         .also("wallet transfer"),
-        tx("transfer-all", |TransferAll { to, keep_alive }, _, names| {
-            Ok(Call::TransferAll { to: names.account(&to)?, keep_alive })
+        tx("transfer-all", |TransferAll { to, keep_alive }, signer, names| {
+            Ok(Call::TransferAll { to: names.receiver(&to, signer)?, keep_alive })
         })
         .about("Transfer all TAO to another account")
         .also("wallet transfer-all"),
         tx("force-set-balance", |SetBalance { account, amount }, _, names| {
-            Ok(Call::ForceSetBalance { who: names.account(&account)?, amount })
+            Ok(Call::ForceSetBalance { who: names.coldkey(&account)?, amount })
         })
         .about("Set the free balance of an account, which mints or destroys TAO (signed by sudo)"),
     ]

@@ -8,7 +8,7 @@
 //! may query the node first, `stream` declares a query, and `local` needs no node. A *grant* is one permission: a
 //! delegate, a proxy type and a delay.
 
-use super::{arguments::account_or, governance::inner_plan};
+use super::governance::inner_plan;
 use crate::cli::{
     chain::{
         commands::{ChainCommand, local, plan_tx, stream, tx},
@@ -41,7 +41,7 @@ use taonet_node::ApiError;
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("add-proxy", |Add { delegate, proxy_type, delay }, _, names| {
-            Ok(Call::AddProxy { delegate: names.account(&delegate)?, proxy_type, delay })
+            Ok(Call::AddProxy { delegate: names.coldkey(&delegate)?, proxy_type, delay })
         })
         .about("Add a proxy that can make certain calls for the signer; reserves a deposit")
         .also("proxy add"),
@@ -55,7 +55,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Remove all proxies of the signer")
             .also("proxy remove-all"),
         tx("set-real-pays-fee", |PayFees { delegate, stop }, _, names| {
-            Ok(Call::SetRealPaysFee { delegate: names.account(&delegate)?, pays_fee: !stop })
+            Ok(Call::SetRealPaysFee { delegate: names.coldkey(&delegate)?, pays_fee: !stop })
         })
         .about("Pay the fees of the calls that a proxy makes for the signer")
         .also("proxy pay-fees"),
@@ -66,12 +66,12 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Execute an announced transaction after the delay; anybody can sign")
             .also("proxy execute"),
         tx("remove-announcement", |Announced { other, call_hash }, _, names| {
-            Ok(Call::RemoveAnnouncement { real: names.account(&other)?, call_hash })
+            Ok(Call::RemoveAnnouncement { real: names.coldkey(&other)?, call_hash })
         })
         .about("Withdraw an announcement (signed by the proxy)")
         .also("proxy withdraw"),
         tx("reject-announcement", |Announced { other, call_hash }, _, names| {
-            Ok(Call::RejectAnnouncement { delegate: names.account(&other)?, call_hash })
+            Ok(Call::RejectAnnouncement { delegate: names.coldkey(&other)?, call_hash })
         })
         .about("Reject a proxy's announcement (signed by the real account)")
         .also("proxy reject"),
@@ -132,7 +132,7 @@ struct Remove {
 /// The call needs the type and the delay of the grant. They are looked up, so the user names them only if the delegate
 /// has several grants.
 async fn remove(session: &Session, which: Remove, signer: AccountId) -> Plan {
-    let mut found = grants(session, signer, session.names.account(&which.delegate)?).await?;
+    let mut found = grants(session, signer, session.names.coldkey(&which.delegate)?).await?;
     found.retain(|grant| which.proxy_type.is_none_or(|wanted| wanted == grant.proxy_type));
     found.retain(|grant| which.delay.is_none_or(|wanted| wanted == grant.delay));
 
@@ -189,16 +189,14 @@ struct Announced {
 
 /// Announces only the hash of the inner call. So `execute` must later build exactly the same call from its words.
 async fn announce(session: &Session, arguments: ForReal, _: AccountId) -> Plan {
-    let real = session.names.account(&arguments.real)?;
-    let call = inner_plan(session, &arguments.words, real).await?.call;
+    let (real, PlannedCall { call, .. }) = inner_plan(session, &arguments.words, &arguments.real).await?;
     Ok(Call::Announce { real, call_hash: proxies::call_hash(&call) }.into())
 }
 
 async fn execute(session: &Session, arguments: Execute, signer: AccountId) -> Plan {
-    let real = session.names.account(&arguments.transaction.real)?;
-    let delegate = account_or(arguments.delegate.as_ref(), signer, &session.names)?;
+    let delegate = session.names.optional_coldkey(arguments.delegate.as_ref())?.unwrap_or(signer);
 
-    let plan = inner_plan(session, &arguments.transaction.words, real).await?;
+    let (real, plan) = inner_plan(session, &arguments.transaction.words, &arguments.transaction.real).await?;
     let (force_proxy_type, call) = with_type(session, real, delegate, plan.call).await?;
     Ok(PlannedCall { call: Call::ProxyAnnounced { delegate, real, force_proxy_type, call }, ..plan })
 }
@@ -241,7 +239,7 @@ struct Kill {
 /// Gives up a pure account. The command runs with `--proxy-for`, so the account that makes the call is the pure one.
 async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Plan {
     let Kill { spawner, height, ext_index, proxy_type, index, abandon_funds } = kill;
-    let spawner = session.names.account(&spawner)?;
+    let spawner = session.names.coldkey(&spawner)?;
 
     // A pure account's address is derived from the values of its creation, so they can be checked here.
     if (proxies::Pure { spawner, height, ext_index, proxy_type, index }).account() != pure {

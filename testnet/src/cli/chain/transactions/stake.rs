@@ -8,7 +8,7 @@
 //! Limits on prices and on ratios of prices are parsed as `Tao`, only to get the scale of 10^9 that the calls use. They
 //! are optional here, but `signing.rs` refuses a trade without a limit unless the network is a development network.
 
-use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
+use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, hotkey_or};
 use crate::cli::{
     chain::commands::{ChainCommand, state_tx, tx},
     input::names::Names,
@@ -84,7 +84,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
     vec![
         tx("move-stake", |to: MoveStake, signer, names| {
             Ok(Call::MoveStake {
-                origin_hotkey: account_or(to.origin_hotkey.as_ref(), signer, names)?,
+                origin_hotkey: hotkey_or(to.origin_hotkey.as_ref(), signer, names)?,
                 destination_hotkey: names.account(&to.destination_hotkey)?,
                 origin_netuid: to.route.origin_netuid,
                 destination_netuid: to.route.destination_netuid(),
@@ -294,7 +294,7 @@ struct TransferStake {
 }
 
 fn transfer_stake(to: TransferStake, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
-    let destination_coldkey = names.account(&to.destination_coldkey)?;
+    let destination_coldkey = names.receiver(&to.destination_coldkey, signer)?;
     let hotkey = to.hotkey.or(signer, names)?;
     let origin_netuid = to.route.origin_netuid;
     let destination_netuid = to.route.destination_netuid();
@@ -353,7 +353,7 @@ struct MoveStakeLimit {
 
 fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
     let MoveStakeLimit { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
-    let origin_hotkey = account_or(to.origin_hotkey.as_ref(), signer, names)?;
+    let origin_hotkey = hotkey_or(to.origin_hotkey.as_ref(), signer, names)?;
     let destination_hotkey = names.account(&to.destination_hotkey)?;
     let limit = to.limit.units();
 

@@ -14,7 +14,7 @@
 //! node first. The command is `taonet tx NAME`, `|` separates aliases, and `also` adds full names in other groups.
 
 use super::{
-    arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide},
+    arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, divide, hotkey_or},
     miners::register_by_work,
     proof_of_work::{Sealer, Solution, solve},
 };
@@ -42,7 +42,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx(
             "register-network|register-subnet|register-network-with-identity",
             |NewSubnet { hotkey, identity }, signer, names| {
-                let hotkey = account_or(hotkey.as_ref(), signer, names)?;
+                let hotkey = hotkey_or(hotkey.as_ref(), signer, names)?;
                 let identity = SubnetIdentity::from(identity);
                 Ok(if identity == SubnetIdentity::default() {
                     Call::RegisterNetwork { hotkey }
@@ -66,7 +66,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .also("root register"),
         plan_tx("register|register-pow", register_pow)
             .about("Register the signer as a hotkey by proof of work")
-            .also("subnets register-pow|pow-register"),
+            .also("subnets register-pow|pow-register")
+            .signed_by_hotkey(),
     ]
 }
 
@@ -290,7 +291,7 @@ impl RegisterPow {
     ) -> Result<Call, ApiError> {
         let Solution { block_number, nonce, seal } = *solution;
         let netuid = self.subnet.netuid();
-        let coldkey = account_or(self.coldkey.as_ref(), signer, names)?;
+        let coldkey = names.optional_coldkey(self.coldkey.as_ref())?.unwrap_or(signer);
         Ok(Call::Register { netuid, block_number, nonce, work: Hash(seal), coldkey })
     }
 }
@@ -331,7 +332,7 @@ async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> 
     let difficulty = parameters.value(ParamId::difficulty)?;
 
     // Reject an invalid coldkey now, before the search begins.
-    account_or(on.coldkey.as_ref(), signer, &session.names)?;
+    session.names.optional_coldkey(on.coldkey.as_ref())?;
     let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, on.threads).await?;
 
     // The node knows the final hash of the solution's block only once the next block is decided.

@@ -22,6 +22,7 @@ use taonet_chain::{
     params::Param,
 };
 use taonet_node::{ApiError, proto};
+use taonet_simulator::harness::keys::KeyName;
 use taonet_subnets::{amount::Alpha, yuma::submission::WeightsPayload};
 
 fn account(uri: &str) -> AccountId {
@@ -53,7 +54,14 @@ fn call(words: &str) -> Result<Call, ApiError> {
     let (commands, matches) = (chain_commands(), matches(words));
     let (command, matches) = typed(&commands, &matches).expect("a transaction");
     let Action::Call(call) = &command.action else { panic!("{words} needs a node") };
-    call(matches, signer(), &Names::new(&[]))
+    let call = call(matches, signer(), &Names::new(&[]))?;
+
+    assert_eq!(
+        command.signer == KeyName::Hot,
+        call.is_signed_by_hotkey(),
+        "a neuron's key that signs `{words}`"
+    );
+    Ok(call)
 }
 
 /// Asserts that each command line becomes the given call.

@@ -57,22 +57,27 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("set-weights|set-mechanism-weights", set)
             .about("Set a validator's weights, time-locked if commit-reveal is on (signed by the hotkey)")
-            .also("weights set"),
+            .also("weights set")
+            .signed_by_hotkey(),
         plan_tx("commit-weights|commit-mechanism-weights", commit)
             .about("Commit a hash of the weights and reveal them later (signed by the hotkey)")
-            .also("weights commit"),
+            .also("weights commit")
+            .signed_by_hotkey(),
         plan_tx("reveal-weights|reveal-mechanism-weights", reveal)
             .about("Reveal the newest commit that is due (signed by the hotkey)")
-            .also("weights reveal"),
+            .also("weights reveal")
+            .signed_by_hotkey(),
         plan_tx("reveal-batch|batch-reveal-weights", reveal_all)
             .about("Reveal all due commits with a single transaction (signed by the hotkey)")
-            .also("weights reveal-batch|batch-reveal"),
+            .also("weights reveal-batch|batch-reveal")
+            .signed_by_hotkey(),
         plan_tx(
             "commit-timelocked|commit-timelocked-weights|commit-timelocked-mechanism-weights",
             commit_timelocked,
         )
         .about("Commit time-locked weights, which are revealed automatically (signed by the hotkey)")
-        .also("weights commit-timelocked"),
+        .also("weights commit-timelocked")
+        .signed_by_hotkey(),
     ]
 }
 

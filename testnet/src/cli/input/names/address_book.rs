@@ -14,6 +14,7 @@ use crate::cli::input::{
 };
 use std::{collections::HashSet, time::Instant};
 use taonet_chain::{
+    AccountId,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
@@ -35,6 +36,12 @@ pub(super) struct Name {
     pub(super) key: String,
     pub(super) name: String,
     pub(super) uri: Option<String>,
+}
+
+impl Name {
+    pub(super) fn account(&self) -> Option<AccountId> {
+        config::hex_bytes(&self.key).map(AccountId)
+    }
 }
 
 impl From<Named<'_>> for Name {
@@ -146,8 +153,11 @@ impl NetworkNames {
     /// Reads the network's record, or else the network file that `TAONET_SETUP` names, or else asks the node.
     fn read(global: &Global) -> Option<NetworkNames> {
         if let Some(record) = record(global) {
+            // These count even if their names mean other accounts first, because they show that a name is a neuron's.
+            let named = record.named_accounts();
+            let unrecorded = lines(&record.unrecorded_neurons(), &named);
             return Some(NetworkNames {
-                lines: record.named_accounts(),
+                lines: named + &unrecorded,
                 is_localnet: record.preset == Preset::Localnet.name(),
                 neurons: record.neurons,
             });

@@ -18,7 +18,12 @@ impl Names {
         CommandLine::new(&self.0.words)
     }
 
-    /// An account as a word for the shell.
+    /// An account as a word for the shell, in the place of a coldkey.
+    pub(crate) fn coldkey_argument(&self, account: &AccountId) -> String {
+        quoted(&self.exact(account))
+    }
+
+    /// An account as a word for the shell, in the place of a hotkey.
     pub(crate) fn argument(&self, account: &AccountId) -> String {
         quoted(&self.show(account))
     }
@@ -30,15 +35,14 @@ impl Names {
             && self.0.words.contains(text)
             && !may_be_secret(text)
         {
-            return text.clone();
+            return self.with_suffix(text.clone(), account);
         }
 
         let key = hex::encode(account.0);
-        let is_own = |name: &str| keys::is_name(name) && keys::folder().join(name).exists();
         let can_sign =
-            |entry: &Name| entry.uri.is_some() || is_development(&entry.name) || is_own(&entry.name);
+            |entry: &Name| entry.uri.is_some() || is_development(&entry.name) || keys::is_own(&entry.name);
         if let Some(entry) = self.search(|entry| entry.key == key && can_sign(entry)) {
-            return entry.name;
+            return self.with_suffix(entry.name, account);
         }
 
         // A localnet uses the SDK's development keys, which have no names.

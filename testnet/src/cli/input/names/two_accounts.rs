@@ -8,10 +8,16 @@
 use super::{Names, address_book::Name};
 use crate::cli::{input::keys, output};
 use std::env;
-use taonet_chain::keys::DEV_ACCOUNTS;
-use taonet_node::config::OF_SDK;
+use taonet_chain::{AccountId, keys::DEV_ACCOUNTS};
+use taonet_node::{ApiError, config::OF_SDK};
+use taonet_simulator::harness::keys::KeyName;
 
 impl Names {
+    /// The account that pays into a channel. Only an ed25519 key can sign its vouchers.
+    pub(crate) fn payer(&self, text: &str) -> Result<AccountId, ApiError> {
+        self.account(&self.as_ed25519(&self.spelled_out(text, KeyName::Cold)?))
+    }
+
     /// For a command that needs an ed25519 key: if `text` names an sr25519 key, returns the URI of the corresponding
     /// ed25519 key, with a note. Returns any other text as it is.
     pub(crate) fn as_ed25519(&self, text: &str) -> String {

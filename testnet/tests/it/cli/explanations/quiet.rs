@@ -12,7 +12,7 @@ const CASES: [[&str; 3]; 16] = [
     ["history", "POOL(τ)", "moving average"],
     ["history m1", "MINED(α)", "lowest earner"],
     ["weights show -u 2", "no weights", "weights commits"],
-    ["stake list val-a", "owns no stake", "explain stakers"],
+    ["stake list val-a.hot", "owns no stake", "explain stakers"],
     ["explain epoch", "8 paid", "--formulas"],
     ["explain neuron m1", "4 paid", "AGE is"],
     ["explain price", "liquidity", "To preview a trade"],

@@ -52,7 +52,6 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     net.says("root claim -k //Bob --netuids 1", &["nothing was paid"]);
 
     net.has_no_note("wallet transfer --to //Dave --amount 1");
-    net.says("wallet transfer --to val-b --amount 1", &["val-b is a hotkey", "it is not staked"]);
     net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on subnet 1"]);
 }
 
@@ -68,15 +67,18 @@ fn too_large_a_move_is_limited_under_runtime_425() {
 fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
     let net = Net::new();
     net.says("wallet associate-hotkey -k //Bob -H val-b", &["nothing changed: val-b belongs to //Ferdie"]);
-    net.run("wallet transfer --to val-b --amount 2");
+    net.run("wallet transfer --to val-b.hot --amount 2");
     net.says(
         "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u 1 --keep-stake",
         &["the old key val-b keeps", "the stake delegated to it on subnets", "its own balance of"],
     );
-    net.refuses("wallet swap-coldkey announce val-a -k //Bob", &["is a hotkey", "has no TAO for the fee"]);
-    net.run("wallet transfer --to val-a --amount 1");
+    net.refuses(
+        "wallet swap-coldkey announce val-a.hot -k //Bob",
+        &["is a hotkey", "has no TAO for the fee"],
+    );
+    net.run("wallet transfer --to val-a.hot --amount 1");
     net.says(
-        "wallet swap-coldkey announce val-a -k //Bob --dry-run",
+        "wallet swap-coldkey announce val-a.hot -k //Bob --dry-run",
         &["warning: as things stand, the swap to val-a will fail", "signs this after the announcement"],
     );
     net.run("proxy add //Eve -k //Dave --type any; dev set-param coldkey_swap_delay 1");

@@ -70,8 +70,8 @@ fn the_names_of_a_neuron_with_the_keys_of_the_sdk_mean_those_keys() {
 #[test]
 fn an_owner_has_the_key_that_owns_its_neurons() {
     let home = start(OWNERS);
-    mean(&home, &["ann", "ann.hot", "ann-2.hot"], &on_chain(&home, 0, "hotkey"));
-    mean(&home, &["ann.cold", "ann-1.cold"], &on_chain(&home, 0, "coldkey"));
+    mean(&home, &["ann.hot", "ann-2.hot"], &on_chain(&home, 0, "hotkey"));
+    mean(&home, &["ann", "ann.cold", "ann-1.cold"], &on_chain(&home, 0, "coldkey"));
     let mallory = on_chain(&home, 1, "coldkey");
     says(&home, "wallet create copy --seed val.cold", true, &[]);
     mean(&home, &["mallory", "val.cold", "sdk://mallory", "copy"], &mallory);
@@ -116,9 +116,9 @@ fn names_outlast_their_neuron_and_a_saved_network() {
     says(&home, &format!("save {file}"), true, &[]);
     json(&copy, &format!("up --detach --state {file}"));
     for home in [&home, &copy] {
-        mean(home, &["nora", "new.cold"], text(&added, "coldkey"));
-        mean(home, &["new", "new.hot"], text(&added, "hotkey"));
-        mean(home, &["val", "val.hot"], &on_chain(home, 1, "hotkey"));
+        mean(home, &["nora", "new", "new.cold"], text(&added, "coldkey"));
+        mean(home, &["new.hot"], text(&added, "hotkey"));
+        mean(home, &["val.hot"], &on_chain(home, 1, "hotkey"));
         says(home, "stake remove -k val.cold -H val -u 1 --amount 1", true, &[]);
     }
 }
@@ -159,8 +159,9 @@ fn where_only_ed25519_works_a_name_means_what_it_meant_in_0_1_0() {
             &[&note],
         );
     }
+    says(&home, "ask text a~___ -k sdk://mallory", false, &["sr25519"]);
+    says(&home, "channel show val -H cat -u 1", true, &["`val.cold` is read as //mallory"]);
     for key in ["sdk://mallory", "val"] {
-        says(&home, &format!("ask text a~___ -k {key}"), false, &["sr25519"]);
         says(&home, &format!("miner -u 1 -k {key} --method none"), false, &["sr25519"]);
     }
     let names = record::Home::at(home.0.path()).records()[0].names();

@@ -1,0 +1,65 @@
+//! A name means the key that its place calls for.
+
+use super::{balance, json, network, says};
+use crate::support::home::text;
+use taonet_subnets::amount::RAO_PER_TAO;
+
+#[test]
+fn a_neurons_name_means_the_key_that_its_place_calls_for() {
+    let home = network(&["--preset", "demo", "--nodes", "1"]);
+    let all = json(&home, "subnets metagraph -u text");
+
+    for name in ["text-3", "val-a"] {
+        let hotkey = json(&home, &format!("query hotkey {name}"));
+        let (coldkey, hotkey) = (text(&hotkey, "owner"), text(&hotkey, "hotkey"));
+        assert!(all["neurons"].as_array().expect("neurons").iter().any(|neuron| neuron["hotkey"] == hotkey));
+        let balances = || [coldkey, hotkey].map(|account| balance(&home, account));
+
+        let [cold, hot] = balances();
+        says(&home, &format!("dev fund {name} 7 -k //Ferdie"), true, &[]);
+        says(&home, &format!("dev fund {name}.cold 1 -k //Ferdie"), true, &[]);
+        says(
+            &home,
+            &format!("wallet transfer -k //Ferdie --to {name}.hot --amount 2"),
+            true,
+            &[&format!("to {name}.hot")],
+        );
+        assert_eq!(balances(), [cold + 8 * RAO_PER_TAO, hot + 2 * RAO_PER_TAO]);
+        assert_eq!([name.to_owned(), format!("{name}.hot")].map(|name| balance(&home, &name)), balances());
+
+        // The coldkey pays, and the omitted hotkey is the neuron's.
+        let staked = json(&home, &format!("stake add -k {name} -u text --amount 1"));
+        assert_eq!(staked["signer"], coldkey);
+        assert!(json(&home, &format!("stake list {name}")).to_string().contains(hotkey));
+        says(&home, &format!("dev impersonate {name} -- remove-stake -u text --amount 0.5"), true, &[]);
+
+        let committed = json(&home, &format!("axon commit -k {name} -u text --data x"));
+        assert_eq!(committed["signer"], hotkey);
+        says(
+            &home,
+            &format!("dev impersonate {name} -- serve-axon -u text --ip 10.0.0.1 --port 9"),
+            true,
+            &[],
+        );
+
+        let both = [format!("`{name}.hot`"), format!("`{name}.cold`")];
+        says(
+            &home,
+            &format!("wallet transfer -k {name}.cold --to {name} --amount 1"),
+            false,
+            &[&both[0], &both[1]],
+        );
+        says(
+            &home,
+            &format!("wallet transfer -k {name}.hot --to {name} --amount 1"),
+            true,
+            &[&format!("by {name}.hot")],
+        );
+    }
+
+    // Neither an account that says what it is, nor a key of the user, is taken for a neuron.
+    says(&home, "wallet transfer -k bob --to bob --amount 1", true, &[]);
+    let own = json(&home, "wallet create text-3");
+    says(&home, "dev fund text-3 3", true, &[]);
+    assert_eq!(balance(&home, text(&own, "account")), 3 * RAO_PER_TAO);
+}
