@@ -38,6 +38,12 @@ pub enum HarnessError {
     /// A name is empty, is too long, or contains a character that is not allowed.
     #[error("invalid name `{0}`: use 1 to 64 letters, digits, dashes and underscores")]
     Name(String),
+    /// An address, or a text that looks like one, stands where a name is needed.
+    #[error(
+        "`{0}` looks like an address, but a name is needed here, from which the keys are derived; to fund an address, \
+         copy it exactly into an `[[account]]` without trades"
+    )]
+    Address(String),
     /// Two subnets, two accounts, or two neurons of a subnet have the same name.
     #[error("the name `{0}` is used twice; subnets, accounts and a subnet's neurons need unique names")]
     Twice(String),

@@ -53,7 +53,7 @@ use std::{
     process::ExitCode,
 };
 use taonet_chain::{
-    AccountId, Hash,
+    Hash,
     keys::DEV_ACCOUNTS,
     params::{self, Param, Scope},
 };
@@ -276,14 +276,9 @@ impl Pipe {
 /// Whether a text is not a participant's name: it is an account without a key, or it looks like an address or a key.
 /// Look-alikes count too, so that a mistyped address does not become a new participant.
 fn is_other_account(text: &str) -> bool {
-    let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let is_like_address =
-        text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(['-', '_']);
-
     ["holders", "deposits"].contains(&text)
         || text.to_lowercase().starts_with("0x")
-        || text.parse::<AccountId>().is_ok()
-        || (text.len() > 40 && (is_hex || is_like_address))
+        || keys::is_like_address(text)
 }
 
 /// Builds all chain commands, and a parser for command lines without the leading `taonet`.

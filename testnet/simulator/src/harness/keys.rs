@@ -11,11 +11,13 @@
 //! 5. A neuron that runs a program written with the official Bittensor SDK gets an sr25519 hotkey, derived from the
 //!    hotkey's URI in rule 1. Such programs run only on networks of real processes. The genesis of these networks
 //!    contains the sr25519 key.
+//! 6. An address is never a name. Only an old chain can have a key that was derived from one.
 
 use super::HarnessError;
 use std::{cell::RefCell, collections::BTreeMap, fmt};
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Hash, Keypair, Transaction,
+    ethereum::Address,
     genesis::ParamText,
     keys::DEV_ACCOUNTS,
     params::{Param, names},
@@ -24,6 +26,9 @@ use taonet_subnets::amount::Tao;
 
 /// The maximum length of a name.
 const MAX_NAME: usize = 64;
+
+/// The length of the shortest address: that of Ethereum, without `0x`.
+const MIN_ADDRESS: usize = 40;
 
 /// The number of blocks for which a transaction is valid. The `taonet` command uses the same number.
 pub(super) const VALIDITY_BLOCKS: u64 = 512;
@@ -62,6 +67,28 @@ pub fn uri(name: &str, which: KeyName) -> Option<String> {
         KeyName::Cold => cold,
         KeyName::Hot => format!("{cold}//hot"),
     })
+}
+
+/// The account of an SS58 address or an Ethereum address.
+pub fn address(text: &str) -> Option<AccountId> {
+    let of_ethereum = || Some(Address::from_hex(text).filter(|_| text.starts_with("0x"))?.account());
+    text.parse().ok().or_else(of_ethereum)
+}
+
+/// Whether a text is an address or a key, or may be a mistyped one.
+pub fn is_like_address(text: &str) -> bool {
+    let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_like_ss58 = text.starts_with(|first: char| first.is_ascii_digit())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    text.len() >= MIN_ADDRESS && (is_hex || is_like_ss58 || address(text).is_some())
+}
+
+/// Refuses a name that looks like an address.
+///
+/// # Errors
+/// [`HarnessError::Address`].
+pub fn check_not_address(name: &str) -> Result<(), HarnessError> {
+    if is_like_address(name) { Err(HarnessError::Address(name.to_owned())) } else { Ok(()) }
 }
 
 /// When a thread has cached this many accounts, it starts afresh. One network has fewer.

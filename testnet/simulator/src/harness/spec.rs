@@ -12,13 +12,15 @@
 //!
 //! The first part of this file has the data types and their builders. `NetworkSpec::unchecked_genesis` then derives the
 //! genesis. The submodules add more methods to the same types: `choices` assigns netuids and UIDs (`numbered`,
-//! `by_uid`), `market` adds competing subnets, `mainnet` has what that preset adds to a subnet, and `limits` checks
-//! sizes. A `Refusal` is an error together with the key of the file that caused it.
+//! `by_uid`), `market` adds competing subnets, `mainnet` has what that preset adds to a subnet, `addresses` tells
+//! addresses from names, and `limits` checks sizes. A `Refusal` is an error together with the key of the file that
+//! caused it.
 //!
 //! Each table of a network file is one struct here, and the book shows the doc comments of its fields. `forms` says how
 //! their values are written. Transactions are signed for the hash of the genesis, and a stored network is recognized by
 //! it, so a description must still be able to give the genesis that it gave in earlier releases (`defaults`).
 
+mod addresses;
 mod choices;
 mod defaults;
 mod forms;
@@ -118,7 +120,8 @@ pub struct NetworkSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct AccountSpec {
-    /// The account's name.
+    /// The account's name, or an SS58 or Ethereum address. An address cannot trade, because its key is unknown.
+    #[serde(alias = "address")]
     pub name: String,
     /// The account's free balance; by default 1,000 TAO.
     #[serde(default = "default_balance", with = "as_text")]
@@ -551,6 +554,7 @@ impl NetworkSpec {
         }
         self.check_limits()?;
         self.check_integers()?;
+        self.check_addresses()?;
 
         // Start from the preset, and apply the settings of the network.
         let mut genesis = self.preset();
@@ -649,7 +653,7 @@ impl NetworkSpec {
     /// The names of all participants: accounts, neurons, and the owners of neurons and subnets.
     pub fn participants(&self) -> BTreeSet<&str> {
         let mut names: BTreeSet<&str> = DEV_ACCOUNTS.iter().map(|uri| uri.trim_start_matches('/')).collect();
-        names.extend(self.accounts.iter().map(|account| account.name.as_str()));
+        names.extend(self.named_accounts().map(|account| account.name.as_str()));
         for subnet in &self.subnets {
             names.insert(&subnet.owner);
             names.extend(subnet.members().flat_map(|member| [Some(member.name), member.coldkey]).flatten());
@@ -676,7 +680,7 @@ impl NetworkSpec {
 
         balances.extend(genesis.accounts.iter().map(|entry| (entry.account, entry.balance)));
         for account in &self.accounts {
-            balances.insert(cold(&account.name)?, account.balance);
+            balances.insert(self.account_of(account)?, account.balance);
         }
 
         balances.retain(|_, balance| !balance.is_zero());

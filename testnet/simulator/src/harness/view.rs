@@ -10,7 +10,7 @@
 
 use super::{
     HarnessError,
-    keys::{KeyName, account, key, node, sign, signs},
+    keys::{KeyName, account, address, check_not_address, key, node, sign, signs},
     spec::{NetworkSpec, Roster, SubnetSpec},
 };
 use crate::explain::{
@@ -553,10 +553,14 @@ impl Directory {
         self.key(who, signs(call))
     }
 
-    /// The account of a participant or a node: its coldkey, except for names like `alice.hot`.
+    /// An address, or the account of a participant or a node: its coldkey, except for names like `alice.hot`.
     pub(super) fn account(&self, who: &str) -> Result<AccountId, HarnessError> {
+        if let Some(account) = address(who) {
+            return Ok(account);
+        }
+
         match who.strip_suffix(".hot") {
-            Some(name) => self.roster.hotkey(name),
+            Some(name) => check_not_address(name).and_then(|()| self.roster.hotkey(name)),
             None => Ok(self.key(who, KeyName::Cold)?.account()),
         }
     }
@@ -564,6 +568,7 @@ impl Directory {
     /// The key that a name stands for. A name without `.hot` or `.cold` stands for its `default` key. The coldkey of a
     /// neuron is that of its owner.
     fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
+        check_not_address(who.split('.').next().unwrap_or(who))?;
         if let Some(key) = node(who, self.setup.network.authorities)
             && !self.is_participant(who)
         {

@@ -428,7 +428,7 @@ impl<'a> Names<'a> {
             let validators = subnet.validators.iter().map(|validator| &validator.name);
             validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
         });
-        let accounts = setup.accounts.iter().map(|account| &account.name);
+        let accounts = setup.named_accounts().map(|account| &account.name);
 
         Names {
             subnets: setup.subnets.iter().map(|subnet| subnet.name.as_str()).collect(),

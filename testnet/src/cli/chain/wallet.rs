@@ -12,6 +12,7 @@ use clap::Args;
 use std::{fs, io, path::Path};
 use taonet_chain::{Code, Keypair, SigningKey};
 use taonet_node::{ApiError, ErrorName, files};
+use taonet_simulator::harness::keys::is_like_address;
 
 pub(crate) fn commands() -> Vec<ChainCommand> {
     vec![
@@ -69,6 +70,11 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
             "the key name is 64 hex digits, which looks like a secret seed",
             remedy,
         ));
+    }
+
+    if is_like_address(name) {
+        let remedy = "Choose a name. An address works without one, and its key cannot be derived from it.";
+        return Err(ApiError::invalid("the key name looks like an address", remedy));
     }
 
     // The name may already stand for another account. If so, the user is told at the end.

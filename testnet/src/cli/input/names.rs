@@ -68,8 +68,12 @@ use taonet_node::{
     ApiError, Client, ErrorName, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
 use taonet_orchestrator::network::stored::{accounts::Named, names};
-use taonet_simulator::layout::pastable;
-use taonet_simulator::{explain, harness::keys::KeyName, scenario::file::nearest};
+use taonet_simulator::{
+    explain,
+    harness::keys::{KeyName, address, is_like_address},
+    layout::pastable,
+    scenario::file::nearest,
+};
 
 /// The names that one command knows. Its parsers and threads share them through clones.
 #[derive(Clone)]
@@ -334,6 +338,10 @@ impl Names {
             ));
         }
 
+        if let Some(account) = address(text) {
+            return Err(self.no_key(&account));
+        }
+
         // The user's own keys come first, then files, and then the development keys that have names.
         if keys::is_own(text) {
             return Ok(keys::folder().join(text).display().to_string());
@@ -364,11 +372,22 @@ impl Names {
         }
     }
 
+    /// The error for an address that stands where a key is needed.
+    fn no_key(&self, account: &AccountId) -> ApiError {
+        let hint = if self.has_key_of(account) {
+            format!("Name its key: `{}`.", self.key_of(account))
+        } else {
+            "Pass its key: a name from `taonet wallet list`, a file or a //URI.".to_owned()
+        };
+        let sentence = format!("{account} is only an address, and cannot sign");
+        ApiError::named(Code::NotFound, ErrorName::UnknownKey, sentence, &hint)
+    }
+
     fn unknown_key(&self, text: &str) -> ApiError {
         let shown = quoted(text);
         let tip = match self.known().nearest(text) {
             Some(right) => format!("Did you mean `{right}`? "),
-            None if keys::is_name(text) && shown.contains(text) => {
+            None if keys::is_name(text) && shown.contains(text) && !is_like_address(text) => {
                 format!("For a test key, whose secret is public, use `//{text}`. ")
             }
             None => String::new(),

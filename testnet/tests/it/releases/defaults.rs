@@ -134,6 +134,22 @@ fn a_chain_with_an_ambiguous_integer_resumes_with_its_old_file_and_with_the_corr
 }
 
 #[test]
+fn a_chain_that_took_an_address_for_a_name_resumes() {
+    let home = Home::new();
+    let up = format!("{UP} --name kept --blocks manual --setup {}", write(&home, ""));
+    run(&home, &format!("{up} --runtime 425"));
+
+    // Today the first table funds the address, and the second is refused.
+    let address = "5CGV1J3EWSutove69MwQBJkBpRziZmRn1nQ9Rah621nLyVip";
+    let file = write(
+        &home,
+        &format!("[[account]]\nname = '{address}'\n[[subnet]]\nname = 's'\nowner = '{address}'"),
+    );
+    replace_key(&home.0.path().join("kept/created.json"), "setup", &old_hash(&file));
+    assert_eq!(run(&home, &up)["resumed"], true);
+}
+
+#[test]
 fn the_flag_mainnet_means_the_same_as_the_key_and_an_export_gets_no_additions() {
     let home = Home::new();
     let up = format!("{UP} --blocks manual --setup {}", write(&home, ""));

@@ -85,6 +85,12 @@ impl NewNeuron {
     fn described(&self, subnet: &str) -> Result<NeuronRecord, String> {
         let command = self.program.as_ref().map(|(command, _)| command.clone());
         let coldkey = self.coldkey.clone();
+        if let Some(owner) = coldkey.as_ref().filter(|owner| keys::is_like_address(owner)) {
+            return Err(format!(
+                "`{owner}` looks like an address, but the owner needs a name, which gives its key"
+            ));
+        }
+
         let sdk = self.sdk.then_some(true);
         let to_text = |error: taonet_subnets::Error| error.to_string();
 

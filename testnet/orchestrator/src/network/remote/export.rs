@@ -109,6 +109,7 @@ pub fn write(
     let mut keyring = Keyring::new(setup)?;
     let mut genesis = genesis(setup)?;
     keyring.replace_accounts(&mut genesis, &authorities)?;
+    genesis.accounts.extend(setup.funded_addresses());
     genesis.id = format!("taonet-{}", hex::encode(&genesis.sudo.0[..3]));
     genesis.build().map_err(invalid)?;
     let scripts = neuron_scripts::plan(neurons, &keyring, &first_node.rpc_url(), hosts)?;

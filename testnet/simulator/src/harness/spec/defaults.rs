@@ -15,7 +15,8 @@ pub enum Defaults {
     #[default]
     Current,
     /// All defaults of 0.10.0: the first runtime, committed weights that count an epoch before the SDK's, a preset
-    /// `mainnet` that adds nothing to a subnet, and an ambiguous integer as a parameter's raw value.
+    /// `mainnet` that adds nothing to a subnet, an ambiguous integer as a parameter's raw value, and an address as a
+    /// name.
     Old,
 }
 

@@ -12,9 +12,11 @@
 //! Warnings have the type `HarnessError` only because it carries a line and a column.
 
 use super::Document;
-use crate::{HarnessError, harness::spec::limits::check_sizes};
+use crate::{
+    HarnessError,
+    harness::{keys::is_like_address, spec::limits::check_sizes},
+};
 use std::collections::BTreeMap;
-use taonet_chain::AccountId;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 use toml::Value;
 
@@ -78,7 +80,6 @@ const A_NODE: &str = "a node";
 pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
     // The folders of macOS ignore case.
     let folder = name.to_lowercase();
-    let is_hex = |digits: &str| [40, 64].contains(&digits.len()) && hex::decode(digits).is_ok();
 
     Some(match name {
         "all" => "every process, as in `taonet kill all`",
@@ -86,9 +87,7 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
         _ if (0..nodes).any(|node| folder == format!("n{node}")) => A_NODE,
         _ if name.parse::<u16>().is_ok() => "a UID",
         _ if name.starts_with('-') => "a command-line option",
-        _ if is_hex(name.trim_start_matches("0x")) || name.parse::<AccountId>().is_ok() => {
-            "a key or an address"
-        }
+        _ if is_like_address(name) => "a key or an address",
         _ => return None,
     })
 }

@@ -10,11 +10,7 @@
 //! root stakes and accounts, and must change with it.
 
 use super::{Document, HarnessError, Names, NetworkSpec, Value, lints::number};
-use crate::harness::{
-    SubnetSpec,
-    keys::{cold, set_param},
-    spec::Refusal,
-};
+use crate::harness::{SubnetSpec, keys::set_param, spec::Refusal};
 use taonet_chain::{Error, ledger::accounts::EXISTENTIAL_DEPOSIT, text::places};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
 
@@ -112,7 +108,7 @@ fn find(value: &Value, path: &str, is_wanted: &dyn Fn(&Value) -> bool) -> Option
 /// The place of an error of [`NetworkSpec::genesis`].
 pub(super) fn of_genesis_error(setup: &NetworkSpec, Refusal { error, key }: &Refusal) -> Invalid {
     let path = match &**error {
-        HarnessError::Name(name) => first_use(setup, name),
+        HarnessError::Name(name) | HarnessError::Address(name) => first_use(setup, name),
         HarnessError::Twice(name) => second_definition(setup, name),
         HarnessError::Number { subnet, .. } => {
             setup.subnet(subnet).map(|index| format!("subnet.{index}.{key}"))
@@ -132,7 +128,8 @@ pub(super) fn of_genesis_error(setup: &NetworkSpec, Refusal { error, key }: &Ref
 
 /// The path of the first key that has this participant as its value.
 fn first_use(setup: &NetworkSpec, wanted: &str) -> Option<String> {
-    if let Some(at) = setup.accounts.iter().position(|account| account.name == wanted) {
+    let is_named = setup.named_accounts().any(|account| account.name == wanted);
+    if is_named && let Some(at) = setup.accounts.iter().position(|account| account.name == wanted) {
         return Some(format!("account.{at}.name"));
     }
 
@@ -201,7 +198,7 @@ fn invalid_balance(setup: &NetworkSpec, field: &str) -> Option<usize> {
         let (index, _) = field.strip_prefix("accounts[")?.split_once(']')?;
         let failed = genesis.accounts.get(index.parse::<usize>().ok()?)?;
         if failed.balance < EXISTENTIAL_DEPOSIT {
-            return setup.accounts.iter().position(|account| cold(&account.name) == Ok(failed.account));
+            return setup.accounts.iter().position(|account| setup.account_of(account) == Ok(failed.account));
         }
     }
 

@@ -2,6 +2,8 @@
 
 use super::{balance, json, network, says};
 use crate::support::home::text;
+use std::fs;
+use taonet_simulator::scenario::read_setup;
 use taonet_subnets::amount::RAO_PER_TAO;
 
 #[test]
@@ -62,4 +64,53 @@ fn a_neurons_name_means_the_key_that_its_place_calls_for() {
     let own = json(&home, "wallet create text-3");
     says(&home, "dev fund text-3 3", true, &[]);
     assert_eq!(balance(&home, text(&own, "account")), 3 * RAO_PER_TAO);
+}
+
+const ADDRESS: &str = "5CGV1J3EWSutove69MwQBJkBpRziZmRn1nQ9Rah621nLyVip";
+const ETHEREUM: &str = "0x00000000000000000000000000000000000000aa";
+
+#[test]
+fn an_address_in_a_network_file_is_funded() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let [file, export] = ["n.toml", "export"].map(|name| folder.path().join(name).display().to_string());
+    let accounts =
+        format!("[{{ name = '{ADDRESS}', balance = 777 }}, {{ address = '{ETHEREUM}', balance = 5 }}]");
+    fs::write(&file, format!("network.authorities = 1\naccount = {accounts}\nsubnet = [{{ name = 's' }}]\n"))
+        .expect("written");
+
+    let home = network(&["--setup", &file]);
+    assert_eq!([ADDRESS, ETHEREUM].map(|address| balance(&home, address) / RAO_PER_TAO), [777, 5]);
+    assert_eq!(balance(&home, &format!("//{ADDRESS}")), 0);
+
+    says(&home, &format!("export nodes {export} --setup {file}"), true, &[]);
+    assert!(fs::read_to_string(format!("{export}/genesis.toml")).expect("a genesis").contains(ADDRESS));
+
+    says(&home, &format!("wallet transfer -k {ADDRESS} --to bob --amount 1"), false, &["only an address"]);
+    says(&home, &format!("net add m --miner --coldkey {ADDRESS}"), false, &["looks like an address"]);
+    says(&home, &format!("wallet create {ADDRESS}"), false, &["looks like an address"]);
+}
+
+#[test]
+fn an_address_is_refused_where_a_file_needs_a_name() {
+    let mistyped = ADDRESS.replace("Vip", "Viq");
+    for line in [
+        format!("owner = '{ADDRESS}'"),
+        format!("miners = [{{ name = '{ETHEREUM}' }}]"),
+        format!("miners = [{{ name = 'm', coldkey = '{ADDRESS}' }}]"),
+        format!("[[account]]\nname = '{mistyped}'"),
+        format!(
+            "[[account]]\ntrades = [{{ subnet = 's', policy = 'whale:2000@100..200' }}]\nname = '{ADDRESS}'"
+        ),
+    ] {
+        let text = format!("[[subnet]]\nname = 's'\n{line}");
+        let (line, _, sentence) = read_setup(&text).expect_err(&text).in_file();
+        assert!(
+            line == text.lines().count() && sentence.contains("looks like an address"),
+            "{line}: {sentence}"
+        );
+    }
+
+    let long_name = "a-very-long-name-for-the-owner-of-this-subnet-2";
+    read_setup(&format!("[[subnet]]\nname = 's'\nowner = '{long_name}'\nminers = [{{ name = '0xdead' }}]"))
+        .expect("valid");
 }

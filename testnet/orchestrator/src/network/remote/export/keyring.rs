@@ -55,7 +55,7 @@ impl Keyring {
     /// Makes the keys of everybody whom the description names.
     pub(super) fn new(setup: &NetworkSpec) -> io::Result<Keyring> {
         let mut keyring = Keyring(BTreeMap::new());
-        for account in &setup.accounts {
+        for account in setup.named_accounts() {
             keyring.add(&account.name, KeyName::Cold)?;
         }
 
