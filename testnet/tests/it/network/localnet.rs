@@ -67,11 +67,11 @@ fn a_client_in_a_container_learns_that_its_host_name_is_refused() {
 #[test]
 fn a_balance_that_causes_a_halving_gets_a_warning() {
     with_localnet(&["--insecure"], |home, _, wait_for| {
-        refused(home, "tx force-set-balance //whale --amount 9000000", "9000000 -k sdk://Alice`");
-        run(home, "tx force-set-balance //whale --amount 9000000 -k sdk://Alice");
+        refused(home, "tx force-set-balance sdk://whale --amount 9000000", "9000000 -k sdk://Alice`");
+        run(home, "tx force-set-balance sdk://whale --amount 9000000 -k sdk://Alice");
         wait_for("0.5000 τ instead of 1.0000 τ. On subtensor");
 
-        let funded = said(&home.taonet(&["dev", "fund", "//whale", "5000000"]));
+        let funded = said(&home.taonet(&["dev", "fund", "sdk://whale", "5000000"]));
         assert!(funded.contains("0.2500 τ instead of 0.5000 τ"), "{funded}");
     });
 }

@@ -84,8 +84,8 @@ fn up_refuses_two_programs_for_one_neuron() {
 fn a_localnet_funds_four() {
     let home = Home::new();
     talk_of(&home, &["up", "-d", "--preset", "localnet", "--nodes", "1", "--sdk-port", "0"]);
-    talk_of(&home, &["tx", "transfer", "-k", "sdk://Four", "--amount", "1200", "--to", "//Zed"]);
-    assert_eq!(home.json(&["--json", "wallet", "balance", "//Zed"])["balance"], 1_200_000_000_000_u64);
+    talk_of(&home, &["tx", "transfer", "-k", "sdk://Four", "--amount", "1200", "--to", "sdk://Zed"]);
+    assert_eq!(home.json(&["--json", "wallet", "balance", "sdk://Zed"])["balance"], 1_200_000_000_000_u64);
 }
 
 #[test]

@@ -53,7 +53,9 @@ pub(super) fn hotkey_or(
     signer: AccountId,
     names: &Names,
 ) -> Result<AccountId, ApiError> {
-    name.map_or(Ok(names.default_hotkey(signer)), |name| names.account(name))
+    let Some(name) = name else { return Ok(names.default_hotkey(signer)) };
+    names.check_not_of_sdk(name)?;
+    names.account(name)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -58,6 +58,8 @@ pub(super) struct Known {
     fallbacks: usize,
     /// The URIs of the keys that the network uses.
     pub(super) in_use: Vec<String>,
+    /// Whether the network is made for users of the SDK.
+    pub(super) is_for_sdk: bool,
     pub(super) read_at: Option<Instant>,
     /// Whether the network may have stored names since then.
     pub(super) is_outdated: bool,
@@ -90,7 +92,7 @@ impl Known {
 
     /// Adds the names that are new since the last call.
     pub(super) fn read(&mut self, global: &Global, words: &[String]) {
-        let Lines { first, network, last, is_localnet } = Lines::read(global, words);
+        let Lines { first, network, last, preset } = Lines::read(global, words);
         let has_read_before = self.read_at.replace(Instant::now()).is_some();
         self.is_outdated = false;
 
@@ -106,7 +108,8 @@ impl Known {
         self.add(&first);
         self.in_use = self.add(&network).iter().filter_map(|entry| entry.uri.clone()).collect();
         self.fallbacks = self.add(&last).len();
-        if is_localnet {
+        self.is_for_sdk = matches!(preset, Some(Preset::Localnet | Preset::Sdk));
+        if preset == Some(Preset::Localnet) {
             self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", config::OF_SDK)));
         }
     }
@@ -120,13 +123,12 @@ struct Lines {
     network: String,
     /// The neurons of development networks, typed URIs, and accounts without a key.
     last: String,
-    is_localnet: bool,
+    preset: Option<Preset>,
 }
 
 impl Lines {
     fn read(global: &Global, words: &[String]) -> Lines {
-        let NetworkNames { lines: network, is_localnet, neurons } =
-            NetworkNames::read(global).unwrap_or_default();
+        let NetworkNames { lines: network, preset, neurons } = NetworkNames::read(global).unwrap_or_default();
 
         let line = |address: &str, name, uri: &str| Some(Named::line(address.parse().ok()?, name, uri));
         let (own, _) = keys::list().unwrap_or_default();
@@ -137,7 +139,7 @@ impl Lines {
         let mut last = lines(&Vec::from_iter(dev.chain(typed_uris(words))), "");
         last.extend([Named::line(HOLDERS, "holders", ""), Named::line(DEPOSITS, "deposits", "")]);
 
-        Lines { first, network, last, is_localnet }
+        Lines { first, network, last, preset }
     }
 }
 
@@ -145,7 +147,8 @@ impl Lines {
 #[derive(Default)]
 struct NetworkNames {
     lines: String,
-    is_localnet: bool,
+    /// Its preset, if that is one for the SDK.
+    preset: Option<Preset>,
     neurons: Vec<NeuronRecord>,
 }
 
@@ -158,7 +161,9 @@ impl NetworkNames {
             let unrecorded = lines(&record.unrecorded_neurons(), &named);
             return Some(NetworkNames {
                 lines: named + &unrecorded,
-                is_localnet: record.preset == Preset::Localnet.name(),
+                preset: [Preset::Localnet, Preset::Sdk]
+                    .into_iter()
+                    .find(|preset| preset.name() == record.preset),
                 neurons: record.neurons,
             });
         }
@@ -172,7 +177,11 @@ impl NetworkNames {
 
         let neurons = options.neurons().ok()?;
         let uris = names::with_neurons(plan::names_in_genesis(&options), &neurons);
-        Some(NetworkNames { lines: lines(&uris, ""), is_localnet: options.is_localnet(), neurons })
+        Some(NetworkNames {
+            lines: lines(&uris, ""),
+            preset: options.is_localnet().then_some(Preset::Localnet),
+            neurons,
+        })
     }
 }
 

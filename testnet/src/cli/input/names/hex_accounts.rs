@@ -19,7 +19,7 @@ use std::{
     thread,
 };
 use taonet_chain::{AccountId, Code, Keypair};
-use taonet_node::{ApiError, ErrorName, config::hex_bytes, files};
+use taonet_node::{ApiError, ErrorName, config::hex_bytes, files, proto};
 
 impl Names {
     /// Records that this command changes nothing, so that ambiguous digits can safely be read as a seed.
@@ -95,10 +95,15 @@ impl Names {
 
         // The caller may be an async task, in which a `BlockingClient` cannot run, so use a new thread.
         let Ok(Ok(details)) = thread::scope(|scope| scope.spawn(fetch).join()) else { return false };
-        details.balance > 0
-            || details.nonce > 0
-            || !details.owner.is_empty()
-            || !details.stakes.is_empty()
-            || !details.hotkeys.is_empty()
+        exists(&details)
     }
+}
+
+/// Whether the chain has anything of an account.
+pub(super) fn exists(account: &proto::Account) -> bool {
+    account.balance > 0
+        || account.nonce > 0
+        || !account.owner.is_empty()
+        || !account.stakes.is_empty()
+        || !account.hotkeys.is_empty()
 }

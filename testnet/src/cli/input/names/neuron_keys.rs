@@ -44,7 +44,9 @@ struct Actor {
 impl Names {
     /// The account that `text` names in the place of a coldkey.
     pub(crate) fn coldkey(&self, text: &str) -> Result<AccountId, ApiError> {
-        self.account(&self.spelled_out(text, KeyName::Cold)?)
+        let text = self.spelled_out(text, KeyName::Cold)?;
+        self.check_not_of_sdk(&text)?;
+        self.account(&text)
     }
 
     /// Like [`Names::coldkey`], for an optional argument.
@@ -116,6 +118,10 @@ impl Names {
 
         let owners = typed.filter_map(owned).collect();
         self.transaction().owners = Some(owners);
+    }
+
+    pub(super) fn is_simulated(&self) -> bool {
+        self.transaction().owners.is_some()
     }
 
     /// Replaces a neuron's name with a text that has one meaning. Returns any other text as it is.

@@ -4,13 +4,16 @@
 //! 1. If the user names one of the two, and the network uses the other, a note says which was taken.
 //! 2. `sdk://ann` and `ann.cold` have one meaning, and get no note. Neither does the key that signs by default.
 //! 3. Where only an ed25519 key works, the name of an owner, `ann.cold` and `ann.hot` mean that key, with a note.
+//! 4. If the network's users have the SDK's keys, or it uses `sdk://ann`, a transaction refuses an `//ann` that the
+//!    network does not know.
 
-use super::{Names, address_book::Name};
+use super::{Names, address_book::Name, ask, hex_accounts::exists};
 use crate::cli::{input::keys, output};
-use std::env;
-use taonet_chain::{AccountId, keys::DEV_ACCOUNTS};
-use taonet_node::{ApiError, config::OF_SDK};
+use std::{env, sync::atomic::Ordering};
+use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
+use taonet_node::{ApiError, ErrorName, config::OF_SDK};
 use taonet_simulator::harness::keys::KeyName;
+use taonet_subnets::amount::RAO_PER_TAO;
 
 impl Names {
     /// The account that pays into a channel. Only an ed25519 key can sign its vouchers.
@@ -72,6 +75,50 @@ impl Names {
                 "`{text}` is read as the {kind} key {uri}; this network also uses {other}, which is a different account"
             ));
         }
+    }
+
+    /// Refuses an ed25519 account that the network does not know, if the SDK's account is more likely meant.
+    pub(crate) fn check_not_of_sdk(&self, text: &str) -> Result<(), ApiError> {
+        if self.0.only_reads.load(Ordering::Relaxed) || self.is_simulated() {
+            return Ok(());
+        }
+        let text = text.trim();
+        let Some(uri) = self.uri_of(text).filter(|_| !keys::is_own(text)) else { return Ok(()) };
+        let Ok(account) = Keypair::from_uri(&uri).map(|key| key.account()) else { return Ok(()) };
+
+        // A typed URI serves as its own name, which does not make it a participant.
+        let is_named = self.search(|entry| entry.uri.as_ref() == Some(&uri) && entry.name != uri).is_some();
+        let of_sdk = format!("{OF_SDK}{uri}");
+        let is_doubtful = {
+            let known = self.known();
+            let is_participant = is_named && known.in_use.contains(&uri);
+            !is_participant && (known.is_for_sdk || known.in_use.contains(&of_sdk))
+        };
+        if !is_doubtful || self.is_in_use(account)? {
+            return Ok(());
+        }
+
+        Err(ApiError::named(
+            Code::InvalidArgument,
+            ErrorName::AmbiguousAccount,
+            format!("{uri} has two accounts, and this network does not know taonet's; nothing was sent"),
+            &format!(
+                "Write `{of_sdk}` for the account that the SDK and btcli have, or `{account}` for taonet's."
+            ),
+        ))
+    }
+
+    /// Whether an account has anything on the chain. An authority's small balance proves nothing, because it gets fees.
+    fn is_in_use(&self, account: AccountId) -> Result<bool, ApiError> {
+        ask(self.global(), async move |client| {
+            let mut details = client.account(&account).await?;
+            let is_authority =
+                client.status().await?.authorities.iter().any(|seat| seat.account.parse() == Ok(account));
+            if is_authority && details.balance < RAO_PER_TAO {
+                details.balance = 0;
+            }
+            Ok(exists(&details))
+        })
     }
 
     /// The URI that `text` stands for, if it is a URI or the name of a participant.

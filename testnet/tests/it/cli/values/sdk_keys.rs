@@ -128,10 +128,26 @@ fn the_accounts_that_a_localnet_prints_can_be_named() {
     let home = Home::new();
     home.up(&["--preset", "localnet", "--nodes", "1"]);
     mean(&home, &["sdk://Bob"], BOB);
-    for name in ["bob", "//Bob"] {
-        let said = says(&home, &format!("wallet transfer --to {name} --amount 1"), true, &["uses sdk://Bob"]);
-        assert!(!said.contains("sdk://Alice"), "{said}");
+    let [bob, zed] =
+        ["//Bob", "//Zed"].map(|uri| Keypair::from_uri(uri).expect("a key").account().to_string());
+    for (line, of_sdk, address) in [
+        ("wallet transfer --to bob --amount 1", "sdk://Bob", &bob),
+        ("wallet transfer --to //Bob --amount 1 --yes --quiet", "sdk://Bob", &bob),
+        ("dev fund //Zed 10", "sdk://Zed", &zed),
+        // The first attempt must not have made it known.
+        ("dev fund //Zed 10", "sdk://Zed", &zed),
+        ("subnets register -u 1 -H //Zed", "sdk://Zed", &zed),
+    ] {
+        says(&home, line, false, &[&format!("`{of_sdk}`"), address]);
     }
+    assert_eq!(balance(&home, "//Zed"), 0);
+
+    for account in ["sdk://Zed", &zed, "//Zed"] {
+        says(&home, &format!("dev fund {account} 10"), true, &[]);
+    }
+    assert_eq!(["sdk://Zed", "//Zed"].map(|uri| balance(&home, uri)), [10_000_000_000, 20_000_000_000]);
+    assert!(!says(&home, "wallet transfer --to //Zed --amount 1", true, &[]).contains("sdk://Alice"));
+
     assert_eq!(text(&json(&home, "wallet transfer -k sdk://Bob --to sdk://Eve --amount 1"), "signer"), BOB);
     says(&home, "wallet balance sdk://bob", true, &["//bob is not //Bob"]);
 }
