@@ -203,13 +203,16 @@ pub enum Currency {
 /// # Errors
 /// The text is no amount, names the other currency, is finer than a base unit, or is too large.
 pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
-    const FORM: &str = "an amount, such as 1.5, 100 TAO or 500 RAO";
+    let form = match currency {
+        Currency::Tao => "an amount, such as 1.5, 100 TAO or 500 RAO",
+        Currency::Alpha => "an amount, such as 1.5, 100 alpha or 500 RAO",
+    };
 
     // Split the text into a symbol before the number, the number, a `k` or `M`, and a unit after it.
     let text = text.trim();
     let bare = text.strip_prefix(['τ', 'α']).unwrap_or(text);
     let before = &text[..text.len() - bare.len()];
-    let (number, rest) = Number::split(bare, FORM)?;
+    let (number, rest) = Number::split(bare, form)?;
     let prefixes = [('k', 3), ('K', 3), ('M', 6)];
     let scaled = prefixes.into_iter().find_map(|(prefix, power)| Some((power, rest.strip_prefix(prefix)?)));
     let (power, after) = scaled.map_or((0, rest), |(power, after)| (power, after.trim_start()));
@@ -218,7 +221,7 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
         return Err(Error::expected("a non-negative amount"));
     }
     if !before.is_empty() && !after.is_empty() {
-        return Err(Error::expected(FORM));
+        return Err(Error::expected(form));
     }
 
     let unit = if after.is_empty() { before } else { after };
@@ -228,7 +231,7 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
         _ if is_one_of(unit, "rao") => (currency, 0),
         _ if is_one_of(unit, "τ tao τ/α") => (Currency::Tao, 9),
         _ if is_one_of(unit, "α alpha") => (Currency::Alpha, 9),
-        _ => return Err(Error::expected(FORM)),
+        _ => return Err(Error::expected(form)),
     };
 
     if named != currency {

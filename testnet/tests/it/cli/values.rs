@@ -79,6 +79,24 @@ fn a_refused_number_gets_a_remedy_that_fits() {
 }
 
 #[test]
+fn stake_on_root_is_typed_in_tao() {
+    let home = network(&["--nodes", "1"]);
+    let stake =
+        |line: &str, succeeds, phrase| says(&home, &format!("stake {line} -k //Ferdie"), succeeds, &[phrase]);
+    stake("add -u 0 -H val-a --amount 100~TAO", true, "staked 100");
+    stake("remove -u 0 -H val-a --amount 10~TAO", true, "unstaked 10");
+    stake("transfer -u 0 -H val-a --dest //Eve --amount 10τ", true, "");
+    stake("swap -u 0 --dest-netuid 1 -H val-a --amount 10~TAO", true, "");
+
+    let to_root = "move -u 1 --dest-netuid 0 --origin-hotkey val-a --dest-hotkey val-a";
+    stake(&format!("{to_root} --amount 1~TAO"), false, "in alpha, not in TAO");
+    stake(&format!("{to_root} --amount 1~alpha --min-received 0.1~TAO"), true, "");
+
+    stake("remove -u 1 -H val-a --amount some", false, "100 alpha");
+    stake("remove -u 1 -H val-a --amount all", false, "pass --all");
+}
+
+#[test]
 fn no_tao_goes_to_a_guessed_account() {
     let home = network(&["--nodes", "1"]);
     let (dave, before) = (Keypair::from_uri("//Dave").expect("a key"), balance(&home, "//Dave"));

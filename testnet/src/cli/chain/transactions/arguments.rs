@@ -1,11 +1,15 @@
-//! The arguments that several transactions share: a subnet, a hotkey, a switch and a fraction.
+//! The arguments that several transactions share: a subnet, a hotkey, a switch, stake and a fraction.
 
 use crate::cli::input::names::Names;
 use clap::{Args, ValueEnum};
 use std::str::FromStr;
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, params::ROOT};
 use taonet_node::ApiError;
-use taonet_subnets::{Error, amount::RAO_PER_TAO, values};
+use taonet_subnets::{
+    Error,
+    amount::{Alpha, RAO_PER_TAO, Tao},
+    values,
+};
 
 /// A subnet, as a positional argument or as an option.
 #[derive(Clone, Debug, Args)]
@@ -64,6 +68,39 @@ pub(super) enum Switch {
     On,
     #[value(aliases = ["false", "no", "0"])]
     Off,
+}
+
+/// An amount of stake. Which unit is right depends on the subnet, which is another argument.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum StakeAmount {
+    /// Without a unit, or in alpha or RAO.
+    OfSubnet(Alpha),
+    /// In TAO.
+    OfRoot(Tao),
+}
+
+impl StakeAmount {
+    /// The amount as a call has it. Fails if it is in TAO, and the subnet is not root.
+    pub(super) fn on(self, netuid: u16) -> Result<Alpha, ApiError> {
+        match self {
+            StakeAmount::OfSubnet(alpha) => Ok(alpha),
+            StakeAmount::OfRoot(tao) if netuid == ROOT => Ok(Alpha::new(tao.units())),
+            StakeAmount::OfRoot(_) => Err(ApiError::invalid(
+                format!("stake on subnet {netuid} must be in alpha, not in TAO"),
+                &format!("Write the amount of alpha. `taonet subnets price -u {netuid}` shows its price."),
+            )),
+        }
+    }
+}
+
+impl FromStr for StakeAmount {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<StakeAmount, Error> {
+        // If the unit is TAO, then only the reader of TAO can say what else is wrong.
+        let is_tao = text.to_lowercase().contains("tao") || text.contains('τ');
+        if is_tao { text.parse().map(StakeAmount::OfRoot) } else { text.parse().map(StakeAmount::OfSubnet) }
+    }
 }
 
 /// A fraction from 0 to 1, stored in billionths. It is written as `0.18` or `18%`.

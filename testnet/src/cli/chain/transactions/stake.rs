@@ -8,7 +8,7 @@
 //! Limits on prices and on ratios of prices are parsed as `Tao`, only to get the scale of 10^9 that the calls use. They
 //! are optional here, but `signing.rs` refuses a trade without a limit unless the network is a development network.
 
-use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, hotkey_or};
+use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, StakeAmount, Subnet, Switch, hotkey_or};
 use crate::cli::{
     chain::commands::{ChainCommand, state_tx, tx},
     input::names::Names,
@@ -16,7 +16,10 @@ use crate::cli::{
 use clap::{Args, ValueEnum};
 use taonet_chain::{AccountId, Call, RootClaimType, ledger::stakes, state::StateRead};
 use taonet_node::ApiError;
-use taonet_subnets::amount::{Alpha, RAO_PER_TAO, Tao};
+use taonet_subnets::{
+    Error,
+    amount::{Alpha, RAO_PER_TAO, Tao},
+};
 
 /// The commands that add and remove stake.
 pub(super) fn commands() -> Vec<ChainCommand> {
@@ -46,6 +49,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
                     });
                 };
 
+                let amount = amount.on(netuid)?;
                 Ok(match limit.price() {
                     None => Call::RemoveStake { hotkey, netuid, amount },
                     Some((limit, allow_partial)) => {
@@ -88,8 +92,8 @@ pub(super) fn moves() -> Vec<ChainCommand> {
                 destination_hotkey: names.account(&to.destination_hotkey)?,
                 origin_netuid: to.route.origin_netuid,
                 destination_netuid: to.route.destination_netuid(),
-                amount: to.route.amount,
-                min_received: to.route.min_received(),
+                amount: to.route.amount()?,
+                min_received: to.route.min_received()?,
             })
         })
         .about("Move stake to another hotkey, another subnet, or both")
@@ -102,6 +106,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
             .also("stake transfer"),
         tx("swap-stake|swap-stake-limit", |to: SwapStake, signer, names| {
             let SwapStake { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
+            let amount = amount.on(origin_netuid)?;
             let hotkey = to.hotkey.or(signer, names)?;
             Ok(match to.limit.map(Tao::units) {
                 None => Call::SwapStake { hotkey, origin_netuid, destination_netuid, amount },
@@ -125,12 +130,12 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         .about("Buy alpha with TAO and burn the alpha")
         .also("stake buy-burn|stake-burn|add-burn"),
         tx("recycle-alpha", |Stake { netuid, hotkey, amount }, signer, names| {
-            Ok(Call::RecycleAlpha { hotkey: hotkey.or(signer, names)?, amount, netuid })
+            Ok(Call::RecycleAlpha { hotkey: hotkey.or(signer, names)?, amount: amount.on(netuid)?, netuid })
         })
         .about("Destroy alpha so that it can be emitted again")
         .also("stake recycle"),
         tx("burn-alpha", |Stake { netuid, hotkey, amount }, signer, names| {
-            Ok(Call::BurnAlpha { hotkey: hotkey.or(signer, names)?, amount, netuid })
+            Ok(Call::BurnAlpha { hotkey: hotkey.or(signer, names)?, amount: amount.on(netuid)?, netuid })
         })
         .about("Destroy alpha permanently")
         .also("stake burn"),
@@ -178,7 +183,7 @@ struct Stake {
     hotkey: Hotkey,
     /// The amount, in the subnet's alpha
     #[arg(long, value_name = "ALPHA")]
-    amount: Alpha,
+    amount: StakeAmount,
 }
 
 #[derive(Args)]
@@ -188,14 +193,21 @@ struct RemoveStake {
     netuid: u16,
     #[command(flatten)]
     hotkey: Hotkey,
-    /// The amount, in the subnet's alpha
-    #[arg(long, value_name = "ALPHA", required_unless_present = "all")]
-    amount: Option<Alpha>,
+    /// The amount, in the subnet's alpha, or in TAO on root
+    #[arg(long, value_name = "ALPHA", required_unless_present = "all", value_parser = part_of_stake)]
+    amount: Option<StakeAmount>,
     /// Sell the whole stake
     #[arg(long, conflicts_with_all = ["amount", "allow_partial"])]
     all: bool,
     #[command(flatten)]
     limit: Limit,
+}
+
+fn part_of_stake(text: &str) -> Result<StakeAmount, Error> {
+    if text.eq_ignore_ascii_case("all") {
+        return Err(Error::Parse("to sell the whole stake, pass --all in place of --amount".into()));
+    }
+    text.parse()
 }
 
 #[derive(Args)]
@@ -242,24 +254,28 @@ struct Route {
     /// The subnet that receives the stake [default: the origin subnet]
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: Option<u16>,
-    /// The amount, in the origin subnet's alpha
+    /// The amount, in the origin subnet's alpha, or in TAO on root
     #[arg(long, value_name = "ALPHA")]
-    amount: Alpha,
-    /// The minimum amount of alpha to receive on the destination subnet; below this, nothing is moved
+    amount: StakeAmount,
+    /// The minimum to receive on the destination subnet, in its alpha or in TAO on root; below this, nothing is moved
     #[arg(long, value_name = "ALPHA", default_value = "0", hide_default_value = true)]
-    min_received: Alpha,
+    min_received: StakeAmount,
     /// The lowest acceptable rate, in destination alpha per origin alpha, averaged over the trade and after fees
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO", conflicts_with = "min_received")]
     limit: Option<Tao>,
 }
 
 impl Route {
+    fn amount(&self) -> Result<Alpha, ApiError> {
+        self.amount.on(self.origin_netuid)
+    }
+
     /// The least alpha that the move must yield. A limit on the rate is converted to an amount, rounding up.
-    fn min_received(&self) -> Alpha {
-        let Some(limit) = self.limit else { return self.min_received };
+    fn min_received(&self) -> Result<Alpha, ApiError> {
+        let Some(limit) = self.limit else { return self.min_received.on(self.destination_netuid()) };
         let least =
-            (u128::from(self.amount.units()) * u128::from(limit.units())).div_ceil(RAO_PER_TAO.into());
-        Alpha::new(u64::try_from(least).unwrap_or(u64::MAX))
+            (u128::from(self.amount()?.units()) * u128::from(limit.units())).div_ceil(RAO_PER_TAO.into());
+        Ok(Alpha::new(u64::try_from(least).unwrap_or(u64::MAX)))
     }
 
     fn destination_netuid(&self) -> u16 {
@@ -298,8 +314,8 @@ fn transfer_stake(to: TransferStake, signer: AccountId, names: &Names) -> Result
     let hotkey = to.hotkey.or(signer, names)?;
     let origin_netuid = to.route.origin_netuid;
     let destination_netuid = to.route.destination_netuid();
-    let amount = to.route.amount;
-    let min_received = to.route.min_received();
+    let amount = to.route.amount()?;
+    let min_received = to.route.min_received()?;
 
     Ok(match to.destination_hotkey {
         None => Call::TransferStake {
@@ -340,9 +356,9 @@ struct MoveStakeLimit {
     /// The subnet that receives the stake
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: u16,
-    /// The amount, in the origin subnet's alpha
+    /// The amount, in the origin subnet's alpha, or in TAO on root
     #[arg(long, value_name = "ALPHA")]
-    amount: Alpha,
+    amount: StakeAmount,
     /// The lowest acceptable ratio of the origin subnet's alpha price to the destination's
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO")]
     limit: Tao,
@@ -353,6 +369,7 @@ struct MoveStakeLimit {
 
 fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
     let MoveStakeLimit { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
+    let amount = amount.on(origin_netuid)?;
     let origin_hotkey = hotkey_or(to.origin_hotkey.as_ref(), signer, names)?;
     let destination_hotkey = names.account(&to.destination_hotkey)?;
     let limit = to.limit.units();
@@ -378,9 +395,9 @@ struct SwapStake {
     /// The subnet that receives the stake
     #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
     destination_netuid: u16,
-    /// The amount, in the origin subnet's alpha
+    /// The amount, in the origin subnet's alpha, or in TAO on root
     #[arg(long, value_name = "ALPHA")]
-    amount: Alpha,
+    amount: StakeAmount,
     /// The lowest acceptable rate, in destination alpha per origin alpha
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO")]
     limit: Option<Tao>,
@@ -393,7 +410,8 @@ struct SwapStake {
 pub(super) fn locks() -> Vec<ChainCommand> {
     vec![
         tx("lock-stake", |LockStake { on, amount }, signer, names| {
-            Ok(Call::LockStake { hotkey: on.hotkey.or(signer, names)?, netuid: on.subnet.netuid(), amount })
+            let netuid = on.subnet.netuid();
+            Ok(Call::LockStake { hotkey: on.hotkey.or(signer, names)?, netuid, amount: amount.on(netuid)? })
         })
         .about("Lock stake on a subnet to build up conviction for a hotkey")
         .also("lock add"),
@@ -422,7 +440,7 @@ struct LockStake {
     on: HotkeyOnSubnet,
     /// The amount to add to the lock, in alpha
     #[arg(long, value_name = "ALPHA")]
-    amount: Alpha,
+    amount: StakeAmount,
 }
 
 #[derive(Args)]
