@@ -437,8 +437,10 @@ class AnyNetwork(ABC):
     def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
         """Registers a hotkey at the current cost, without starting a neuron. An empty coldkey first gets 1,000 TAO."""
         netuid = self._netuid(netuid)
-        owner = self._coldkey(coldkey or name)
         record = self._record(name)
+        # A new neuron takes its name from a node, but not the node's key.
+        is_renamed = not coldkey and not record and self._pipe.participant(name).is_node
+        owner = self._uri(name) if is_renamed else self._coldkey(coldkey or name)
 
         # A new name gets the hotkey `NAME//hot`. The pipe learns the names of both keys, to show them in later answers.
         if record is None:
@@ -452,8 +454,8 @@ class AnyNetwork(ABC):
             elif coldkey and not self._record(coldkey.removesuffix(".cold")):
                 self._pipe.name(owner[2:], owner)
 
-        if self.balance(coldkey or name) == 0:
-            self.fund(coldkey or name, 1_000)
+        if self.balance(owner) == 0:
+            self.fund(owner, 1_000)
 
         self._register(owner, record["hotkey"], netuid)
         if self._record(name) is None:
@@ -588,7 +590,7 @@ class AnyNetwork(ABC):
         key = self._uri(name)
         # The program knows which of its two keys the owner of an SDK neuron has.
         owns = any(one.get("sdk_coldkey") and one.get("coldkey_uri") == key for one in self._neurons.values())
-        return name if owns else key
+        return name if owns or self._pipe.participant(name).is_node else key
 
     def _signing_hotkey(self, name: str) -> str:
         """A hotkey in a form that can sign, whereas `_hotkey` may give only its address."""
@@ -598,4 +600,5 @@ class AnyNetwork(ABC):
     def _hotkey(self, name: str) -> str:
         if neuron := self._record(name):
             return str(neuron["hotkey"])
-        return name if self._uri(name) == name else f"{self._uri(name)}//hot"
+        is_complete = self._uri(name) == name or self._pipe.participant(name).is_node
+        return name if is_complete else f"{self._uri(name)}//hot"

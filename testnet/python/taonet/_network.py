@@ -464,8 +464,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def _coldkey(self, name: str) -> str:
         """Names a new key at once. The pipe would find the name in the network's folder only a moment later."""
-        if name in self._nodes:
-            return self._nodes[name]
         key = super()._coldkey(name)
         if key == f"//{name}" and name not in self._neurons and not self._pipe.participant(name).is_development:
             self._pipe.name(f"{name}.cold", key)

@@ -49,6 +49,7 @@ class Participant(NamedTuple):
 
     coldkey: str
     is_development: bool
+    is_node: bool
 
 
 class Pipe:

@@ -197,9 +197,10 @@ impl Pipe {
             (Request::Netuid {}, _) => Ok(encode(self.names.netuid(None))),
             (Request::Participant { name }, _) => {
                 let uri = if is_other_account(&name) { None } else { keys::uri(&name, KeyName::Cold) };
+                let is_node = self.names.is_node(&name);
                 let coldkey = uri.unwrap_or(name);
                 let is_development = DEV_ACCOUNTS.contains(&coldkey.as_str());
-                Ok(encode(Participant { coldkey, is_development }))
+                Ok(encode(Participant { coldkey, is_development, is_node }))
             }
             (Request::PolicyAsks { policy }, _) => {
                 let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;

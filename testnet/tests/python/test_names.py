@@ -92,6 +92,15 @@ def test_a_neuron_named_like_a_coldkey_has_both_keys(net):
     assert net.stake("judge", "owner") > 0
 
 
+def test_the_name_of_a_node_means_its_account_until_a_neuron_takes_it(net):
+    before = net.balance("bob")
+    net.fund("n0", 4)
+    assert net.balance("n0") == net.balance("bob") == pytest.approx(before + 4, abs=0.01)
+
+    assert net.register("n0").name == "n0"
+    assert net.balance("n0") == net.balance("//n0") < 1000
+
+
 def test_command_false_runs_nothing(net):
     assert net.add_miner("idle", command=False, coldkey="farm").axon is None
     net.add_validator("manual", tao=100, command=False)

@@ -9,6 +9,11 @@ use taonet_chain::{
 
 /// The reason and the fix, for a node whose last block is at `height`.
 pub(crate) fn describe(name: &str, account: &AccountId, term: &JailTerm, height: u64) -> String {
+    let fix = format!("`taonet authorities unjail -H {account}`, signed with the node's key or its coldkey");
+    describe_with(name, &fix, term, height)
+}
+
+fn describe_with(name: &str, fix: &str, term: &JailTerm, height: u64) -> String {
     let JailTerm { cause, since, until } = *term;
     let (reason, first_step) = match cause {
         JailCause::DoubleSign => {
@@ -20,8 +25,8 @@ pub(crate) fn describe(name: &str, account: &AccountId, term: &JailTerm, height:
         if height.saturating_add(1) < until { format!("At block {until} or later,") } else { "Then".into() };
 
     format!(
-        "{name} was jailed in block {since}, because it {reason}. {first_step}. {when} run `taonet authorities unjail \
-         -H {account}`, signed with the node's key or its coldkey. It can then rejoin the authority set in the next era"
+        "{name} was jailed in block {since}, because it {reason}. {first_step}. {when} run {fix}. It can then \
+         rejoin the authority set in the next era"
     )
 }
 
@@ -51,7 +56,18 @@ impl HealthSnapshot {
     pub(super) fn jail_notes(&self) -> impl Iterator<Item = String> {
         self.nodes.iter().filter_map(|node| {
             let term = node.jail.as_ref()?;
-            Some(describe(&self.name(&node.account), &node.account, term, node.height))
+            let name = self.name(&node.account);
+
+            // The name of a node of this computer works as its key.
+            Some(match self.member(&node.account) {
+                Some(_) => describe_with(
+                    &name,
+                    &self.command(&format!("authorities unjail -k {name}")),
+                    term,
+                    node.height,
+                ),
+                None => describe(&name, &node.account, term, node.height),
+            })
         })
     }
 }

@@ -303,6 +303,10 @@ pub(super) fn make(
         genesis = genesis.with_live_settings();
     }
     variant.apply(&mut genesis, &mut neurons);
+    // A fork's supply may leave no room.
+    if options.fork.is_none() {
+        fund_further_nodes(&mut genesis);
+    }
 
     let (mut record, lock) = make_with(home, genesis, neurons, options, syncs, ports)?;
     match variant {
@@ -311,6 +315,18 @@ pub(super) fn make(
         Variant::Plain | Variant::Dtao => {}
     }
     Ok((record, lock))
+}
+
+/// Gives TAO for fees to the nodes whose keys are no development accounts, so that they can leave jail.
+fn fund_further_nodes(genesis: &mut Genesis) {
+    let further = (0..)
+        .zip(&genesis.authorities)
+        .filter(|(index, _)| !DEV_ACCOUNTS.contains(&&*DevOptions::authority_uri(*index)));
+    for account in further.map(|(_, authority)| authority.account) {
+        if genesis.accounts.iter().all(|other| other.account != account) {
+            genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1) });
+        }
+    }
 }
 
 /// Writes the folder of a network with this genesis. Also returns the lock of [`Home::create_locked`].

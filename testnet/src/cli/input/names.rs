@@ -1,9 +1,10 @@
 //! Resolves the names of keys, accounts, neurons and subnets. Command arguments and command output use the same names.
 //!
 //! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
-//! name. The name can belong to a neuron (`m5`), a development account (`alice`), or a key from `taonet wallet create`.
-//! Transactions can also be signed with a mnemonic, or with a key file from a wallet of the Bittensor SDK. An account
-//! can be given in any of these forms, as an SS58 address, or as a public key ([`hex_accounts`]).
+//! name. The name can belong to a neuron (`m5`), a node (`n2`), a development account (`alice`), or a key from
+//! `taonet wallet create`. Transactions can also be signed with a mnemonic, or with a key file from a wallet of the
+//! Bittensor SDK. An account can be given in any of these forms, as an SS58 address, or as a public key
+//! ([`hex_accounts`]).
 //!
 //! Rules:
 //! 1. Names come from the user's keys, the network's neurons, and the development accounts. A plain URI such as
@@ -67,7 +68,10 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client, ErrorName, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
-use taonet_orchestrator::network::stored::{accounts::Named, names};
+use taonet_orchestrator::network::stored::{
+    accounts::{Named, numbered_node_lines},
+    names,
+};
 use taonet_simulator::{
     explain,
     harness::keys::{KeyName, address, is_like_address},
@@ -201,6 +205,16 @@ impl Names {
         let account = self.read_key(uri)?.account();
         self.known().add(&Named::line(account, name, uri));
         Ok(account)
+    }
+
+    /// Gives the nodes of a simulated network their names.
+    pub(crate) fn learn_nodes(&self, count: u16) {
+        self.known().add_nodes(&numbered_node_lines(count));
+    }
+
+    /// Whether this name means a node.
+    pub(crate) fn is_node(&self, name: &str) -> bool {
+        self.search(|entry| entry.name == name).is_some_and(|entry| self.known().nodes.contains(&entry))
     }
 
     /// Finds an account by its name. A known URI may be written without its slashes.

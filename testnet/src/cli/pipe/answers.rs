@@ -130,6 +130,7 @@ pub(super) struct ParameterUnit {
 pub(super) struct Participant {
     pub(super) coldkey: String,
     pub(super) is_development: bool,
+    pub(super) is_node: bool,
 }
 
 /// The coldkey that owns a hotkey.

@@ -256,6 +256,7 @@ impl Simulation {
 
         // From here on, the names ask no node.
         names.read_owners(first.state(), &[]);
+        names.learn_nodes(first.setup().network.authorities);
 
         let mut coldkeys = BTreeMap::new();
         for DescribedNeuron { name, owner, .. } in described_neurons(first.setup()) {

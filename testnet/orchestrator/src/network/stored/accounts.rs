@@ -6,7 +6,7 @@
 use super::{
     layout::NetworkDir,
     names,
-    record::{NetworkRecord, NeuronRecord},
+    record::{NetworkRecord, NeuronRecord, NodeRecord},
 };
 use crate::network::key;
 use std::{
@@ -14,7 +14,7 @@ use std::{
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
     path::Path,
 };
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, DevOptions};
 use taonet_node::{config, files};
 
 /// An account with a name.
@@ -92,7 +92,21 @@ pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
     text.lines().filter_map(Named::parse).find(|named| named.key == key).map(|named| named.name.to_owned())
 }
 
+/// The lines for the nodes `n0`, `n1`, … of a description.
+pub fn numbered_node_lines(count: u16) -> String {
+    lines(
+        &Vec::from_iter((0..count).map(|index| (format!("n{index}"), DevOptions::authority_uri(index)))),
+        "",
+    )
+}
+
 impl NetworkRecord {
+    /// The lines for the accounts of the network's nodes.
+    pub fn node_lines(&self) -> String {
+        let line = |node: &NodeRecord| Some(Named::line(node.authority.parse().ok()?, &node.name, &node.uri));
+        self.nodes.iter().filter_map(line).collect()
+    }
+
     /// The cache lines for the network's names. Updates the cache file if it is out of date.
     pub fn named_accounts(&self) -> String {
         let read = |file: &Path| files::read_own(file).unwrap_or_default();

@@ -55,7 +55,7 @@ impl NetworkRecord {
                 uri: uri.map(str::to_owned),
             })
         };
-        let lines = accounts::hotkey_lines(&self.neurons) + &self.named_accounts();
+        let lines = accounts::hotkey_lines(&self.neurons) + &self.named_accounts() + &self.node_lines();
         let accounts = lines.lines().filter_map(Named::parse).filter_map(listed).collect();
 
         let directory = Directory { id: self.id.clone(), accounts, members: self.listed_members() };

@@ -214,8 +214,16 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
         0 => "\nMissed slots are not counted, because max_missed_slots is 0.\n",
         _ => "\nNobody misses a slot in blocks from `dev mine` or `dev warp`.\n",
     });
-    if answer.accounts.iter().any(|account| account.jail.is_some()) {
-        text += &legend(pastable("\nTo release a jailed authority: taonet authorities unjail -k ACCOUNT\n"));
+    let jailed = answer.accounts.iter().filter(|account| account.jail.is_some());
+    for account in jailed.filter_map(|standing| standing.account.parse().ok()) {
+        // Without the authority's own key, its coldkey can sign.
+        let hotkey = if names.has_key_of(&account) {
+            String::new()
+        } else {
+            format!(" -H {}", names.argument(&account))
+        };
+        let command = names.signed_command(&format!("authorities unjail{hotkey}"), &account);
+        text += &legend(&format!("\nTo release a jailed authority: {command}\n"));
     }
     text
 }

@@ -24,7 +24,7 @@ use taonet_orchestrator::network::{
     plan::{self, Preset},
     record::{NetworkRecord, NeuronRecord},
     stored::{
-        accounts::{Named, hotkey_lines, lines},
+        accounts::{Named, hotkey_lines, lines, numbered_node_lines},
         names,
     },
 };
@@ -58,6 +58,8 @@ pub(super) struct Known {
     fallbacks: usize,
     /// The URIs of the keys that the network uses.
     pub(super) in_use: Vec<String>,
+    /// The entries of the nodes. They are among the fallbacks.
+    pub(super) nodes: Vec<Name>,
     /// Whether the network is made for users of the SDK.
     pub(super) is_for_sdk: bool,
     pub(super) read_at: Option<Instant>,
@@ -90,9 +92,21 @@ impl Known {
         &self.all[start..self.all.len() - self.fallbacks]
     }
 
+    /// Adds the nodes in these lines that are not known yet.
+    pub(super) fn add_nodes(&mut self, lines: &str) {
+        for node in lines.lines().filter_map(Named::parse).map(Name::from) {
+            if !self.nodes.contains(&node) {
+                self.all.push(node.clone());
+                self.nodes.push(node);
+                self.fallbacks += 1;
+            }
+        }
+    }
+
     /// Adds the names that are new since the last call.
     pub(super) fn read(&mut self, global: &Global, words: &[String]) {
-        let Lines { first, network, last, preset } = Lines::read(global, words);
+        let Lines { first, network, last, nodes, preset } = Lines::read(global, words);
+        self.add_nodes(&nodes);
         let has_read_before = self.read_at.replace(Instant::now()).is_some();
         self.is_outdated = false;
 
@@ -107,7 +121,8 @@ impl Known {
 
         self.add(&first);
         self.in_use = self.add(&network).iter().filter_map(|entry| entry.uri.clone()).collect();
-        self.fallbacks = self.add(&last).len();
+        let built_in = self.add(&last).len();
+        self.fallbacks += built_in;
         self.is_for_sdk = matches!(preset, Some(Preset::Localnet | Preset::Sdk));
         if preset == Some(Preset::Localnet) {
             self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", config::OF_SDK)));
@@ -123,12 +138,14 @@ struct Lines {
     network: String,
     /// The neurons of development networks, typed URIs, and accounts without a key.
     last: String,
+    nodes: String,
     preset: Option<Preset>,
 }
 
 impl Lines {
     fn read(global: &Global, words: &[String]) -> Lines {
-        let NetworkNames { lines: network, preset, neurons } = NetworkNames::read(global).unwrap_or_default();
+        let NetworkNames { lines: network, nodes, preset, neurons } =
+            NetworkNames::read(global).unwrap_or_default();
 
         let line = |address: &str, name, uri: &str| Some(Named::line(address.parse().ok()?, name, uri));
         let (own, _) = keys::list().unwrap_or_default();
@@ -139,7 +156,7 @@ impl Lines {
         let mut last = lines(&Vec::from_iter(dev.chain(typed_uris(words))), "");
         last.extend([Named::line(HOLDERS, "holders", ""), Named::line(DEPOSITS, "deposits", "")]);
 
-        Lines { first, network, last, preset }
+        Lines { first, network, last, nodes, preset }
     }
 }
 
@@ -147,6 +164,8 @@ impl Lines {
 #[derive(Default)]
 struct NetworkNames {
     lines: String,
+    /// The lines of its nodes. A shared network has them among its other names.
+    nodes: String,
     /// Its preset, if that is one for the SDK.
     preset: Option<Preset>,
     neurons: Vec<NeuronRecord>,
@@ -161,6 +180,7 @@ impl NetworkNames {
             let unrecorded = lines(&record.unrecorded_neurons(), &named);
             return Some(NetworkNames {
                 lines: named + &unrecorded,
+                nodes: record.node_lines(),
                 preset: [Preset::Localnet, Preset::Sdk]
                     .into_iter()
                     .find(|preset| preset.name() == record.preset),
@@ -179,6 +199,7 @@ impl NetworkNames {
         let uris = names::with_neurons(plan::names_in_genesis(&options), &neurons);
         Some(NetworkNames {
             lines: lines(&uris, ""),
+            nodes: numbered_node_lines(options.node_count()),
             preset: options.is_localnet().then_some(Preset::Localnet),
             neurons,
         })
@@ -213,8 +234,8 @@ pub(crate) fn of_network(global: &Global) -> String {
 
 /// All names, as the table that explanations use.
 pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
-    let Lines { first, network, last, .. } = Lines::read(global, words);
-    let text = [first, network, last].concat();
+    let Lines { first, network, last, nodes, .. } = Lines::read(global, words);
+    let text = [first, network, last, nodes].concat();
 
     // Only the first entry of each name counts.
     let mut taken = HashSet::new();

@@ -86,8 +86,9 @@ impl Names {
         let Some(uri) = self.uri_of(text).filter(|_| !keys::is_own(text)) else { return Ok(()) };
         let Ok(account) = Keypair::from_uri(&uri).map(|key| key.account()) else { return Ok(()) };
 
-        // A typed URI serves as its own name, which does not make it a participant.
-        let is_named = self.search(|entry| entry.uri.as_ref() == Some(&uri) && entry.name != uri).is_some();
+        // A typed URI serves as its own name, which does not make it a participant. Nor does the name of a node.
+        let named = self.search(|entry| entry.uri.as_ref() == Some(&uri) && entry.name != uri);
+        let is_named = named.is_some_and(|named| !self.known().nodes.contains(&named));
         let of_sdk = format!("{OF_SDK}{uri}");
         let is_doubtful = {
             let known = self.known();

@@ -1,7 +1,7 @@
 //! A name means the key that its place calls for.
 
 use super::{balance, json, network, says};
-use crate::support::home::text;
+use crate::support::home::{Home, said, text, until};
 use std::fs;
 use taonet_simulator::scenario::read_setup;
 use taonet_subnets::amount::RAO_PER_TAO;
@@ -113,4 +113,26 @@ fn an_address_is_refused_where_a_file_needs_a_name() {
     let long_name = "a-very-long-name-for-the-owner-of-this-subnet-2";
     read_setup(&format!("[[subnet]]\nname = 's'\nowner = '{long_name}'\nminers = [{{ name = '0xdead' }}]"))
         .expect("valid");
+}
+
+#[test]
+fn the_hints_release_a_jailed_node_by_its_name() {
+    let home = Home::new();
+    home.up_in_real_time(&["--bare", "--nodes", "5"]);
+    says(&home, "dev set-param jail_blocks 1", true, &[]);
+    says(&home, "dev set-param max_missed_slots 1", true, &[]);
+    says(&home, "net kill n4", true, &[]);
+
+    let unjail = "authorities unjail -k n4";
+    until("n4 is jailed", || says(&home, "authorities list", true, &["n4"]).contains(unjail));
+    says(&home, "dev set-param max_missed_slots 0", true, &[]);
+    says(&home, "net restart n4", true, &[]);
+    until("the status has the same hint", || said(&home.taonet(&["status"])).contains(unjail));
+    says(&home, unjail, true, &["by n4"]);
+
+    says(&home, "dev fund n4 5", true, &["n4 received"]);
+    assert_eq!(
+        json(&home, "wallet balance n4")["account"],
+        json(&home, "wallet balance //authority//4")["account"]
+    );
 }
