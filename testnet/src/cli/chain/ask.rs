@@ -31,8 +31,8 @@ use taonet_node::{
 };
 use taonet_orchestrator::network::neurons::TOUR;
 use taonet_simulator::explain;
-use taonet_simulator::layout::pastable;
 use taonet_simulator::harness::keys::KeyName;
+use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
     registry::AnyTask,

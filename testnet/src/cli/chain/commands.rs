@@ -31,8 +31,8 @@ use serde_json::Value;
 use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc, sync::Arc};
 use taonet_chain::{AccountId, Call, state::StateRead};
 use taonet_node::{ApiError, Client, proto::SubmitTransactionReply};
-use taonet_simulator::layout::pastable;
 use taonet_simulator::harness::keys::KeyName;
+use taonet_simulator::layout::pastable;
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 20] = [

@@ -72,9 +72,11 @@ pub(super) fn outvoted_advice(
     let steps = match on_root {
         Some(steps) => steps,
         None if is_paid_next => return None,
-        None => {
-            format!("run `taonet stake add -u {} {} --amount TAO`.", epoch.netuid, keys(hotkey, now, names)?)
-        }
+        None => pastable(format!(
+            "run `taonet stake add -u {} {} --amount TAO`.",
+            epoch.netuid,
+            keys(hotkey, now, names)?
+        )),
     };
     Some(format!(
         "Miners hold {} of the voting stake, because their rewards are staked to them. To give {} the \
@@ -122,7 +124,7 @@ fn steps_on_root(
         commands.push(format!("`taonet stake add -u 0 {keys} --amount {tao}`"));
     }
 
-    (!commands.is_empty()).then(|| format!("run {}.{lending}", commands.join(" and ")))
+    (!commands.is_empty()).then(|| format!("run {}.{lending}", pastable(commands.join(" and "))))
 }
 
 /// Whether a hotkey can already opt out of lending. Under older rules, only a member of root can.
