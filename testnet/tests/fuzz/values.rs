@@ -89,7 +89,7 @@ fn a_parameter_is_read_as_people_think_of_it() {
     for (name, texts, value, shown) in [
         ("kappa", "0.5|50%|32767|32_767 raw", 32_767, "50 %"),
         ("bonds_moving_average", "0.9|90%|900000", 900_000, "90 %"),
-        ("min_burn", "0.0005|5e-4|0.0005 TAO|500000|500000 rao", 500_000, "0.0005 τ"),
+        ("min_burn", "0.0005|5e-4|0.0005 TAO|500000 raw|500000 rao", 500_000, "0.0005 τ"),
         ("subnet_moving_alpha", "1|1.0|100%|4294967296", 1 << 32, "1.0"),
         ("subnet_moving_alpha", "1 raw", 1, "0.000000000233"),
         ("burn_increase_mult", "2|36893488147419103232", 2 << 64, "2.0"),

@@ -137,7 +137,7 @@ fn full() -> String {
     GOOD.replace("authorities = 3", "authorities = 3\nslot_ms = 250\nparams = { era_length = 5 }")
         .replace("{ epochs = 3 }", "{ blocks = 60 }")
         .replace("tempo = 20", "tempo = 20\nparams = { kappa = 500 }")
-        .replace("\"heal\"", "{ set-param = { subnet = \"tour\", name = \"kappa\", value = \"5%\" } }")
+        .replace("\"heal\"", "{ set-param = { subnet = \"tour\", name = \"kappa\", value = \"500\" } }")
         .replace("every block", "block 60")
 }
 
@@ -158,7 +158,7 @@ fn a_parameter_that_does_not_exist_or_takes_no_such_value_is_refused() {
         ("{ kappa = 500", "{ kappa = 70000", "line 17, column 20: invalid value `70000`", "0 to 65535"),
         ("name = \"kappa\"", "name = \"kapa\"", "line 27, column 46: there is no parameter", "`kappa`?"),
         ("subnet = \"tour\", name", "name", "line 27, column 29: `kappa` is a subnet parameter", ""),
-        ("value = \"5\"", "value = \"much\"", "line 27, column 63: invalid value `much`", "0 to 65535"),
+        ("value = \"500\"", "value = \"much\"", "line 27, column 63: invalid value `much`", "0 to 65535"),
     ];
     refused(&full, &table);
 }

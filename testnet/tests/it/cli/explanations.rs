@@ -175,10 +175,9 @@ fn exhaustive_hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     net.run("weights set -u 1 -k val-a --uids last --weights 1");
     net.set("commit_reveal_enabled true; weights_version_key 1");
     net.epoch();
-    net.says(
-        "explain neuron last",
-        &["is still hidden, and //last registered", "(IncorrectWeightVersionKey)"],
-    );
+    net.says("explain neuron last", &["is still hidden, and //last registered"]);
+    net.epoch();
+    net.says("explain neuron last", &["(IncorrectWeightVersionKey)"]);
 }
 
 #[test]

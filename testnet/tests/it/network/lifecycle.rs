@@ -97,7 +97,7 @@ fn up_until_epoch_two_reports_a_working_economy() {
         assert!(number(node, "rss_bytes") > 0);
     }
     assert_eq!(report["accounts"].as_array().expect("accounts").len(), 10);
-    assert_ne!(report["subnet"]["pool_before"]["price"], report["subnet"]["pool_after"]["price"]);
+    assert!(number(&report["subnet"]["pool_before"], "tao") < number(&report["subnet"]["pool_after"], "tao"));
     let left = std::fs::read_dir(home.0.path()).expect("the home").count();
     assert_eq!(left, 0, "the home folder should be empty");
 }
