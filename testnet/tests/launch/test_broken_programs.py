@@ -74,7 +74,7 @@ def failure(taonet: Taonet, *, sharp: str | bool, judge: str) -> TaonetError:
 def test_a_miner_that_signs_with_its_coldkey_is_told_so_after_one_limit(taonet: Taonet) -> None:
     judge = program("judge", "asyncio.run(weigh()); time.sleep(600)")
     error = failure(taonet, sharp=program("sharp", "keep_trying(commit)"), judge=judge)
-    assert re.search(r"sharp\.cold signed set_commitment on subnet \d+: AccountNotAllowedCommit", error.sentence)
+    assert re.search(r"sharp\.cold signed set_commitment on subnet \d+: HotKeyNotRegisteredInSubNet", error.sentence)
     assert "has no UID" not in error.sentence
     assert error.remedy.startswith("sign set_commitment with the hotkey of sharp, not with its coldkey sharp.cold")
 
