@@ -272,7 +272,7 @@ impl Check {
                     let may_recover = dropped_commits::is_excused_once(error)
                         && facts.automatic.contains(&(netuid, hotkey));
                     let loss = Excuse { netuid, mechanism, hotkey, block: *block };
-                    if may_recover && loss.is_granted(facts.state, excuses) {
+                    if may_recover && loss.grant(facts.state, excuses) {
                         continue;
                     }
 
@@ -342,7 +342,7 @@ impl Check {
 
 impl Excuse {
     /// Whether this is the validator's first loss, or has the same cause. A first loss is added to `excuses`.
-    fn is_granted(self, state: &dyn StateRead, excuses: &mut Vec<Excuse>) -> bool {
+    fn grant(self, state: &dyn StateRead, excuses: &mut Vec<Excuse>) -> bool {
         let key = |excuse: &Excuse| (excuse.netuid, excuse.mechanism, excuse.hotkey);
         if let Some(first) = excuses.iter().find(|earlier| key(earlier) == key(&self)) {
             return dropped_commits::have_one_cause(state, self.netuid, first.block, self.block);

@@ -223,7 +223,7 @@ pub(crate) fn authorities(answer: &proto::Authorities, max_missed_slots: u32, na
             format!(" -H {}", names.argument(&account))
         };
         let command = names.signed_command(&format!("authorities unjail{hotkey}"), &account);
-        text += &legend(&format!("\nTo release a jailed authority: {command}\n"));
+        text += &legend(format!("\nTo release a jailed authority: {command}\n"));
     }
     text
 }
