@@ -3,7 +3,7 @@
 //!
 //! Both can have any form that [`Questions`] reads. The value is replaced by what was read, so that simulations,
 //! validators, exported manifests and the copy of a failed scenario all have the same questions. The new value ends
-//! with an empty line. When such a copy is read again, that shows that its columns are in order.
+//! with an empty line. When such a copy is read again, its form shows that its columns are in order.
 
 use super::toml_strings::{self, Found};
 use crate::cli::output::{CliError, remark};
@@ -58,11 +58,7 @@ fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, Refusal> 
     };
 
     if !is_like_path(value) && !file.is_file() {
-        let read = if value.ends_with("\n\n") {
-            Questions::read_copy(value, subnet)
-        } else {
-            Questions::read(value, Path::new(""), subnet)
-        };
+        let read = as_copy(value, subnet).map_or_else(|| Questions::read(value, Path::new(""), subnet), Ok);
         return read.map_err(|refusal| within(&"invalid questions", refusal));
     }
 
@@ -79,4 +75,14 @@ fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, Refusal> 
         Ok(questions)
     });
     checked.map_err(|refusal| within(&file.display(), refusal))
+}
+
+/// The questions of `value`, if [`included`] may have written it without its header. A user's text can end with an
+/// empty line too. But a copy needs no conversion, and it has tabs, or an empty line in the place of its header.
+fn as_copy(value: &str, subnet: &str) -> Option<Questions> {
+    let starts_empty = value.lines().next()?.trim().is_empty();
+    if !value.ends_with("\n\n") || !(starts_empty || value.contains('\t')) {
+        return None;
+    }
+    Questions::read_copy(value, subnet).ok().filter(|copy| copy.text == value)
 }

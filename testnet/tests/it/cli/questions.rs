@@ -56,6 +56,24 @@ fn columns_that_may_be_swapped_are_refused_with_the_header_to_add() {
 }
 
 #[test]
+fn an_empty_last_line_does_not_hide_a_swap() {
+    let home = Home::new();
+    for (questions, says) in [
+        ("Who?,me\nWhere?,Paris\n\n", "looks like the input"),
+        ("\nWho?,me\nWhere?,Paris\n\n", "looks like the input"),
+        ("What is 2+2? 4\nWho wrote Emma? Austen\n\n", "seems to come last"),
+    ] {
+        let output = check_value(&home, "mine", questions);
+        assert!(!output.status.success() && said(&output).contains(says), "{questions}: {}", said(&output));
+    }
+
+    for questions in ["me,Who?\nParis,Where?\n\n", "4 What is 2+2?\n\n"] {
+        let output = check_value(&home, "mine", questions);
+        assert!(output.status.success(), "{questions}: {}", said(&output));
+    }
+}
+
+#[test]
 fn columns_in_the_right_order_are_accepted_without_a_note() {
     let home = Home::new();
     for (file, content) in [
