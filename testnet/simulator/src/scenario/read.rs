@@ -154,6 +154,16 @@ impl Document {
         Ok(NetworkTables { tables, isolate, share })
     }
 
+    /// Like [`Document::network_tables`], with the old defaults.
+    ///
+    /// # Errors
+    /// The first error in the file.
+    pub fn old_network_tables(&self) -> Result<NetworkTables, HarnessError> {
+        let mut old = self.clone();
+        old.defaults = Defaults::Old;
+        old.network_tables()
+    }
+
     /// This scenario, with the tables of the network file that it names under `setup`.
     ///
     /// # Errors

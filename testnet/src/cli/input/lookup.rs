@@ -230,6 +230,8 @@ pub(crate) struct Source {
     pub(crate) document: Document,
     /// The folder of the file that describes the network.
     pub(crate) folder: PathBuf,
+    /// Why the network file that the scenario names can only describe a chain of an earlier release.
+    outdated: Option<ApiError>,
 }
 
 impl Source {
@@ -241,7 +243,7 @@ impl Source {
     }
 
     pub(crate) fn new(name: &str, text: &str) -> Source {
-        Source { name: name.to_owned(), document: Document::new(text), folder: ".".into() }
+        Source { name: name.to_owned(), document: Document::new(text), folder: ".".into(), outdated: None }
     }
 
     fn of_file(file: &Path) -> Result<Source, CliError> {
@@ -272,18 +274,36 @@ impl Source {
 
         let document = questions::included(&name, document, folder)?;
         super::spellings::remark_on_unused(&name, &document);
-        Ok(Source { document, name, folder: folder.into() })
+        Ok(Source { document, name, folder: folder.into(), outdated: None })
     }
 
     /// Reads a scenario or a network file. If a scenario names a network file, merges that file into it.
     pub(crate) fn read(file: &Path) -> Result<Source, CliError> {
+        let source = Source::read_of_any_age(file)?;
+        source.check_current()?;
+        Ok(source)
+    }
+
+    /// The same for a chain that may exist already. [`Source::setup`] still refuses what only an old chain can have.
+    pub(crate) fn read_of_any_age(file: &Path) -> Result<Source, CliError> {
         let source = Source::of_file(file)?;
         let Some(named) = source.document.named_setup() else { return Ok(source) };
 
         let network = Source::of_file(&source.folder.join(named))?;
-        let tables = network.document.network_tables().map_err(|error| network.invalid(&error))?;
+        let (tables, outdated) = match network.document.network_tables() {
+            Ok(tables) => (tables, None),
+            Err(error) => {
+                let tables = network.document.old_network_tables().map_err(|_| network.invalid(&error))?;
+                (tables, Some(network.invalid(&error).error))
+            }
+        };
+
         let document = source.document.with_network(tables).map_err(|error| source.invalid(&error))?;
-        Ok(Source { document, folder: network.folder, ..source })
+        Ok(Source { document, folder: network.folder, outdated, ..source })
+    }
+
+    fn check_current(&self) -> Result<(), CliError> {
+        self.outdated.clone().map_or(Ok(()), |error| Err(CliError { error, exit_code: EXIT_USAGE }))
     }
 
     /// The same file under the runtime that the command has chosen, if it has.
@@ -293,6 +313,7 @@ impl Source {
 
     /// The network that the file describes, for a network of processes.
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
+        self.check_current()?;
         self.linted(self.document.setup())
     }
 
@@ -323,7 +344,7 @@ pub(crate) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
 
 /// Reads a network file, and returns its options and its text.
 pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
-    let source = Source::read(file)?;
+    let source = Source::read_of_any_age(file)?;
     let options = hosts::options(source.setup_of_any_age()?, workdir.unwrap_or(source.folder));
     let wrong = |what| CliError::usage(format!("{}: {what}", file.display()), "");
     Ok((options.map_err(wrong)?, source.document.text().to_owned()))

@@ -80,7 +80,7 @@ impl AppliedSetup {
             return false;
         }
 
-        !Source::read(file).is_ok_and(|source| fingerprint(&source) == self.fingerprint)
+        !Source::read_of_any_age(file).is_ok_and(|source| fingerprint(&source) == self.fingerprint)
     }
 
     /// The options of `up` that apply the file again, quoted for a shell.

@@ -134,6 +134,25 @@ fn a_chain_with_an_ambiguous_integer_resumes_with_its_old_file_and_with_the_corr
 }
 
 #[test]
+fn a_scenario_resumes_a_chain_whose_network_file_has_an_ambiguous_integer() {
+    let home = Home::new();
+    let scenario = home.0.path().join("scenario.toml");
+    fs::write(&scenario, "schema = 1\nname = 's'\nsetup = 'subnet.toml'\ntime.until.blocks = 2\n")
+        .expect("written");
+    let up = format!("{UP} --name kept --blocks manual --setup {}", scenario.display());
+
+    write(&home, "params.stake_threshold = 5000");
+    refused(&home, &up, "subnet.toml: line 3");
+    refused(&home, &format!("scenario run {}", scenario.display()), "subnet.toml: line 3");
+
+    write(&home, "params.stake_threshold = '5000 raw'");
+    run(&home, &format!("{up} --runtime 425"));
+    let file = write(&home, "params.stake_threshold = 5000");
+    replace_key(&home.0.path().join("kept/created.json"), "setup", &old_hash(&file));
+    assert_eq!(run(&home, &up)["resumed"], true);
+}
+
+#[test]
 fn a_chain_that_took_an_address_for_a_name_resumes() {
     let home = Home::new();
     let up = format!("{UP} --name kept --blocks manual --setup {}", write(&home, ""));

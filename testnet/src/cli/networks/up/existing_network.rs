@@ -94,7 +94,7 @@ impl Up {
     pub(super) fn source(&self) -> Result<Option<Source>, CliError> {
         match &self.source {
             Some(source) => Ok(Some(Source::clone(source))),
-            None => self.setup.as_deref().map(Source::read).transpose(),
+            None => self.setup.as_deref().map(Source::read_of_any_age).transpose(),
         }
     }
 
