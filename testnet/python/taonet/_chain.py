@@ -20,6 +20,7 @@ from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Commitment
+from ._uncounted import note_empty_scores
 
 __tracebackhide__ = True
 
@@ -194,9 +195,10 @@ class Chain(GovernanceQueries):
 
         Returns `False` if the subnet's rate limit applies, or if a new validator must wait an epoch for its permit.
         Also returns `False` if there are no scores, if a warp overtook the transaction, or if a revert has removed a
-        UID since the last metagraph.
+        UID since the last metagraph. A test fails if the last scores are empty.
         """
         scores = {uid: checked_score(uid, score) for uid, score in scores.items()}
+        note_empty_scores(is_empty=not scores)
         if not scores:
             return False
         uids, weights = (",".join(map(format, column)) for column in (scores.keys(), scores.values()))

@@ -32,6 +32,7 @@ from ._program_files import ProgramFiles
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
 from ._shim import NETWORKS
+from ._uncounted import EMPTY_SCORES, lost
 from ._units import Amount, Duration, amount, seconds
 
 if TYPE_CHECKING:
@@ -381,6 +382,17 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             warnings.warn(warning, stacklevel=2)
         if not self._is_down:
             self._check_weights("end")
+            self._check_empty_scores()
+
+    def _check_empty_scores(self) -> None:
+        names = [name for name in self._neurons if (self._dir / name / EMPTY_SCORES).exists()]
+        states = self._states() if names else {}
+        findings = []
+        for name in names:
+            if states.get(name) == "running":
+                text = f"the last scores of {name} are empty, so it set no new weights."
+                findings.append(lost(f"{name} empty", text, name, self._hotkey(name)))
+        self._weight_check.report(findings, "end")
 
     def _continue_saved(self) -> None:
         """Learns the neurons that a test had registered before it saved this network."""
@@ -508,6 +520,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
         # As at the start, a validator's first round finds the miners.
         stale = [name for name, state in states.items() if state in ALIVE]
+        for name in stale:
+            (self._dir / name / EMPTY_SCORES).unlink(missing_ok=True)
         for role in ("miner", "validator"):
             if names := [name for name in stale if saved.neurons[name]["role"] == role]:
                 self.restart(*names)

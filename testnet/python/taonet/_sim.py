@@ -313,7 +313,7 @@ class Sim(AnyNetwork):
 
     def scores(self, netuid: int = 1) -> list[Score]:
         """The latest scores that each validator's function returned for mechanism 0."""
-        netuid = self._netuid(netuid)
+        netuid = self.subnet(netuid).netuid
         return [
             Score(validator, names[uid], score, "")
             for (of, validator, mechanism), (names, scores) in self._now.scores.items()
@@ -506,7 +506,9 @@ class Sim(AnyNetwork):
 
         holders = [Judge(holder, own) for (_, holder), own in self._now.validators.items()]
         for holder in [judge, *holders] if judge else holders:
-            if holder.name != name and shares_state(function, holder.function):
+            # A validator may hand its state on to a successor.
+            is_handed_on = given is not None and holder.name in self._now.stopped
+            if holder.name != name and not is_handed_on and shares_state(function, holder.function):
                 new = f"{type(getattr(function, '__self__', function)).__name__}(...)"
                 new += f".{function.__name__}" if inspect.isroutine(function) else ""
                 raise invalid(
@@ -660,7 +662,12 @@ class Sim(AnyNetwork):
         scores = [{"number": number, "scores": list(vote.items())} for number, vote in (votes or {}).items()]
         left = None if deadline is None else deadline - time.monotonic()
         request = self._pipe.ask(
-            "sim.advance", until=until, ask=ask, scores=None if votes is None else scores, seconds_left=left
+            "sim.advance",
+            until=until,
+            ask=ask,
+            scores=None if votes is None else scores,
+            seconds_left=left,
+            may_lose_weights=list(self._weight_check.allowed),
         )
         if request is None:
             return []

@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any, Literal
 
 from ._program import TaonetError
@@ -17,6 +19,19 @@ __tracebackhide__ = True
 
 # What the test has just done: made blocks in which validators could act, made blocks without them, or ended.
 Occasion = Literal["blocks", "warp", "end"]
+
+# A file in a validator's folder. It exists while the last scores are empty, which leaves no trace on the chain.
+EMPTY_SCORES = "empty-scores"
+
+
+def note_empty_scores(*, is_empty: bool) -> None:
+    """Tells the test about the scores of this program. One that was started by hand has no folder."""
+    if scores_file := os.environ.get("TAONET_SCORES_FILE"):
+        note = Path(scores_file).with_name(EMPTY_SCORES)
+        if is_empty:
+            note.touch()
+        else:
+            note.unlink(missing_ok=True)
 
 
 def lost(key: str, text: str, name: str, hotkey: str) -> dict[str, Any]:

@@ -97,8 +97,7 @@ if __name__ == "__main__":
         chain.report_scores(scores, reasons)
         print(f"block {metagraph.height}: scores by uid {scores}")
         try:
-            if scores:
-                chain.set_weights(scores)
+            chain.set_weights(scores)
         except TaonetError as error:
             # The next block brings another attempt.
             print(f"block {metagraph.height}: no weights: {error.name}: {error.sentence}")

@@ -59,7 +59,7 @@ def test_a_bug_in_score_fails_with_its_traceback(taonet, subnet):
 
 def test_a_timeout_says_what_it_waits_for(taonet, subnet):
     validator = subnet / "validator.py"
-    validator.write_text(validator.read_text().replace("if scores:", "if scores and not Path('mute').exists():"))
+    validator.write_text(validator.read_text().replace("chain.set_", "Path('mute').exists() or chain.set_"))
     net = taonet.up("subnet.toml")
     (net.folder("judge") / "workdir/mute").touch()
     net.blocks(2)
@@ -97,7 +97,7 @@ def test_a_neuron_may_crash_during_the_start(taonet, subnet):
 
 def test_epochs_run_while_the_validator_sets_no_weights_because_no_miner_scores(taonet, subnet):
     validator = subnet / "validator.py"
-    validator.write_text(validator.read_text().replace("if scores:", "if any(scores.values()):"))
+    validator.write_text(validator.read_text().replace("chain.set_", "any(scores.values()) and chain.set_"))
     net = taonet.up("subnet.toml")
     net.kill("smart", "lazy")
     net.blocks(2, wait=False)

@@ -1,5 +1,6 @@
 """A test fails if weights are lost, and is warned of others that do not count. An ambiguous number is refused."""
 
+import functools
 import itertools
 import re
 import shlex
@@ -160,6 +161,43 @@ def test_lost_weights_fail_unless_the_test_allows_it(case):
     with Sim(description) as sim:
         sim.may_lose_weights("ref")
         run(sim)
+
+
+def test_the_opt_out_covers_weights_that_a_sim_refuses_at_once(taonet):
+    sim = taonet.sim(network(only_a))
+    sim.epochs(2)
+    sim.set_param("min_allowed_weights", 2)
+    with pytest.raises(TaonetError, match=r'may_lose_weights\("ref"\).*WeightVecLengthIsLow'):
+        sim.epochs(2)
+
+    sim.may_lose_weights("ref")
+    sim.epochs(3)
+    assert sim["a"].incentive == 1
+
+
+def test_a_program_whose_last_scores_are_empty_fails_the_test(taonet, subnet):
+    (subnet / "validator.py").write_text(
+        "import taonet\n"
+        "chain = taonet.Chain()\n"
+        "for _ in chain.blocks():\n"
+        "    chain.set_weights({1: 1} if chain.metagraph()[1].commitment is None else {})\n"
+    )
+    net = taonet.up("subnet.toml")
+    net.check()
+
+    net.commit(net.metagraph()[1].name, "stop")
+    net.until((net.folder("judge") / "empty-scores").exists)
+    with pytest.raises(TaonetError, match=r"(?s)last scores of judge are empty.*WeightsLost"):
+        net.check()
+
+
+def test_a_validator_can_hand_its_scoring_object_to_a_successor(taonet):
+    scoring = functools.partial(both)
+    sim = taonet.sim(network(scoring))
+    sim.remove("ref")
+    sim.add_validator("heir", stake=9000, function=scoring)
+    sim.epochs(4)
+    assert sim.weights()["heir"]["b"] == pytest.approx(2 / 3, abs=0.001)
 
 
 def test_empty_scores_fail_the_test_itself_and_hide_no_other_failure(pytester):

@@ -124,6 +124,8 @@ pub(super) enum Control {
         ask: bool,
         scores: Option<Vec<ValidatorScores>>,
         seconds_left: Option<f64>,
+        /// The hotkeys whose weights the chain may refuse.
+        may_lose_weights: BTreeSet<AccountId>,
     },
     Stop {
         name: String,
@@ -210,6 +212,8 @@ struct World {
     must_serve: bool,
     /// The validators whose weights wait for the next block.
     votes: Vec<(String, Hash)>,
+    /// The hotkeys whose refused weights are no error.
+    may_lose_weights: BTreeSet<AccountId>,
     /// What Python has done, each entry with the height at which it did so.
     journal: Vec<(u64, Arc<JournalEntry>)>,
     /// The events of all blocks, by height.
@@ -225,6 +229,13 @@ struct World {
 
 fn uri(name: &str, which: KeyName) -> Result<String, ApiError> {
     keys::uri(name, which).ok_or_else(|| of_harness(HarnessError::Name(name.to_owned())))
+}
+
+/// Adds to the refusal of a function's weights how a test allows it.
+fn with_opt_out(name: &str, error: ApiError) -> ApiError {
+    let remedy =
+        format!("{} If the test expects this, call may_lose_weights(\"{name}\") first.", error.remedy);
+    ApiError { remedy, ..error }
 }
 
 /// A neuron in the description of a network.
@@ -294,6 +305,7 @@ impl Simulation {
             shown: None,
             must_serve: false,
             votes: Vec::new(),
+            may_lose_weights: BTreeSet::new(),
             journal: Vec::new(),
             events: Vec::new(),
             epochs: Vec::new(),
@@ -361,7 +373,8 @@ impl Simulation {
                 now.functions.remove(&name, netuid);
                 encode(())
             }
-            Control::Advance { until, ask, scores, seconds_left } => {
+            Control::Advance { until, ask, scores, seconds_left, may_lose_weights } => {
+                now.may_lose_weights = may_lose_weights;
                 self.advance(until, ask, scores, seconds_left)?
             }
             Control::Stop { name, stopped } => {
@@ -625,7 +638,9 @@ impl World {
 
             // The mempool tries only a signer's first call. A later one that fails would vanish, and hold up the rest.
             let tried = if mechanism > 0 { self.try_call(genesis, key.account(), &call) } else { Ok(()) };
+            let may_be_refused = self.may_lose_weights.contains(&key.account());
             match tried.and_then(|()| self.send(key, call)) {
+                _ if may_be_refused => {}
                 Ok(id) => self.votes.push((name, id)),
                 Err(error) if PASSING_ERRORS.iter().any(|passing| passing.name() == error.name) => {}
                 Err(mut error) => {
@@ -634,7 +649,7 @@ impl World {
                             "Raise the subnet's mechanism_count, or return a shorter list of scores.".into();
                     }
                     let sentence = format!("the weights of {name}: {}", error.sentence);
-                    return Err(ApiError { sentence, ..error });
+                    return Err(with_opt_out(&name, ApiError { sentence, ..error }));
                 }
             }
         }
@@ -704,7 +719,7 @@ impl World {
         for (name, id) in std::mem::take(&mut self.votes) {
             match self.sim.outcome(&format!("the weights of {name}"), &id) {
                 Err(HarnessError::Failed { error, .. }) if PASSING_ERRORS.contains(&error) => {}
-                outcome => drop(outcome.map_err(of_harness)?),
+                outcome => drop(outcome.map_err(|error| with_opt_out(&name, of_harness(error)))?),
             }
         }
         Ok(())
