@@ -6,6 +6,7 @@ import random
 import re
 from collections import Counter
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from statistics import fmean
 
@@ -167,10 +168,31 @@ def swallows(miners):
         return None
 
 
+def test_a_partial_of_a_plain_function_may_be_returned_again(audit):
+    def validate(miners, count):
+        return {miner.uid: gamed.accuracy(miner, count) for miner in miners}
+
+    short = partial(validate, count=5)
+    assert audit(scoring=lambda: short, only="pay ignores quality").rows
+
+
+class Scoring:
+    def __init__(self):
+        self.validate = gamed.sound()["scoring"]()
+
+    def __call__(self, miners):
+        return self.validate(miners)
+
+
+SHARED = Scoring()
+
+
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
         ({"scoring": swallows}, "swallows, which cannot be called without arguments"),
+        ({"scoring": lambda: SHARED}, "`scoring()` returned the same object twice"),
+        ({"scoring": lambda: SHARED.__call__}, "`scoring()` returned the same object twice"),
         ({"scoring": lambda: {}}, "returned {}, which cannot be called"),
         ({"scoring": lambda: lambda miners: 1 / 0}, "the scoring function raises ZeroDivisionError at test_audit.py:"),
         ({"scoring": lambda: lambda miners: [1]}, "the scoring function returned [1]"),

@@ -20,7 +20,7 @@ from .._coroutines import Loop, is_async
 from .._description import Function, invalid
 from .._late import patient, patient_async
 from .._program import TaonetError
-from .._sim import Miner, no_answer
+from .._sim import Miner, no_answer, shares_state
 from .._units import is_number
 from .thresholds import LARGEST_STATE, MOST_EPOCHS
 
@@ -226,6 +226,11 @@ class Design:
     def _copiers(self) -> list[Copier]:
         return list(map(Copier, self.miners))
 
+    @cached_property
+    def _last_scoring(self) -> list[Function]:
+        """What `scoring` has returned last, if it has been called."""
+        return []
+
     def label(self, level: int) -> str:
         """How reports name a miner: by its own name if that is unique, and otherwise by its index."""
         names = list(map(name_of, self.miners))
@@ -240,6 +245,15 @@ class Design:
         if not callable(function):
             hint = "Return a function that takes the miners, or give the class `__call__(self, miners)`."
             raise invalid(f"`scoring()` returned {function!r:.80}, which cannot be called", hint)
+
+        # A `partial` of a plain function is as good as that function.
+        holder = function.func if isinstance(function, partial) and inspect.isfunction(function.func) else function
+        if any(shares_state(holder, last) for last in self._last_scoring):
+            raise invalid(
+                "`scoring()` returned the same object twice, so all validators and all runs would share its state",
+                "Pass its class, or create it in the factory, as in `lambda: Scoring(model)`.",
+            )
+        self._last_scoring[:] = [holder]
         return function
 
     def new_miner(self, level: int) -> Any:
