@@ -524,6 +524,16 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             (self._dir / name / EMPTY_SCORES).unlink(missing_ok=True)
         for role in ("miner", "validator"):
             if names := [name for name in stale if saved.neurons[name]["role"] == role]:
-                self.restart(*names)
+                self._restart_shared(names)
         if paused := [name for name in stale if states[name] == "paused"]:
             self.pause(*paused)
+
+    def _restart_shared(self, names: list[str]) -> None:
+        """Leaves the timeout to the program, which does not fail a miner whose commitment is on the chain already."""
+        env = for_waiting(self._env, None, self._may_crash)
+        if (limit := seconds(self._pipe, self.timeout)) is not None:
+            env["TAONET_NEURON_TIMEOUT"] = f"{math.ceil(limit)}s"
+
+        wait = NetworkWait(self._env, None, f"{', '.join(names)} to restart")
+        with self._sdk_blocks.paused():
+            self._commands.call(["--json", "restart", *names], env, wait=wait)
