@@ -86,7 +86,7 @@ impl RoundCheck {
             let history = self.validators.entry(validator.name.clone()).or_default();
             history.active_blocks += u64::from(validator.asking_policy(view.height()).is_some());
             history.note_rounds(validator, has_fault);
-            history.note_reveals(validator, view, self.netuid, &subnet, events);
+            history.note_reveals(validator, self.netuid, &subnet, events);
         }
     }
 
@@ -205,14 +205,7 @@ impl ValidatorHistory {
         self.is_refused = is_refused;
     }
 
-    fn note_reveals(
-        &mut self,
-        validator: &Neuron,
-        view: View<'_>,
-        own_netuid: u16,
-        subnet: &Subnet,
-        events: &[Event],
-    ) {
+    fn note_reveals(&mut self, validator: &Neuron, own_netuid: u16, subnet: &Subnet, events: &[Event]) {
         let Some(own) = subnet.neuron(&validator.hosted.key.account()) else { return };
 
         for event in events {
@@ -220,12 +213,12 @@ impl ValidatorHistory {
                 Event::WeightsSet { netuid, mechanism: 0, uid } if netuid == own_netuid && uid == own.uid => {
                     self.dropped = None;
                 }
-                Event::TimelockedWeightsDropped { netuid, mechanism: 0, hotkey, error, .. }
+                Event::TimelockedWeightsDropped { netuid, mechanism: 0, hotkey, committed, error }
                     if netuid == own_netuid && hotkey == own.hotkey =>
                 {
                     let first_block = self.dropped.map_or(subnet.height, |dropped| dropped.first_block);
                     let is_excused = dropped_commits::is_excused_once(error)
-                        && dropped_commits::have_one_cause(view.state(), netuid, first_block, subnet.height);
+                        && dropped_commits::have_one_cause(first_block, committed);
                     let dropped = Dropped { first_block, last_block: subnet.height, error, is_excused };
 
                     validator.warn(&dropped.sentence());

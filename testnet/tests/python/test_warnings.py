@@ -319,6 +319,24 @@ def test_a_network_checks_the_weights_of_its_programs(taonet):
         net.epochs(2)
 
 
+def test_one_change_may_overtake_a_programs_commits_of_two_epochs(taonet):
+    description = network(None, HIDDEN)
+    description["subnet"][0]["validators"][0]["command"] = "taonet weights set -u 5 --uids 1 --weights 1; sleep 600"
+    net = taonet.up(description)
+
+    # The first commit waits for its reveal until just after the epoch in which the second is made.
+    net.until(lambda: net.events("TimelockedWeightsRevealed"))
+    net.set_weights("ref", {"a": 1})
+    net.epochs(1, wait=False)
+    net.set_weights("ref", {"a": 1})
+    net.set_param("weights_version_key", 7)
+    net.until(lambda: len({event.height for event in net.events("TimelockedWeightsDropped")}) == 2)
+
+    # A warp does not end the excuse.
+    net.blocks(1, wait=False)
+    net.check()
+
+
 def test_a_program_without_the_shim_warns(taonet):
     code = "import os, signal; os.system('taonet axon commit -u 5 --data x'); signal.pause()"
     description = network()

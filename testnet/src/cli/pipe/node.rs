@@ -89,7 +89,7 @@ impl Node {
         let mut refusals = Vec::new();
         if check.occasion == uncounted::Occasion::End {
             for neuron in record.neurons.iter().filter(|neuron| neuron.is_validator()) {
-                let latest = block_on(async { Ok(refused_weights::latest(&record, neuron).await) });
+                let latest = block_on(async { Ok(refused_weights::when_sent(&record, neuron).await) });
                 if let Some(error) = latest.map_err(|error| error.error)? {
                     refusals.push((uncounted::Voter::new(&neuron.account()?, neuron.netuid, names), error));
                 }

@@ -75,7 +75,7 @@ pub(super) struct Facts<'a> {
     pub(super) working: Vec<(u16, AccountId)>,
     /// The same for each validator that has a program or a function, or is built in, even if it is stopped.
     pub(super) automatic: Vec<(u16, AccountId)>,
-    /// The programs whose latest weights were refused. The refusal of a function's weights is raised instead.
+    /// The programs whose latest weights were refused when sent. The refusal of a function's weights is raised instead.
     pub(super) refusals: Vec<(Voter, ApiError)>,
 }
 
@@ -217,13 +217,11 @@ impl Check {
         excuses.retain(|excuse| excuse.block <= self.after);
         let mut findings = self.dropped(facts, &mut excuses, names);
 
-        // A dropped commit is among the refusals too, so its excuse must hold here as well.
         for (voter, error) in &facts.refusals {
             let key = (voter.netuid, voter.hotkey);
             let is_temporary = TEMPORARY_ERRORS.iter().any(|temporary| temporary.name() == error.name);
-            let is_excused = excuses.iter().any(|excuse| (excuse.netuid, excuse.hotkey) == key);
             let has_uid = neurons::uid(facts.state, voter.netuid, &voter.hotkey).is_some();
-            if facts.working.contains(&key) && has_uid && !is_temporary && !is_excused {
+            if facts.working.contains(&key) && has_uid && !is_temporary {
                 findings.push(voter.lost("were refused", error));
             }
         }
@@ -266,13 +264,13 @@ impl Check {
                     (excuse.netuid, excuse.mechanism) != (netuid, mechanism)
                         || neurons::uid(facts.state, netuid, &excuse.hotkey) != Some(uid)
                 }),
-                Event::TimelockedWeightsDropped { netuid, mechanism, hotkey, error, .. } => {
+                Event::TimelockedWeightsDropped { netuid, mechanism, hotkey, committed, error } => {
                     let Some(voter) = known_voter(&hotkey, netuid, names) else { continue };
 
                     let may_recover = dropped_commits::is_excused_once(error)
                         && facts.automatic.contains(&(netuid, hotkey));
                     let loss = Excuse { netuid, mechanism, hotkey, block: *block };
-                    if may_recover && loss.grant(facts.state, excuses) {
+                    if may_recover && loss.grant(committed, excuses) {
                         continue;
                     }
 
@@ -342,10 +340,10 @@ impl Check {
 
 impl Excuse {
     /// Whether this is the validator's first loss, or has the same cause. A first loss is added to `excuses`.
-    fn grant(self, state: &dyn StateRead, excuses: &mut Vec<Excuse>) -> bool {
+    fn grant(self, committed: u64, excuses: &mut Vec<Excuse>) -> bool {
         let key = |excuse: &Excuse| (excuse.netuid, excuse.mechanism, excuse.hotkey);
         if let Some(first) = excuses.iter().find(|earlier| key(earlier) == key(&self)) {
-            return dropped_commits::have_one_cause(state, self.netuid, first.block, self.block);
+            return dropped_commits::have_one_cause(first.block, committed);
         }
 
         excuses.push(self);

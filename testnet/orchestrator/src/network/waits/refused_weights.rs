@@ -29,6 +29,18 @@ const LAST_CALLS: usize = 32;
 ///
 /// Also returns `None` if the nodes do not answer, which the wait itself reports.
 pub async fn latest(record: &NetworkRecord, validator: &NeuronRecord) -> Option<ApiError> {
+    unresolved(&weight_calls(record, validator).await?).map(|(_, error)| error)
+}
+
+/// Like [`latest`], but `None` for a commit that was accepted, and dropped at its reveal.
+pub async fn when_sent(record: &NetworkRecord, validator: &NeuronRecord) -> Option<ApiError> {
+    let calls = weight_calls(record, validator).await?;
+    let (call, error) = unresolved(&calls)?;
+    (call.result != CallOutcome::FailedAtReveal).then_some(error)
+}
+
+/// The latest calls about weights in the current run of a validator's program.
+async fn weight_calls(record: &NetworkRecord, validator: &NeuronRecord) -> Option<Vec<Row>> {
     if !validator.is_validator() || validator.program.is_none() || validator.is_idle() {
         return None;
     }
@@ -39,11 +51,11 @@ pub async fn latest(record: &NetworkRecord, validator: &NeuronRecord) -> Option<
     let mut calls = timeout(ANSWER_TIME, wanted.in_network(record)).await.ok()?.ok()?.calls;
 
     calls.retain(Row::is_about_weights);
-    unresolved(&calls)
+    Some(calls)
 }
 
-/// The error of the newest refused call, unless the validator has done better since.
-fn unresolved(calls: &[Row]) -> Option<ApiError> {
+/// The newest refused call with its error, unless the validator has done better since.
+fn unresolved(calls: &[Row]) -> Option<(&Row, ApiError)> {
     // Sound validators run into the rate limit all the time.
     let errors = calls.iter().filter_map(|call| Some((call, ApiError::from(call.error.clone()?))));
     let errors = errors.filter(|(_, error)| !weight_rules::is_rate_limit(error));
@@ -55,7 +67,7 @@ fn unresolved(calls: &[Row]) -> Option<ApiError> {
             || (call.result == CallOutcome::Committed && refused.result != CallOutcome::FailedAtReveal)
     };
     let is_resolved = calls.iter().any(|call| call.block >= refused.last_block && is_better(call));
-    (!is_resolved).then_some(error)
+    (!is_resolved).then_some((refused, error))
 }
 
 /// What a user is told about a refusal.
@@ -128,8 +140,8 @@ mod tests {
             (FailedAtReveal, Committed, true),
             (FailedAtReveal, Revealed, false),
         ] {
-            let found = unresolved(&[call(1, first), call(2, second)]);
-            assert_eq!(found.is_some(), is_reported, "{first:?}, {second:?}");
+            let calls = [call(1, first), call(2, second)];
+            assert_eq!(unresolved(&calls).is_some(), is_reported, "{first:?}, {second:?}");
         }
     }
 }
