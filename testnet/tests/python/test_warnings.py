@@ -195,7 +195,7 @@ def test_a_validator_can_hand_its_scoring_object_to_a_successor(taonet):
     scoring = functools.partial(both)
     sim = taonet.sim(network(scoring))
     sim.remove("ref")
-    sim.add_validator("heir", stake=9000, function=scoring)
+    sim.add_validator("heir", stake=2000, function=scoring)
     sim.epochs(4)
     assert sim.weights()["heir"]["b"] == pytest.approx(2 / 3, abs=0.001)
 
