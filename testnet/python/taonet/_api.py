@@ -216,7 +216,7 @@ class AnyNetwork(ABC):
 
         pool = self.subnet(netuid)
         if not is_number(stake) or not 0 < (alpha := float(stake) * STAKE_MARGIN) < pool.pool_alpha:
-            remedy = f"Pass a positive number below the pool's {pool.pool_alpha:,.0f} α, or use a larger pool."
+            remedy = f"Pass a positive number below the pool's {pool.pool_alpha:,.0f} α, or start with market=True."
             raise invalid(f"cannot buy a stake of {stake!r:.80} α", remedy)
 
         # The price of a weighted pool is the ratio of its reserves times that of its weights.
