@@ -337,6 +337,19 @@ def test_one_change_may_overtake_a_programs_commits_of_two_epochs(taonet):
     net.check()
 
 
+def test_a_built_in_validator_commits_with_a_new_version_key_at_once(taonet):
+    neurons = {"validators": [{"name": "ref", "stake": 5000}], "miners": [{"name": "a"}]}
+    net = taonet.up(
+        {"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 12, "params": HIDDEN, **neurons}]}
+    )
+    net.epochs(2)
+    net.set_param("weights_version_key", 7)
+    changed = net.height
+    net.epochs(3)
+    assert all(event.fields["committed"] <= changed + 1 for event in net.events("TimelockedWeightsDropped"))
+    assert net.events("TimelockedWeightsRevealed", since=changed + 12)
+
+
 def test_a_program_without_the_shim_warns(taonet):
     code = "import os, signal; os.system('taonet axon commit -u 5 --data x'); signal.pause()"
     description = network()

@@ -528,14 +528,20 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let rules = self.rules.unwrap_or_default();
         let hotkey = self.query.key.account();
         let netuid = self.query.netuid;
-        let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
+        let mut ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
 
         // An author's validator has the SDK's timing on every network.
         let timing = if self.own.is_some() { RevealTiming::Sdk } else { self.timing };
         let round = self.subnet.reveal_round(&rules, timing);
 
         async move {
-            let set = async { chain.execute(weights_call(ballot, chain, round).await?).await };
+            let set = async {
+                // The chain accepts a commit with an outdated version, and drops it only at its reveal.
+                if rules.reveal_period.is_some() {
+                    ballot.version_key = chain.rules(netuid).await?.weights_version;
+                }
+                chain.execute(weights_call(ballot, chain, round).await?).await
+            };
             let result = set.await;
             if let Err(error) = &result {
                 let sentence = error.to_string();
