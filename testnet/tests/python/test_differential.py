@@ -34,7 +34,6 @@ DIFFERENCES = {
     "`revert`": "the same neurons run at a checkpoint and at its revert",
     "`set_weights` with commit-reveal": "the Sim skips what the network refuses",
     "`send`": "only commands that need no node are sent",
-    "a neuron named like a coldkey": "`send` calls the hotkey of a newcomer `NAME.hot`",
     "a neuron called `bob` in the file": "`bob` only joins later",
     "a call that cannot succeed": "the Sim must fail too, and is then reverted",
     "sales in a market": "a market has no warps or reverts, and no transactions near an epoch",

@@ -28,7 +28,7 @@ use super::{
     stored::{
         genesis_summary::GenesisSummary,
         layout::{NetworkDir, NodeDir},
-        names::{Names, spelled},
+        names::{Names, of_neuron, spelled},
         ownership,
         record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
         syncs,
@@ -647,10 +647,13 @@ pub fn names_in_genesis(options: &Options) -> Names {
 
     // If `NAME.cold` is somebody else's key, it comes last, so that output shows the owner's own name.
     let mut of_others = Names::new();
+    let mut listed = BTreeSet::new();
     for neuron in &all {
-        let is_own = neuron.coldkey_uri == coldkey_uri(&neuron.name);
-        let list = if is_own { &mut names } else { &mut of_others };
-        list.push((format!("{}.cold", neuron.name), neuron.coldkey_uri.clone()));
+        for name in of_neuron(neuron, &all).into_iter().filter(|name| listed.insert(*name)) {
+            let is_own = neuron.coldkey_uri == coldkey_uri(name);
+            let list = if is_own { &mut names } else { &mut of_others };
+            list.push((format!("{name}.cold"), neuron.coldkey_uri.clone()));
+        }
         names.push((neuron.name.clone(), neuron.uri.clone()));
     }
 
