@@ -29,9 +29,12 @@ use taonet_node::ApiError;
 use taonet_simulator::harness::{dropped_commits, unscored};
 use taonet_subnets::neurons::Uid;
 
-/// The next epoch may give a validator what it lacks with these errors.
-const TEMPORARY_ERRORS: [CallError; 2] =
-    [CallError::NeuronNoValidatorPermit, CallError::NotEnoughStakeToSetWeights];
+/// The next epoch may give a validator what it lacks with these errors, or reveal the commits that it has made.
+const TEMPORARY_ERRORS: [CallError; 3] = [
+    CallError::NeuronNoValidatorPermit,
+    CallError::NotEnoughStakeToSetWeights,
+    CallError::TooManyUnrevealedCommits,
+];
 
 /// A request to check the blocks after `after`.
 #[derive(Deserialize)]
