@@ -336,6 +336,7 @@ impl Lines {
         let fields = object(line).map_err(|_| "expected one JSON object per line")?;
         let keys = Vec::from_iter(fields.keys().map(String::as_str));
         let values = Vec::from_iter(fields.values());
+        names::check_unique(&keys, self.are_sentences)?;
 
         let text = |value: &Value| match value {
             Value::String(text) => text.clone(),

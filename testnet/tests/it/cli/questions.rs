@@ -40,6 +40,9 @@ fn columns_that_may_be_swapped_are_refused_with_the_header_to_add() {
         ("q.tsv", "1\tcapital of France?\tParis\n", "names every column"),
         ("q.txt", "capital of France? Paris\nlargest city? New York\n", "seems to come last"),
         ("q.txt", "Paris | capital of France?\nRome | capital of Italy?\n", "`answer|input`"),
+        ("q.csv", "Question,Text,Answer\nwho?,Emma by Austen,Austen\n", "rename the right one to `input`"),
+        ("q.csv", "Prompt,Response,Label\nsum?,4,good\n", "rename the right one to `answer`"),
+        ("q.jsonl", r#"{"text":"a","question":"b?","answer":"c"}"#, "rename the right one to `input`"),
         ("q.csv", "Paris|capital?\nRome|capital of Italy?\n", "`answer|input`"),
         (
             "q.csv",
@@ -80,6 +83,7 @@ fn columns_in_the_right_order_are_accepted_without_a_note() {
         ("q.csv", "The United States of America,USA?\nThe Netherlands,NL?\n"),
         ("q.csv", "answer,input\nWho wrote Emma?,Jane Austen\n"),
         ("q.csv", "answer,input\n3,|-3|\n"),
+        ("q.csv", "Question,Answer,Label\nsum?,4,easy\n"),
         ("q.txt", "answer input\n3 |-3|\n"),
         ("q.txt", "Paris Capital of France? Give one word.\n"),
         ("q.jsonl", &json_line("label", "text")),
@@ -140,6 +144,10 @@ fn one_error_counts_the_rows_that_do_not_fit_and_its_command_keeps_the_others() 
         assert_eq!(fs::read_to_string(home.0.path().join(format!("fitting-{file}"))).unwrap(), rest);
     }
 
+    // `sed` would take this file for one line.
+    let error = said(&check(&home, "q.csv", "input,answer\r1?,1\r2?,\r"));
+    assert!(error.contains("line 3") && !error.contains("sed"), "{error}");
+
     // What a built-in subnet cannot ask is counted too.
     let pixels = "0".repeat(64);
     let output = check_value(&home, "see", &format!("1 {pixels}\nten {pixels}\n2 00\n"));
@@ -156,6 +164,7 @@ fn a_validator_asks_the_questions_that_the_author_of_the_file_meant() {
         ("csv", format!("Quiz, spring term\n5 Jan 2027,\nQuestion,Answer\n{quiz}"), paris),
         ("csv", format!("Questions,Answers\n{quiz}"), paris),
         ("csv", format!("Q,A\n{quiz}"), paris),
+        ("csv", format!("Question:,Answer:\n{quiz}"), paris),
         ("txt", format!("question,answer\n{quiz}").replace(',', " | "), paris),
         // Without its keys, the validator's copy of this file looks swapped, and seems to have three columns.
         (

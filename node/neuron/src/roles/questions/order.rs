@@ -81,7 +81,7 @@ fn of_table(pairs: &[Pair<'_>], separator: char) -> Option<Refusal> {
 
     if let Some((line, answer, input)) = unknown_header(pairs) {
         let sentence =
-            format!("line {line} may be a header, but {answer:?} and {input:?} are unknown columns");
+            format!("line {line} may be a header, but {answer:?} and {input:?} do not name both columns");
         return Some(Refusal {
             sentence,
             remedy: format!("{add_header} If line {line} is a header, remove it."),

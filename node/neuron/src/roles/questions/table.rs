@@ -51,9 +51,13 @@ impl Row {
         quoted.filter(|inner| !inner.contains('"')).unwrap_or(cell)
     }
 
+    fn texts(&self) -> Vec<&str> {
+        (0..self.cells.len()).map(|index| self.cell(index)).collect()
+    }
+
     /// The columns of the answers and of the inputs, if this row names them. Sentences have no answers.
     fn columns(&self, are_sentences: bool) -> Option<(usize, usize)> {
-        let cells: Vec<&str> = (0..self.cells.len()).map(|index| self.cell(index)).collect();
+        let cells = self.texts();
         if are_sentences { names::input(&cells).map(|input| (input, input)) } else { names::columns(&cells) }
     }
 
@@ -241,6 +245,10 @@ pub(super) fn read(
         !['\t', BAR].contains(&separator) || rows(text, separator, true).all(|row| row.is_well_quoted);
     let header = header(text, separator, reading);
     let columns = header.as_ref().and_then(|header| header.columns(reading.are_sentences()));
+    if let Some(header) = header.as_ref().filter(|_| !reading.is_copy) {
+        names::check_unique(&header.texts(), reading.are_sentences())
+            .map_err(|cause| format!("line {}: {cause}", header.line))?;
+    }
 
     // Skip the titles above the header, the header itself, and repetitions of it.
     let is_question = |row: &Row| {

@@ -1,7 +1,7 @@
 //! Collects the rows that cannot be questions, so that one message counts them all and says how to use the others.
 
 use super::Refusal;
-use std::{collections::BTreeMap, path::Path};
+use std::{collections::BTreeMap, fs, path::Path};
 use taonet_chain::text::quoted;
 
 /// A message names this many causes, and this many lines for each.
@@ -37,7 +37,7 @@ impl Unfit {
 
         let these = if self.0.len() == 1 { "this row" } else { "these rows" };
         let mut remedy = format!("Correct or remove {these}.");
-        if file.is_file() && self.0.len() <= MAX_LINES_IN_COMMAND {
+        if has_same_lines(file, text) && self.0.len() <= MAX_LINES_IN_COMMAND {
             let copy =
                 file.with_file_name(format!("fitting-{}", file.file_name().unwrap_or_default().display()));
             let script = self.deletions(fitting, text.lines().count());
@@ -92,4 +92,10 @@ impl Unfit {
             |(first, last)| if first == last { format!("{first}d") } else { format!("{first},{last}d") };
         Vec::from_iter(ranges.into_iter().map(deletion)).join(";")
     }
+}
+
+/// Whether `sed` finds the lines of `text` in its file. It does not in UTF-16, or if lines end with a carriage return.
+fn has_same_lines(file: &Path, text: &str) -> bool {
+    let is_same = |stored: String| !stored.contains('\0') && stored.lines().count() == text.lines().count();
+    file.is_file() && fs::read_to_string(file).is_ok_and(is_same)
 }
