@@ -187,9 +187,10 @@ fn check_task(policy: &MinerPolicy, subnet: &str, netuid: u16) -> Result<(), Err
             "`{method}` is a method for `{}`, but subnet {netuid} runs the task `{own}`",
             tasks.join("`, `")
         );
+        let command =
+            pastable(&format!("`taonet subnets set-identity -u {netuid} --subnet-name {other} -k OWNER`"));
         let remedy = format!(
-            "Use one of: {}. The subnet's name selects its task, so its owner can choose another: `taonet subnets \
-             set-identity -u {netuid} --subnet-name {other}`.",
+            "Use one of: {}. The subnet's name selects its task, so its owner can choose another: {command}.",
             AnyTask::methods_of(subnet).1.join(", ")
         );
         return Err(invalid(sentence, &remedy));

@@ -55,12 +55,10 @@ pub(super) fn store(
 pub(super) fn warn_if_edited(record: &NetworkRecord, output: Output) {
     let Ok(stored) = files::read_own(&record.folder().applied_setup()) else { return };
     let Ok(applied) = serde_json::from_str::<AppliedSetup>(&stored) else { return };
-    if !applied.is_edited() {
-        return;
-    }
+    let Some(change) = applied.change() else { return };
 
     let warning = format!(
-        "{} has changed, but the neurons still run with their old commands and settings. To apply the file, run:",
+        "{} {change}, but the neurons still run with their old commands and settings. To apply the file, run:",
         applied.file
     );
     let id = quoted(&record.id);
@@ -72,15 +70,21 @@ pub(super) fn warn_if_edited(record: &NetworkRecord, output: Output) {
 }
 
 impl AppliedSetup {
-    fn is_edited(&self) -> bool {
+    /// What has become of the file, unless it is as it was.
+    fn change(&self) -> Option<&'static str> {
         // A pipe or a deleted file has nothing to apply, and a descriptor means another file in each process.
         let file = Path::new(&self.file);
         let is_descriptor = ["/dev/stdin", "/dev/fd", "/proc"].iter().any(|prefix| file.starts_with(prefix));
         if is_descriptor || !file.is_file() {
-            return false;
+            return None;
         }
 
-        !Source::read_of_any_age(file).is_ok_and(|source| fingerprint(&source) == self.fingerprint)
+        match Source::read_of_any_age(file) {
+            Ok(source) if fingerprint(&source) == self.fingerprint => None,
+            Ok(_) => Some("has changed"),
+            // An earlier release may have accepted the same file.
+            Err(_) => Some("needs a correction"),
+        }
     }
 
     /// The options of `up` that apply the file again, quoted for a shell.
