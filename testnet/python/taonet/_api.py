@@ -386,8 +386,13 @@ class AnyNetwork(ABC):
 
     def transfer(self, sender: str, receiver: str, tao: Amount) -> None:
         """Moves TAO between coldkeys."""
-        route = "-k", self._coldkey(sender), "--to", self._coldkey(receiver)
-        self.send("tx", "transfer", *route, "--amount", amount(tao))
+        payer, payee = self._coldkey(sender), self._coldkey(receiver)
+        # The program gets keys here, so it cannot tell that a neuron's name has led to the sender.
+        neuron = next((name for name in (receiver, sender) if self._record(name)), None)
+        if neuron and len({self._pipe.ask("get.state.address", account=key) for key in (payer, payee)}) == 1:
+            hint = f'Write "{neuron}.hot" for its hotkey, and "{neuron}.cold" for its coldkey.'
+            raise invalid(f"{neuron} means its coldkey here, which would pay itself", hint)
+        self.send("tx", "transfer", "-k", payer, "--to", payee, "--amount", amount(tao))
 
     def add_stake(self, who: str, neuron: str, tao: Amount, netuid: int = 1) -> None:
         """Buys alpha with TAO and stakes it to a neuron."""

@@ -53,6 +53,15 @@ def test_a_name_pays_and_is_paid_with_its_coldkey(net):
     assert net.stake("ann", "judge") == pytest.approx(500, rel=0.01)
 
 
+def test_a_transfer_between_two_names_of_one_coldkey_is_refused(net):
+    for sender, receiver in ("ann", "ann"), ("rig", "kid"), ("farm", "rig"):
+        with pytest.raises(TaonetError, match=rf"(?s)pay itself.*{receiver}\.hot.*{receiver}\.cold"):
+            net.transfer(sender, receiver, 1)
+
+    net.transfer("ann", "ann.hot", 1)
+    assert net.balance("ann.hot") == 1
+
+
 def test_a_name_stakes_to_its_own_hotkey_with_its_coldkey(net):
     for name, signer in ("rig", ["-k", "rig"]), ("kid", ["--key=kid"]):
         net.send("stake", "add", "-u", 1, "--amount", 3, *signer)
