@@ -1,7 +1,7 @@
 """Measures the Python package, and prints rows for the table of `make bench`.
 
-Arguments choose the parts: `pipe`, `sim`, `sdk`, `epochs`, `calls`, or a number of miners. The miners need Linux, for
-/proc. `sdk`, `epochs` and `calls` need SDK 11, and also run with the package of an earlier release.
+Arguments choose the parts: `pipe`, `sim`, `report`, `sdk`, `epochs`, `calls`, or a number of miners. The miners need
+Linux, for /proc. `sdk`, `epochs` and `calls` need SDK 11. They also run with an earlier release's package.
 """
 
 from __future__ import annotations
@@ -68,6 +68,19 @@ def milliseconds(work: Callable[[int], object], count: int = 15) -> float:
         work(number)
         times.append(time.perf_counter() - started)
     return median(times) * 1e3
+
+
+def report() -> None:
+    """Both reports show 500 epochs."""
+    description = network(1, 10)
+    description["subnet"][0]["miners"][0]["count"] = 7
+
+    figures = []
+    with tempfile.TemporaryDirectory() as folder, Sim(description) as sim:
+        for epochs in 500, 5_000:
+            sim.epochs(epochs - sim.subnet().epochs)
+            figures.append(milliseconds(lambda _: sim.report(Path(folder, "report.html")), count=3) / 1e3)
+    row("`Sim.report` of 8 neurons, after 500 and after 5,000 epochs", "{:.2f} s and {:.2f} s".format(*figures))
 
 
 def one_test(options: dict[str, Any]) -> dict[str, float]:
@@ -191,9 +204,11 @@ def programs(count: int) -> None:
 
 
 if __name__ == "__main__":
-    for part in sys.argv[1:] or ["pipe", "sim", "sdk", "epochs", "calls", "64", "250"]:
+    for part in sys.argv[1:] or ["pipe", "sim", "report", "sdk", "epochs", "calls", "64", "250"]:
         if part == "pipe":
             pipe()
+        elif part == "report":
+            report()
         elif part == "sdk":
             in_a_test()
         elif part == "epochs":

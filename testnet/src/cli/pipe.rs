@@ -24,6 +24,7 @@ mod past;
 mod profit_and_loss;
 mod programs;
 mod reads;
+mod replay_starts;
 mod report;
 mod sim;
 mod uncounted;

@@ -204,6 +204,25 @@ def test_overrides_may_serve_both_backends(taonet):
     assert sim["good"].incentive == sim["fair"].incentive > 0
 
 
+def recording_in(report):
+    page = report.read_text(encoding="utf-8")
+    return json.loads(re.search(r'<script id="recording"[^>]*>(.*?)</script>', page)[1])["recording"]
+
+
+def test_the_report_of_a_long_run_replays_little_more_than_its_epochs(taonet, tmp_path):
+    sim = taonet.sim(NETWORK, overrides={"subnet.s.tempo": 10})
+    sim.epochs(950)
+    sim.checkpoint("before")
+    sim.epochs(200)
+    sim.revert("before")
+    sim.kill("fair")
+    sim.epochs(100)
+
+    subnet = recording_in(sim.report(tmp_path / "report.html"))["subnets"]["1"]
+    assert [epoch["index"] for epoch in subnet["epochs"]] == list(range(551, 1051))
+    assert 4500 <= subnet["price"][0][0] <= 5500
+
+
 def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
     calls = []
     sim = taonet.sim(NETWORK, functions={"good": lambda: calls.append(1) or 3})
@@ -211,8 +230,7 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
     sim.add_miner("new", function=lambda: 4)
     sim.kill("fair")
     sim.epochs(2)
-    page = sim.report(tmp_path / "report.html").read_text(encoding="utf-8")
-    recording = json.loads(re.search(r'<script id="recording"[^>]*>(.*?)</script>', page)[1])["recording"]
+    recording = recording_in(sim.report(tmp_path / "report.html"))
     epochs = recording["subnets"]["1"]["epochs"]
     assert len(epochs) == len(calls) == 4
     shown = {neuron["name"]: neuron["incentive"] for neuron in epochs[-1]["neurons"]}

@@ -39,7 +39,7 @@ use taonet_chain::{
 pub(crate) const MAX_POINTS: usize = 2_000;
 
 /// The maximum number of recorded epochs per subnet. Beyond this limit, the oldest epochs are dropped.
-pub(crate) const MAX_EPOCHS: usize = 500;
+pub const MAX_EPOCHS: usize = 500;
 
 /// The maximum number of marks. Beyond this limit, new marks are dropped.
 const MAX_MARKS: usize = 1_000;

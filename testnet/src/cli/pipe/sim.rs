@@ -13,7 +13,7 @@
 //!    scores. So a function can read the chain, and its exception leaves the network in a good state.
 //! 2. All events, and the metagraph and the payments of each epoch, are kept.
 //! 3. Explaining an epoch takes longer than running it. So a run keeps only a journal of what Python did, and the
-//!    report runs the network again from that journal.
+//!    report runs the last epochs again from that journal, beginning with a copy of the network (`replay_starts.rs`).
 //! 4. A long run ends with the Python process that has asked for it.
 
 use super::{
@@ -24,6 +24,7 @@ use super::{
     of_harness,
     profit_and_loss::Results,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
+    replay_starts::ReplayStarts,
     report, uncounted,
 };
 use crate::cli::{
@@ -181,8 +182,8 @@ enum JournalEntry {
 
 pub(super) struct Simulation {
     names: Names,
-    /// The network at block 0.
-    first: Sim,
+    /// The names of the keys that Python has registered. A report begins at a block that may not know them yet.
+    added_names: Vec<(AccountId, String)>,
     genesis: Hash,
     now: World,
     checkpoints: BTreeMap<String, World>,
@@ -216,6 +217,7 @@ struct World {
     may_lose_weights: BTreeSet<AccountId>,
     /// What Python has done, each entry with the height at which it did so.
     journal: Vec<(u64, Arc<JournalEntry>)>,
+    replay_starts: ReplayStarts,
     /// The events of all blocks, by height.
     events: Vec<(u64, Arc<[Event]>)>,
     epochs: Vec<Arc<(Snapshot, Payout)>>,
@@ -307,6 +309,7 @@ impl Simulation {
             votes: Vec::new(),
             may_lose_weights: BTreeSet::new(),
             journal: Vec::new(),
+            replay_starts: ReplayStarts::new(&first),
             events: Vec::new(),
             epochs: Vec::new(),
             results,
@@ -316,7 +319,7 @@ impl Simulation {
         let genesis = first.genesis().hash();
         Ok(Simulation {
             names: names.clone(),
-            first,
+            added_names: Vec::new(),
             genesis,
             now,
             checkpoints: BTreeMap::new(),
@@ -333,7 +336,7 @@ impl Simulation {
                 "uri": keys::uri(name, KeyName::Hot), "coldkey_uri": keys::uri(owner, KeyName::Cold),
             })
         };
-        described_neurons(self.first.setup()).into_iter().map(record).collect()
+        described_neurons(self.now.sim.setup()).into_iter().map(record).collect()
     }
 
     /// Tells the names who owns the neurons that a command names.
@@ -387,12 +390,11 @@ impl Simulation {
             Control::Register { netuid, coldkey, hotkey } => {
                 let key = self.names.key(&coldkey)?;
                 let hotkey = self.names.account(&hotkey)?;
-                // The network at block 0 learns the names too, because the report is replayed from it.
                 for account in [key.account(), hotkey] {
                     let shown = self.names.show(&account);
                     let name = shown.trim_end_matches(".cold").trim_end_matches(".hot");
                     now.sim.name(account, name);
-                    self.first.name(account, name);
+                    self.added_names.push((account, name.to_owned()));
                 }
                 now.coldkeys.insert(key.account(), key.clone());
 
@@ -585,12 +587,18 @@ impl Simulation {
         Ok(encode(ScoreRequest { block: now.sim.height(), validators: asked, metagraphs: changed, stakes }))
     }
 
-    /// The HTML report of all blocks so far. Explaining each epoch would slow every run down, so the report replays the
-    /// journal from block 0 and records the explanations then.
+    /// The HTML report of the last epochs. Explaining each epoch would slow every run down, so the report replays the
+    /// journal and records the explanations then.
     pub(super) fn report(&self, about: String) -> Result<String, HarnessError> {
-        let mut sim = self.first.clone();
+        let mut sim = self.now.replay_starts.oldest().clone();
+        for (account, name) in &self.added_names {
+            sim.name(*account, name);
+        }
+
         let mut recording = Recording::default();
-        let mut steps = self.now.journal.iter().peekable();
+        let journal = &self.now.journal;
+        let first_step = journal.partition_point(|(height, _)| *height < sim.height());
+        let mut steps = journal[first_step..].iter().peekable();
 
         loop {
             let mut actions = Vec::new();
@@ -694,6 +702,7 @@ impl World {
         }
 
         let payouts = self.sim.run_block_with_payouts();
+        self.replay_starts.after_block(&self.sim);
         let height = self.sim.height();
         let events = self.sim.last_events();
         self.must_serve |= events.iter().any(|event| matches!(event, Event::NeuronRegistered { .. }));
