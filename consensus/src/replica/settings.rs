@@ -1,8 +1,9 @@
 //! Gives a node of a development network that was away the mode and the clock of the others (see [`super::control`]).
 //!
 //! Rules:
-//! 1. A node tells its [`Settings`] to a peer that connects, and with a status every [`PERIOD_MS`]. It
-//!    stays silent while nobody has changed them. It listens only to authorities and configured peers.
+//! 1. A node tells its [`Settings`] to a peer that connects, with a status every [`PERIOD_MS`], and when a command ends
+//!    manual production. It stays silent while nobody has changed them. It listens only to authorities and configured
+//!    peers.
 //! 2. *Clock.* A node moves its clock forward to a peer's, but its offset never passes the peer's offset. So neither a
 //!    fast nor a slow system clock pushes the other nodes ahead.
 //! 3. *Mode.* The mode that a command has set last wins. A command reaches each running node by itself, so a node takes
@@ -68,8 +69,16 @@ impl<S: Store> Replica<S> {
         if self.network_kind().is_open() {
             // A command must count as newer than the last one, even if that came from a node with a faster clock.
             let changed = self.control.wall(self.now).max(self.following.changed.saturating_add(1));
+            let is_manual = |production| matches!(production, Production::Manual { .. });
+            let ends_manual = is_manual(self.control.production) && !is_manual(production);
             self.keep_production(production, changed);
             self.following.is_commanded = true;
+
+            // Mining makes the mode manual for a while. A guest that has taken it gets no command, and would pass it on
+            // if the authorities lost their stores before they repeat their settings.
+            if ends_manual {
+                self.tell_settings(&Vec::from_iter(self.peers.ids()));
+            }
         }
     }
 

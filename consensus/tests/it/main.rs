@@ -4,6 +4,7 @@ mod authorities;
 mod backups;
 mod collusion;
 mod faults;
+mod modes;
 mod network;
 mod oracle;
 mod overload;

@@ -18,7 +18,8 @@ impl World {
         self.produce((0..self.len()).collect(), Production::Interval)
     }
 
-    fn produce(&mut self, nodes: Vec<usize>, production: Production) -> Result<(), Violation> {
+    /// Gives these nodes the command to change their mode.
+    pub fn produce(&mut self, nodes: Vec<usize>, production: Production) -> Result<(), Violation> {
         nodes.into_iter().try_for_each(|node| self.step(node, Incoming::Produce(production)).map(drop))
     }
 

@@ -78,6 +78,18 @@ fn settings_are_repeated_once_a_second() {
 }
 
 #[test]
+fn only_the_end_of_manual_production_is_told_at_once() {
+    let mut node = Setup::voting().open();
+    let commands =
+        [(PAUSED, false), (PAUSED, false), (Production::Instant, true), (Production::Interval, false)];
+
+    for (production, expected) in commands {
+        node.step(Incoming::Produce(production));
+        assert_eq!(tells_settings(&node), expected, "{production:?}");
+    }
+}
+
+#[test]
 fn only_a_later_command_changes_the_mode_and_the_change_is_durable() {
     let mut node = Setup::voting().open();
     restart(&mut node, Control::default(), 50);

@@ -4,12 +4,13 @@
 use super::{Shared, signal};
 use crate::{
     network::resume::{column, status},
-    sharing::joining::{self, Background, level},
+    sharing::joining::{self, Background, level, with_client},
     support::home::{Home, nodes, number, refused, run, said, text, until},
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{fs, path::Path, process::Command};
+use taonet_node::proto::Production;
 
 const TAO: u64 = 1_000_000_000;
 
@@ -246,4 +247,25 @@ fn exhaustive_a_network_with_the_rules_of_mainnet_is_resumed_from_afar_and_its_f
     assert_eq!((&resumed["branch"], &resumed["nodes"]), (&json!(1), &json!(["n0"])));
     let height = number(&resumed, "height");
     until("the follower has a new block", || joining::status(&follower)["height"].as_u64() > Some(height));
+}
+
+#[test]
+#[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+fn exhaustive_a_chain_that_is_lost_just_after_a_hold_comes_back_with_its_mode() {
+    let net = Shared::up(87, 1);
+    let guest = net.join();
+    wait_until_noted(&net, 1);
+    net.run("dev fund //Zed 1");
+    level(&net.home, &guest.rpc);
+
+    net.run("dev blocks manual");
+    until("the guest has taken the mode", || {
+        with_client(&guest.rpc, async |client| client.control().await.expect("it answers").production())
+            == Production::Manual
+    });
+    net.run("dev blocks instant");
+    net.lose_all_databases();
+
+    assert_eq!(balance(&net.home, "//Zed"), 1);
+    assert_eq!(status(&net.home)["blocks"], "instant");
 }
