@@ -1,8 +1,9 @@
-"""Faults for one neuron, and the counts that show what they did."""
+"""Faults in the links of nodes and neurons, and the counts that show what they did."""
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections.abc import Iterable
 from dataclasses import dataclass, fields
 from datetime import timedelta
 from typing import Any
@@ -64,8 +65,8 @@ def time(value: Duration | None) -> str | None:
     return None if number is None else f"{decimal(number):f}s" if is_number(number) else str(number)
 
 
-class NeuronFaults(ABC):
-    """The methods of a `Network` for the faults of single neurons."""
+class LinkFaults(ABC):
+    """The methods of a `Network` for the faults of links."""
 
     @abstractmethod
     def _query(self, *words: object) -> Any: ...
@@ -96,8 +97,19 @@ class NeuronFaults(ABC):
         flags += [f"--{flag}={value}" for flag, value in values.items() if value is not None]
         self._query("net", "link", name, *flags)
 
+    def partition(self, *groups: str | Iterable[str]) -> None:
+        """Cuts the links between groups of nodes, as in `partition("n3")` or `partition(["n0", "n1"], ["n2", "n3"])`.
+
+        The nodes that are not named form one more group. Blocks, transactions and reads go on if a group has a quorum.
+        """
+        sides = (group if isinstance(group, str) else ",".join(group) for group in groups)
+        self._query("net", "partition", " / ".join(sides))
+
     def heal(self, *names: str) -> None:
-        """Clears these neurons' faults and restores their UIDs. Without names, clears all faults."""
+        """Clears these neurons' faults and restores their UIDs.
+
+        Without names, clears all faults and any partition, and waits until the nodes have caught up.
+        """
         self._query("net", "heal", *names or ["--all"])
 
     def traffic(self, name: str) -> Traffic:

@@ -22,7 +22,7 @@ from ._chain import Metagraph, Neuron
 from ._commands import Commands
 from ._description import Function, invalid
 from ._error_names import ErrorName
-from ._faults import NeuronFaults
+from ._faults import LinkFaults
 from ._forked import default_to
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
@@ -78,7 +78,7 @@ class Saved:
     files: ProgramFiles
 
 
-class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
+class Network(GovernanceQueries, LinkFaults, AnyNetwork):
     """A network of real processes. Every method raises `TaonetError` if its command fails.
 
     Blocks are made on request. When the test uses the official SDK on `sdk_url`, the blocks that it waits for are made
@@ -136,9 +136,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             self._is_down = record(self._env) is None
         if self._is_down:
             self._shim.close()
-        if "pause" in map(str, words):
-            # A paused node would keep the pipe's connection open, and never answer.
-            self._pipe.close()
         self._pipe.names_changed()
         return result
 
@@ -514,8 +511,11 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             self.run("kill", *alive)
         saved.files.restore()
         self.revert(SHARED)
-        if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
+        shown = self.run("net", "show")
+        if faulty := [row["name"] for row in shown["neurons"] if row["faults"]]:
             self.heal(*faulty)
+        if any(link["status"] != "open" for link in shown["links"]):
+            self.run("net", "heal")
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()
 
         # As at the start, a validator's first round finds the miners.

@@ -3,4 +3,5 @@
 pub mod links;
 pub mod lost_database;
 pub mod neuron_links;
+pub(crate) mod partition;
 pub mod recovery;

@@ -26,7 +26,7 @@ use super::{
     blocks::time::TimeControl,
     faults::neuron_links::ports,
     health::{Health, with_quorum},
-    node::{self, NodeState, failure, system_failure},
+    node::{self, failure, system_failure},
     plan::Preset,
     process::Process,
     process_manager::ProcessManager,
@@ -257,10 +257,9 @@ impl Chain {
         Ok(Chain { turn: Arc::downgrade(turn), ..Chain::of(record).await? })
     }
 
-    /// Connects to the first running node.
+    /// Connects to the first running node that is not cut off.
     async fn of(record: &NetworkRecord) -> Result<Chain, ApiError> {
-        let Some(node) = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running)
-        else {
+        let Some(node) = record.leading_node().await else {
             let sentence = format!("no node of {} is running", record.id);
             return Err(ApiError::named(
                 Code::NotFound,
@@ -365,6 +364,7 @@ impl Chain {
         mine: impl AsyncFnOnce(&TimeControl) -> Result<(), ApiError>,
     ) -> Result<(), ApiError> {
         let control = TimeControl { turn: self.turn.clone(), ..TimeControl::of(&self.record).await? };
+        let control = control.on_quorum_side(&self.record).await?;
         let holding = control.will_restore().await?;
 
         let mined = async {

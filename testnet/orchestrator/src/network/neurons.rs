@@ -24,7 +24,7 @@
 use super::{
     faults::neuron_links::ports::{self, OwnLink},
     key,
-    node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
+    node::{failure, not_running, request_failure, stuck, system_failure},
     ports::Ports,
     process::{Process, stop_all, wait_until},
     process_manager::taonet,
@@ -249,16 +249,18 @@ pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
 }
 
 /// Builds the command that runs a neuron. Built-in neurons and custom programs get their settings from the same
-/// environment variables. The list of nodes is rotated for each neuron, to spread the load.
+/// environment variables. The list of nodes is rotated for each neuron, to spread the load. Nodes that are
+/// cut off come last.
 pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::process::Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
+    let nodes = network.cut_off_last(from.iter().chain(before));
     let own = OwnLink::of(neuron).unwrap_or_default();
     let api_access = |node: &NodeRecord| {
         let (common, access) = node.api_access();
         (own.rpc(node).unwrap_or(common), access)
     };
-    let (rpc, access): (Vec<String>, Vec<Access>) = from.iter().chain(before).map(api_access).unzip();
+    let (rpc, access): (Vec<String>, Vec<Access>) = nodes.into_iter().map(api_access).unzip();
     // One token and one certificate are enough, because all nodes of a network share them.
     let access = access.into_iter().next().unwrap_or_default();
     let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
@@ -404,7 +406,7 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
 
-    let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
+    let node = network.leading_node().await;
     let none = || request_failure(ApiError::not_found("no node is running", &network.how_to_resume()));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
 

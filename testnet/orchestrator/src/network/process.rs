@@ -110,7 +110,7 @@ impl Process {
     }
 
     /// Whether the process is paused (SIGSTOP).
-    pub(crate) fn is_paused(&self) -> bool {
+    pub fn is_paused(&self) -> bool {
         stat(self.pid).is_some_and(|stat| stat.started == self.started && stat.state == 'T')
     }
 

@@ -1,10 +1,10 @@
 //! Tests of records, processes, plans, links and block production. They need no running network.
 
 use super::{
-    blocks::time::{self, Absent, Productions, TimeControl, list, remedies},
+    blocks::time::{self, Absence, Absent, Productions, TimeControl, list, remedies},
     faults::links::{Change, Faults, Quorum},
     neurons::{self, of_setup},
-    node::{NodeState, connect, restart},
+    node::{connect, restart},
     plan::{Options, Preset, Variant, make},
     planning_error,
     process::{OwnerLock, Process, Writers, stop_all},
@@ -540,9 +540,8 @@ fn a_node_that_differs_is_named() {
 
 #[test]
 fn an_absent_node_is_named_with_a_remedy() {
-    let absent = |name: &str, state| Absent { name: name.to_owned(), state };
-    let all =
-        [absent("n0", NodeState::Ended), absent("n2", NodeState::Paused), absent("n3", NodeState::Running)];
+    let absent = |name: &str, cause| Absent { name: name.to_owned(), cause };
+    let all = [absent("n0", Absence::Ended), absent("n2", Absence::Paused), absent("n3", Absence::Silent)];
     assert_eq!(list(&all), "n0 is not running, n2 is paused, n3 is not responding");
     assert_eq!(remedies(&all[..2]), "taonet net restart n0; taonet net resume n2");
     let control = TimeControl {

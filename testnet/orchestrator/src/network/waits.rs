@@ -12,8 +12,8 @@
 //! 1. A wait fails when one of its neurons has crashed. Other commands may pause, kill and restart neurons meanwhile;
 //!    nothing waits for one that is paused or killed.
 //! 2. It fails at once if a neuron that it needs has lost a thread or a task, and is silent (`watchdog.rs`).
-//! 3. It goes on without a neuron that is *hindered*: a link fault or a rule of the chain keeps it from sending. At a
-//!    start, a missing permit or a rate limit first gets one epoch to go away.
+//! 3. It goes on without a neuron that is *hindered*: a link fault, a partition or a rule of the chain keeps it from
+//!    sending. At a start, a missing permit or a rate limit first gets one epoch to go away.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
 //! 5. The time limits of all neurons run together, each from the start of its own program (`start_order.rs`).
 
@@ -198,7 +198,7 @@ async fn poll(
                 continue;
             };
 
-            match wait.must_keep_waiting(&mut look, neuron, &mut entry).await {
+            match wait.must_keep_waiting(&mut look, record, neuron, &mut entry).await {
                 Ok(true) => late.push(entry),
                 Ok(false) => {}
                 // A program that is only late must not hide the crash of another.
@@ -229,6 +229,7 @@ impl Wait<'_> {
     async fn must_keep_waiting(
         &mut self,
         look: &mut Look<'_>,
+        record: &NetworkRecord,
         neuron: &NeuronRecord,
         entry: &mut Pending,
     ) -> Result<bool, Diagnosis> {
@@ -260,7 +261,7 @@ impl Wait<'_> {
         }
         if is_needed && !facts.has_pending {
             facts.is_hindered =
-                self.is_hindered(look, neuron, entry, &facts).await.map_err(request_failure)?;
+                self.is_hindered(look, record, neuron, entry, &facts).await.map_err(request_failure)?;
         }
 
         let height = facts.chain.map_or(0, |chain| chain.height);
@@ -296,6 +297,7 @@ impl Wait<'_> {
     async fn is_hindered(
         &mut self,
         look: &Look<'_>,
+        record: &NetworkRecord,
         neuron: &NeuronRecord,
         entry: &mut Pending,
         facts: &Facts,
@@ -310,7 +312,9 @@ impl Wait<'_> {
         }
 
         entry.asked_at = Some(Instant::now());
-        let Some(hindrance) = Hindrance::of(self.client, neuron, facts).await? else { return Ok(false) };
+        let Some(hindrance) = Hindrance::of(self.client, record, neuron, facts).await? else {
+            return Ok(false);
+        };
 
         // At a start, a missing permit or a rate limit first gets one epoch to go away.
         if let Hindrance::Refusal(refusal) = &hindrance

@@ -162,7 +162,7 @@ pub(crate) fn history_client(global: &Global) -> Result<BlockingClient, ApiError
     endpoint.map_err(|error| error.error)?.connect_blocking()
 }
 
-/// The network's first node that can answer.
+/// The network's first node that can answer. One that is cut off lacks the newest blocks, so it is the last choice.
 pub(crate) fn answering_node(record: &NetworkRecord) -> Result<&NodeRecord, ApiError> {
     let can_answer = |node: &&NodeRecord| match NodeState::of(node.process) {
         NodeState::Running => connections::is_open_to(node.process) || accepts_connections(&node.rpc),
@@ -171,7 +171,7 @@ pub(crate) fn answering_node(record: &NetworkRecord) -> Result<&NodeRecord, ApiE
         // The port may now be another network's, or the node's process may be hidden from this one.
         NodeState::Ended => accepts_connections(&node.rpc) && node.endpoint().answers(),
     };
-    if let Some(node) = record.nodes.iter().find(can_answer) {
+    if let Some(node) = record.cut_off_last(&record.nodes).into_iter().find(can_answer) {
         return Ok(node);
     }
 

@@ -150,6 +150,10 @@ impl Dev {
                 None => (None, TimeControl::of(&record).await?),
             };
 
+            // Only mining can do without the nodes that are cut off. They would miss a checkpoint, a revert or a mode.
+            let mines = matches!(self, Dev::Mine { .. } | Dev::Warp(_));
+            let time_control = if mines { time_control.on_quorum_side(&record).await? } else { time_control };
+
             // Users and the Python package mine a single block to execute a transaction, so that is no warp.
             let is_step = matches!(self, Dev::Mine { blocks: 1, .. });
             let time_control = if is_step { time_control.without_renewals() } else { time_control };
@@ -347,7 +351,9 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
     // `TimeControl` mines on the first node in `record.nodes`. Move the node at `address` to the front, because the
     // other nodes may not have the transaction yet.
     record.nodes.sort_by_key(|node| !is_there(node));
-    let time_control = TimeControl::in_turn(&record, &turn).await?.without_renewals();
+    let time_control = TimeControl::in_turn(&record, &turn).await?.on_quorum_side(&record).await?;
+    time_control.need_connected(&record.nodes[0].name)?;
+    let time_control = time_control.without_renewals();
 
     let work = async {
         let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;

@@ -274,6 +274,8 @@ async fn cut(record: &mut NetworkRecord, groups: &[String], output: Output) -> R
     faults.partition(&groups, record.nodes.len());
 
     let absent_note = apply(record, &faults, output).await?;
+    record.let_leading_side_catch_up().await;
+
     let sides: Vec<String> =
         groups.iter().map(|group| named(record, group.iter().copied().map(Member::Node))).collect();
     Ok(format!("cut: {}{absent_note}", sides.join(" / ")))

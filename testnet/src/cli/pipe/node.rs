@@ -8,6 +8,7 @@
 //! Rules:
 //! 1. The connection opens with the first request. After a failure of the node it closes, and the next request looks
 //!    for a node again. A read is repeated once, because the node may have restarted since the last request.
+//!    It also closes before a request if the node has been paused or cut off, by whichever command.
 //! 2. The node announces the next block on a stream, so waiting for a block takes no work.
 //! 3. A node drops a transaction without a receipt after a revert, or if a call without a fee has become invalid. The
 //!    sender learns of that, so that a neuron does not wait for hundreds of blocks.
@@ -32,8 +33,10 @@ use crate::cli::{
 use clap::ArgMatches;
 use std::{rc::Rc, time::Duration};
 use taonet_chain::{Code, Event, Hash, event::EventKind};
-use taonet_node::{ApiError, Client, client::BlockingClient, proto};
-use taonet_orchestrator::network::{time::working_validators, waits::refused_weights};
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, proto};
+use taonet_orchestrator::network::{
+    process::Process, record::NetworkRecord, time::working_validators, waits::refused_weights,
+};
 use taonet_simulator::explain::{payout::Payout, whole};
 use tokio::time::sleep;
 
@@ -42,25 +45,54 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) struct Node {
     names: Names,
-    client: Option<BlockingClient>,
+    connection: Option<Connection>,
+}
+
+struct Connection {
+    client: BlockingClient,
+    /// The node's process and its network. `None` if the node was given by its address.
+    local: Option<(Process, NetworkRecord)>,
+}
+
+impl Connection {
+    fn open(global: &Global) -> Result<Connection, ApiError> {
+        let (endpoint, process) = lookup::endpoint_and_process(global)?;
+        let local = process.and_then(|process| Some((process, lookup::record(global)?)));
+        Ok(Connection { client: endpoint.connect_blocking()?, local })
+    }
+
+    /// Whether the node is neither paused nor cut off. On a network without link faults, no node is asked.
+    fn is_usable(&self, global: &Global) -> bool {
+        let Some((process, record)) = &self.local else { return true };
+        if record.has_link_faults() {
+            return lookup::endpoint_and_process(global).is_ok_and(|(_, chosen)| chosen == Some(*process));
+        }
+        !process.is_paused()
+    }
 }
 
 impl Node {
     pub(super) fn new(names: &Names) -> Node {
-        Node { names: names.clone(), client: None }
+        Node { names: names.clone(), connection: None }
+    }
+
+    /// Closes the connection if its node is paused or cut off.
+    fn check_connection(&mut self) {
+        self.connection.take_if(|connection| !connection.is_usable(self.names.global()));
     }
 
     /// Runs a request, and connects first if necessary. Drops the connection if the request suggests that it is broken.
     fn with_client(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
-        let client = match self.client.take() {
-            Some(client) => client,
-            None => lookup::endpoint(self.names.global())?.connect_blocking()?,
+        self.check_connection();
+        let connection = match self.connection.take() {
+            Some(connection) => connection,
+            None => Connection::open(self.names.global())?,
         };
 
-        let answer = request(&client);
+        let answer = request(&connection.client);
         let is_lost =
             answer.as_ref().is_err_and(|error| matches!(error.code, Code::Unknown | Code::Internal));
-        self.client = (!is_lost).then_some(client);
+        self.connection = (!is_lost).then_some(connection);
         answer
     }
 
@@ -70,10 +102,10 @@ impl Node {
             return get.from(&lookup::history_client(self.names.global())?, &self.names);
         }
 
-        let was_connected = self.client.is_some();
+        let was_connected = self.connection.is_some();
         let names = &self.names.clone();
         match self.with_client(|client| get.from(client, names)) {
-            Err(_) if was_connected && self.client.is_none() => {
+            Err(_) if was_connected && self.connection.is_none() => {
                 self.with_client(|client| get.from(client, names))
             }
             answer => answer,
@@ -124,15 +156,17 @@ impl Node {
     }
 
     /// Whether a node is connected that has deleted nothing, so that no other needs to be asked.
-    fn has_whole_history(&self) -> bool {
-        let bounds = self.client.as_ref().and_then(|client| client.ask(Client::history_bounds).ok()?);
+    fn has_whole_history(&mut self) -> bool {
+        self.check_connection();
+        let bounds =
+            self.connection.as_ref().and_then(|open| open.client.ask(Client::history_bounds).ok()?);
         bounds.is_some_and(|bounds| bounds.is_whole())
     }
 
     /// Explains what to do about the failed transaction `id` in the block at `height`.
     pub(super) fn advice(&mut self, height: u64, id: &Hash) -> Answer {
         // The node may have restarted since the last request.
-        self.client = None;
+        self.connection = None;
         self.with_client(|client| {
             let state = client.state_after(height);
             let advice = advice(&state, &past::record(client, height)?, id);

@@ -2,6 +2,7 @@
 
 mod copies;
 mod elections;
+mod partitions;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod storm;
 mod waiting;
@@ -94,8 +95,8 @@ fn exhaustive_nothing_is_mined_while_other_nodes_could_decide_the_same_heights()
     let height = || home.height();
     let before = height();
     for (fault, cause, remedy) in [
-        ("net partition n0", "n1 n2 n3 cannot reach n0", "net heal"),
-        ("net link n0 all --mute", "n1 n2 n3 cannot reach n0", "net heal"),
+        ("net partition n0,n1", "no quorum: 2 of 4", "net heal"),
+        ("net link n0,n1 all --mute", "no quorum: 2 of 4", "net heal"),
         ("net kill n1 n2 n3", "could fork the chain", "net restart n1"),
     ] {
         run(&home, fault);

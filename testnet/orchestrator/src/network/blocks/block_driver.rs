@@ -24,7 +24,7 @@ impl Default for Follower {
 impl Follower {
     /// Makes a block, and returns the height. If blocks come by themselves, only waits a moment for the next one.
     pub async fn next_block(&mut self, record: &NetworkRecord) -> Result<u64, ApiError> {
-        let control = TimeControl::of(record).await?;
+        let control = TimeControl::of(record).await?.on_quorum_side(record).await?;
         let client = control.client();
 
         if control.production().await? == Production::Interval {

@@ -2,14 +2,15 @@
 //!
 //! To *mine* a block, one node of a development network signs it with the keys of all authorities, without a vote. So
 //! consensus cannot stop the other nodes from finalizing different blocks at the same heights. These checks do:
-//! 1. Nothing is mined while a running node does not answer, or is cut off from the mining node.
-//! 2. Nothing is mined while a stopped or paused node has a block that the others lack, or after a quorum of
+//! 1. Nothing is mined while a running node does not answer. If closed links divide the nodes, only the side with a
+//!    quorum mines. The others cannot decide a block without it.
+//! 2. Nothing is mined while a stopped, paused or cut-off node has a block that the others lack, or after a quorum of
 //!    authorities has lost its databases.
 //! 3. Nothing is mined while the stopped and paused nodes are a quorum, unless they make blocks only on request.
-//! 4. After mining, automatic blocks resume only when all running nodes have the mined blocks. A marker file in the
-//!    network's folder remembers this, even if the mining command or the mining node is killed.
+//! 4. After mining, automatic blocks resume only when all running nodes that are not cut off have the mined blocks. A
+//!    marker file in the network's folder remembers this, even if the mining command or the mining node is killed.
 //!
-//! In [`TimeControl`], `nodes` are the nodes that have answered, and the first of them mines. `absent` are the others.
+//! In [`TimeControl`], `nodes` are the nodes that take part, and the first of them mines. `absent` are the others.
 //! A network is *held* while a command has switched it to manual blocks.
 //!
 //! `time.rs` calls `prepare_mining` before it mines (checks 1 to 3), and `prepare_mode` before it sets a production
@@ -19,11 +20,11 @@
 
 use super::{
     block_hold::{Held, mode_name},
-    time::{Absent, TimeControl, list, remedies},
+    time::{Absence, Absent, TimeControl, list, remedies},
 };
 use crate::network::{
-    faults::links::{Faults, Quorum},
-    health::{Health, closed_links, forecast::QuorumForecast},
+    faults::{links::Quorum, partition::Partition},
+    health::{Health, forecast::QuorumForecast},
     node::NodeState,
     stored::{
         folders::unwritable,
@@ -81,14 +82,15 @@ impl TimeControl {
         NetworkDir::at(self.dir()).mined().clear().map_err(unwritable)
     }
 
-    /// Waits until all running nodes have the same last block.
+    /// Waits until all running nodes that are not cut off have the same last block.
     async fn spread_mined_blocks(&self, mode: Production) -> Result<(), ApiError> {
         if self.absent.is_empty() && self.all_have_same_head().await {
             return Ok(());
         }
 
         // Connect again, because nodes may have ended or come back since this command began.
-        let control = TimeControl::of(&self.record()?).await?;
+        let record = self.record()?;
+        let control = TimeControl::of(&record).await?.on_quorum_side(&record).await?;
         control.check_one_chain(mode).await?;
 
         // Repeat, because a node may still be mining for a client that has gone.
@@ -144,7 +146,7 @@ impl TimeControl {
         }
 
         // A node that runs but does not answer could not be held.
-        if let Some(silent) = self.absent.iter().find(|absent| absent.state == NodeState::Running) {
+        if let Some(silent) = self.absent.iter().find(|absent| absent.cause == Absence::Silent) {
             return Err(might_fork(std::slice::from_ref(silent), "and may be producing blocks"));
         }
 
@@ -168,7 +170,7 @@ impl TimeControl {
         Ok(())
     }
 
-    /// Fails if a stopped or paused node has a block that no connected node has.
+    /// Fails if an absent node has a block that no connected node has.
     async fn check_no_absent_node_is_ahead(&self, record: &NetworkRecord) -> Result<(), ApiError> {
         // Positions are compared by branch first, because a revert starts a new branch at a lower height.
         let controls = self.controls().await?;
@@ -199,34 +201,31 @@ impl TimeControl {
         Quorum::count(seats.map(|seat| (seat.power, has_node(&seat.id) && is_absent(&seat.id))))
     }
 
-    /// Fails if cut or muted links separate a connected node from the mining node.
-    async fn check_links(&self) -> Result<(), ApiError> {
-        // Most networks have no closed links. The files show that without asking any node.
-        if !self.nodes.iter().any(|node| node.record.folder().link_faults().exists()) {
-            return Ok(());
-        }
-        let record = self.record()?;
-        if closed_links(&record, &Faults::read(&record).unwrap_or_default()).is_empty() {
+    /// Fails if cut or muted links divide the network, unless all connected nodes are on a side that has a quorum.
+    pub(super) async fn check_links(&self) -> Result<(), ApiError> {
+        // Most networks have no link faults, and then the record need not be read.
+        if !self.nodes.iter().any(|node| node.record.folder().link_faults().exists())
+            && self.absent.iter().all(|absent| absent.cause != Absence::CutOff)
+        {
             return Ok(());
         }
 
-        // Find the nodes that can exchange messages with the mining node, directly or through others.
-        let Some(QuorumForecast { snapshot, .. }) = QuorumForecast::of(&record).await else { return Ok(()) };
-        let first = &self.nodes[0].record.name;
-        let Some(mining_node) = snapshot.nodes.iter().find(|node| snapshot.name(&node.account) == *first)
-        else {
-            return Ok(());
-        };
-        let reachable =
-            Vec::from_iter(snapshot.group_of(mining_node).iter().map(|account| snapshot.name(account)));
+        let Some(partition) = Partition::of(&self.record()?).await else { return Ok(()) };
+        if let Some(error) = partition.no_quorum {
+            return Err(error);
+        }
 
         let names = self.nodes.iter().map(|node| node.record.name.clone());
-        let cut_off = Vec::from_iter(names.filter(|name| !reachable.contains(name)));
+        let cut_off = Vec::from_iter(names.filter(|name| partition.cut_off.contains(name)));
         if cut_off.is_empty() {
             return Ok(());
         }
 
-        let sentence = format!("{} cannot reach {first}, because links are cut or muted", cut_off.join(" "));
+        let sentence = format!(
+            "{} cannot reach {}, because links are cut or muted",
+            cut_off.join(" "),
+            partition.leading.join(" ")
+        );
         Err(ApiError::named(
             Code::PolicyViolation,
             ErrorName::MightFork,

@@ -27,6 +27,7 @@
 //!    interval, do up to [`STEP`] come at once, and the rest of their time is saved.
 //! 9. If epochs wait for weights, a validator counts as computing for [`QUIET`] after its weights are in a block. It
 //!    may be about to wait for the next epoch, and must not miss it. One whose link is closed gets no time.
+//! 10. A neuron whose node is cut off sees no block, and so gets no time.
 
 use super::{listeners::Listeners, sales, time::TimeControl};
 use crate::{
@@ -156,8 +157,11 @@ impl Pace {
         // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
+        let behind_partition = neuron_links::behind_partition(record).await;
         for &neuron in &running {
-            if self.epochs_wait && neuron_links::is_closed(neuron) {
+            if behind_partition.contains(&neuron.name)
+                || (self.epochs_wait && neuron_links::is_closed(neuron))
+            {
                 continue;
             }
 

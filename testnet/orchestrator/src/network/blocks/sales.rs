@@ -201,10 +201,11 @@ pub(crate) async fn before_block(record: &NetworkRecord) -> Result<(), ApiError>
         .map_err(|_| ApiError::stopping())?
 }
 
-/// The first node that is not paused and answers.
+/// The first node that is not paused and answers. One that is cut off is the last choice.
 fn connect(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
     let mut client = Err(ApiError::stopping());
-    for node in record.nodes.iter().filter(|node| !node.process.is_some_and(|process| process.is_paused())) {
+    let awake = record.nodes.iter().filter(|node| !node.process.is_some_and(|process| process.is_paused()));
+    for node in record.cut_off_last(awake) {
         if client.is_err() {
             client = node
                 .endpoint()

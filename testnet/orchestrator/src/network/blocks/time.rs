@@ -12,7 +12,8 @@
 //!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in
 //!    transit.
 //! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
-//!    is down catches up later, unless that could fork the chain (`fork_guard.rs`).
+//!    is down catches up later, unless that could fork the chain (`fork_guard.rs`). So does a node that is cut off:
+//!    after `on_quorum_side`, it is neither held nor waited for, and keeps its mode.
 //! 3. Mining and the end of a hold wait for their *turn*, which is the network's lock (`turn.rs`), unless the command
 //!    has it already.
 //! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
@@ -27,13 +28,17 @@ pub use super::block_hold::mode_name;
 
 use super::block_hold::{Held, Holding};
 use crate::network::{
+    faults::partition::Partition,
     health::{
         Health,
         node_requests::{in_order, in_time},
         with_quorum,
     },
     node::{Node, NodeState, disagreement, reach},
-    stored::{record::NetworkRecord, turn::Turn},
+    stored::{
+        record::{NetworkRecord, NodeRecord},
+        turn::Turn,
+    },
 };
 use std::{
     fmt,
@@ -102,28 +107,52 @@ impl Productions {
     }
 }
 
-/// A node that is stopped, paused, or does not answer.
+/// A node that takes no part in a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Absent {
     pub(crate) name: String,
-    /// The state of its process. `Running` means that the process runs but does not answer.
-    pub(crate) state: NodeState,
+    pub(crate) cause: Absence,
+}
+
+/// Why a node takes no part in a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Absence {
+    /// Its process runs, but does not answer.
+    Silent,
+    Paused,
+    Ended,
+    /// Closed links separate it from the side that has the quorum.
+    CutOff,
 }
 
 impl Absent {
-    /// The command that resumes or restarts the node.
+    /// A node that has not answered.
+    fn unanswered(node: &NodeRecord) -> Absent {
+        let cause = match NodeState::of(node.process) {
+            NodeState::Running => Absence::Silent,
+            NodeState::Paused => Absence::Paused,
+            NodeState::Ended => Absence::Ended,
+        };
+        Absent { name: node.name.clone(), cause }
+    }
+
+    /// The command that brings the node back.
     pub fn remedy(&self) -> String {
-        let verb = if self.state == NodeState::Paused { "resume" } else { "restart" };
-        pastable(format!("taonet net {verb} {}", self.name))
+        pastable(match self.cause {
+            Absence::Silent | Absence::Ended => format!("taonet net restart {}", self.name),
+            Absence::Paused => format!("taonet net resume {}", self.name),
+            Absence::CutOff => "taonet net heal".to_owned(),
+        })
     }
 }
 
 impl fmt::Display for Absent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let what = match self.state {
-            NodeState::Running => "is not responding",
-            NodeState::Paused => "is paused",
-            NodeState::Ended => "is not running",
+        let what = match self.cause {
+            Absence::Silent => "is not responding",
+            Absence::Paused => "is paused",
+            Absence::Ended => "is not running",
+            Absence::CutOff => "is cut off",
         };
         write!(f, "{} {what}", self.name)
     }
@@ -154,9 +183,7 @@ impl TimeControl {
         for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
                 Ok(client) => nodes.push(Node { record: node.clone(), client }),
-                Err(error) if error.is(ErrorName::NodeSilent) => {
-                    absent.push(Absent { name: node.name.clone(), state: NodeState::of(node.process) });
-                }
+                Err(error) if error.is(ErrorName::NodeSilent) => absent.push(Absent::unanswered(node)),
                 Err(error) => return Err(error),
             }
         }
@@ -167,7 +194,7 @@ impl TimeControl {
         }
 
         let sentence = format!("no node of {} is responding: {}", record.id, list(&absent));
-        let remedy = if absent.iter().any(|absent| absent.state != NodeState::Ended) {
+        let remedy = if absent.iter().any(|absent| absent.cause != Absence::Ended) {
             remedies(&absent)
         } else {
             record.how_to_resume()
@@ -180,6 +207,25 @@ impl TimeControl {
         Ok(TimeControl { turn: Arc::downgrade(turn), ..TimeControl::of(record).await? })
     }
 
+    /// Leaves out the nodes that are cut off from the side with the quorum, so that mining needs only that side. If no
+    /// side has a quorum, all nodes stay, and mining fails.
+    pub async fn on_quorum_side(mut self, record: &NetworkRecord) -> Result<TimeControl, ApiError> {
+        let Some(Partition { leading, no_quorum: None, .. }) = Partition::of(record).await else {
+            return Ok(self);
+        };
+
+        // The nodes of that side may have started only after this command has connected.
+        let is_leading = |node: &Node| leading.contains(&node.record.name);
+        if !self.nodes.iter().any(is_leading) {
+            return Ok(self);
+        }
+
+        let cut_off = self.nodes.extract_if(.., |node| !is_leading(node));
+        self.absent.extend(cut_off.map(|node| Absent { name: node.record.name, cause: Absence::CutOff }));
+        self.validators = working_validators(record, self.client().control().await?.height);
+        Ok(self)
+    }
+
     /// Returns the network's lock. Waits for it, unless the command has it already.
     async fn turn(&self, work: &str) -> Result<Arc<Turn>, ApiError> {
         match self.turn.upgrade() {
@@ -188,7 +234,7 @@ impl TimeControl {
         }
     }
 
-    /// The nodes that are stopped, paused, or do not answer.
+    /// The nodes that are stopped, paused, silent or cut off.
     pub fn absent(&self) -> &[Absent] {
         &self.absent
     }
@@ -442,12 +488,28 @@ impl TimeControl {
         let clients = Vec::from_iter(self.nodes.iter().map(|node| &node.client));
         let reached =
             async { reach(&self.nodes, height, time_limit, progress).await.map_err(|(_, error)| error) };
-        with_quorum(self.dir(), &clients, reached).await
+        let reached = with_quorum(self.dir(), &clients, reached).await;
+
+        // A node that is cut off has no quorum, but the other side may have one.
+        if reached.as_ref().is_err_and(|error| error.is(ErrorName::NoQuorum)) {
+            self.check_links().await?;
+        }
+        reached
     }
 
     /// How long the other nodes may take to fetch this number of mined blocks.
     pub fn time_limit(blocks: u64) -> Duration {
         SYNC_TIMEOUT + Duration::from_secs(blocks / SLOWEST_SYNC)
+    }
+
+    /// Fails if the node that has received a transaction is cut off, so that no mined block would have it.
+    pub fn need_connected(&self, node: &str) -> Result<(), ApiError> {
+        let is_cut_off = |absent: &&Absent| absent.name == node && absent.cause == Absence::CutOff;
+        let Some(cut_off) = self.absent.iter().find(is_cut_off) else { return Ok(()) };
+
+        let sentence = format!("nothing was mined: {cut_off} from the nodes that have a quorum");
+        let remedy = format!("Run `{}`, and then `taonet dev mine 1`.", cut_off.remedy());
+        Err(ApiError::named(Code::PolicyViolation, ErrorName::NoQuorum, sentence, &remedy))
     }
 
     /// Fails if a node is absent.
@@ -500,5 +562,8 @@ pub(crate) fn list(absent: &[Absent]) -> String {
 
 /// The commands that bring the nodes back, separated by semicolons.
 pub(crate) fn remedies(absent: &[Absent]) -> String {
-    absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
+    let mut remedies = Vec::from_iter(absent.iter().map(Absent::remedy));
+    // One command brings back all nodes that are cut off.
+    remedies.dedup();
+    remedies.join("; ")
 }

@@ -20,6 +20,7 @@ pub use traffic::{Traffic, traffic};
 
 use super::links::Change;
 use crate::network::{
+    faults::partition::Partition,
     node::{NodeState, request_failure},
     stored::record::{NetworkRecord, NeuronRecord},
 };
@@ -254,6 +255,18 @@ pub(crate) fn is_closed(neuron: &NeuronRecord) -> bool {
 /// Whether the neuron's link has any fault.
 pub(crate) fn has_faults(neuron: &NeuronRecord) -> bool {
     OwnLink::of(neuron).is_some_and(|own| own.has_faults())
+}
+
+/// The names of the neurons that use a node that is cut off, and so see no new blocks. Only a neuron with ports of its
+/// own can be recognized.
+pub(crate) async fn behind_partition(record: &NetworkRecord) -> Vec<String> {
+    let Some(partition) = Partition::of(record).await else { return Vec::new() };
+    let reports = Reports::ask(record).await;
+
+    let is_behind = |neuron: &&NeuronRecord| {
+        reports.nodes_in_use(neuron).iter().any(|node| partition.cut_off.contains(node))
+    };
+    record.neurons.iter().filter(is_behind).map(|neuron| neuron.name.clone()).collect()
 }
 
 /// Whether a fault keeps the neuron from working, so that no block should wait for it. `since` is the height at which

@@ -11,7 +11,11 @@ use super::{
     weight_rules,
 };
 use crate::network::{
-    calls::Wanted, faults::neuron_links, node::NodeState, programs::watchdog, stored::record::NeuronRecord,
+    calls::Wanted,
+    faults::neuron_links,
+    node::NodeState,
+    programs::watchdog,
+    stored::record::{NetworkRecord, NeuronRecord},
 };
 use std::{
     collections::{BTreeMap, btree_map::Entry},
@@ -137,6 +141,8 @@ impl<'c> Look<'c> {
 pub(crate) enum Hindrance {
     /// A fault has been injected into its link to the nodes.
     Fault,
+    /// It uses a node that is cut off from the others.
+    Partition,
     /// The chain would refuse its weights with this error.
     Refusal(ApiError),
 }
@@ -144,11 +150,15 @@ pub(crate) enum Hindrance {
 impl Hindrance {
     pub(crate) async fn of(
         client: &Client,
+        record: &NetworkRecord,
         neuron: &NeuronRecord,
         facts: &Facts,
     ) -> Result<Option<Hindrance>, ApiError> {
         if neuron_links::is_excused(neuron, facts.chain.map_or(0, |chain| chain.last_epoch)).await {
             return Ok(Some(Hindrance::Fault));
+        }
+        if neuron_links::behind_partition(record).await.contains(&neuron.name) {
+            return Ok(Some(Hindrance::Partition));
         }
         let refusal = if facts.is_validator { weight_rules::why(client, neuron).await? } else { None };
         Ok(refusal.map(Hindrance::Refusal))
@@ -160,6 +170,7 @@ impl Hindrance {
             Hindrance::Fault => {
                 format!("not waiting for {}, because its connection has a fault", neuron.name)
             }
+            Hindrance::Partition => format!("not waiting for {}, because its node is cut off", neuron.name),
             Hindrance::Refusal(refusal) => weight_rules::not_awaited(neuron, refusal),
         }
     }

@@ -19,7 +19,7 @@ pub async fn of(record: &NetworkRecord) -> Vec<String> {
     let programs = record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle());
     let mut warnings = Vec::from_iter(missed_blocks(record));
 
-    let Some(node) = record.nodes.iter().find(|node| node.is_running()) else { return warnings };
+    let Some(node) = record.leading_node().await else { return warnings };
     for validator in programs.filter(|neuron| neuron.is_validator()) {
         let asked = async { weight_for_itself(&node.connect().await?, validator).await };
         let Ok(warning) = in_time(&node.name, Box::pin(asked)).await else { break };

@@ -87,7 +87,7 @@ impl Awaited {
     /// Finds the running neurons that have yet to publish an axon or to set weights.
     async fn ask_chain(&mut self, record: &NetworkRecord) -> Result<(), ApiError> {
         let runs = |process| NodeState::of(process) == NodeState::Running;
-        let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
+        let Some(node) = record.leading_node().await else { return Ok(()) };
         let client = node.connect().await?;
 
         let mut unlikely_suspects = Vec::new();

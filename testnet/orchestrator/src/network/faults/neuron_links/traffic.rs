@@ -47,6 +47,18 @@ impl Reports {
         Some(NeuronTraffic { is_partial: sum.is_partial || self.is_partial, ..sum })
     }
 
+    /// The nodes to which a neuron is connected. If it has no connection now, those that it has used before.
+    pub(super) fn nodes_in_use(&self, neuron: &NeuronRecord) -> Vec<String> {
+        let nodes_with = |count: fn(NeuronTraffic) -> u64| {
+            let own = self.links.iter().filter(|(_, link)| link.name == neuron.name);
+            let used = own.filter(|(_, link)| link.traffic.map_or(0, count) > 0);
+            Vec::from_iter(used.map(|(node, _)| node.clone()))
+        };
+
+        let connected = nodes_with(|traffic| traffic.open_connections);
+        if connected.is_empty() { nodes_with(|traffic| traffic.connections) } else { connected }
+    }
+
     /// The running node to which a neuron has sent most. If it has sent nothing, the one that it will ask first.
     pub(super) fn most_used<'r>(&self, record: &'r NetworkRecord, index: usize) -> Option<&'r str> {
         let neuron = &record.neurons[index];
