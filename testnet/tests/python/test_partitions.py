@@ -45,7 +45,7 @@ def test_a_test_advances_whichever_node_is_cut_off(taonet: Taonet, blocks: str, 
         assert net.subnet().last_epoch > epoch
 
         goal = net.height + 2
-        net.until(lambda: net.height >= goal)
+        net.until(lambda goal=goal: net.height >= goal)
         net.fund("zoe", 1)
         assert net.balance("zoe") == funded
 

@@ -157,7 +157,7 @@ impl Pace {
         // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
-        let behind_partition = neuron_links::behind_partition(record).await;
+        let behind_partition = record.neurons_cut_off().await;
         for &neuron in &running {
             if behind_partition.contains(&neuron.name)
                 || (self.epochs_wait && neuron_links::is_closed(neuron))

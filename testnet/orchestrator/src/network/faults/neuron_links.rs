@@ -20,7 +20,6 @@ pub use traffic::{Traffic, traffic};
 
 use super::links::Change;
 use crate::network::{
-    faults::partition::Partition,
     node::{NodeState, request_failure},
     stored::record::{NetworkRecord, NeuronRecord},
 };
@@ -257,16 +256,12 @@ pub(crate) fn has_faults(neuron: &NeuronRecord) -> bool {
     OwnLink::of(neuron).is_some_and(|own| own.has_faults())
 }
 
-/// The names of the neurons that use a node that is cut off, and so see no new blocks. Only a neuron with ports of its
-/// own can be recognized.
-pub(crate) async fn behind_partition(record: &NetworkRecord) -> Vec<String> {
-    let Some(partition) = Partition::of(record).await else { return Vec::new() };
+/// The names of the neurons that use one of these nodes. Only a neuron with ports of its own can be recognized.
+pub(super) async fn users_of(record: &NetworkRecord, nodes: &[String]) -> Vec<String> {
     let reports = Reports::ask(record).await;
-
-    let is_behind = |neuron: &&NeuronRecord| {
-        reports.nodes_in_use(neuron).iter().any(|node| partition.cut_off.contains(node))
-    };
-    record.neurons.iter().filter(is_behind).map(|neuron| neuron.name.clone()).collect()
+    let is_user =
+        |neuron: &&NeuronRecord| reports.nodes_in_use(neuron).iter().any(|node| nodes.contains(node));
+    record.neurons.iter().filter(is_user).map(|neuron| neuron.name.clone()).collect()
 }
 
 /// Whether a fault keeps the neuron from working, so that no block should wait for it. `since` is the height at which

@@ -5,7 +5,7 @@
 //!
 //! Most networks have no link faults. Their folders show that, so no node is asked.
 
-use super::links::Faults;
+use super::{links::Faults, neuron_links};
 use crate::network::{
     connections::block_on,
     health::{closed_links, forecast::QuorumForecast},
@@ -59,13 +59,19 @@ impl Partition {
 }
 
 impl NetworkRecord {
-    /// Whether a link between nodes has a fault of any kind. This reads no file, so it is cheap enough for every request.
+    /// Whether a link between nodes has any fault. This reads no file, so it is cheap enough for every request.
     pub fn has_link_faults(&self) -> bool {
         self.nodes.iter().any(|node| node.folder().link_faults().exists())
     }
 
     fn has_closed_links(&self) -> bool {
         self.has_link_faults() && !closed_links(self, &Faults::read(self).unwrap_or_default()).is_empty()
+    }
+
+    /// The names of the neurons that use a node that is cut off, and so see no new blocks.
+    pub(crate) async fn neurons_cut_off(&self) -> Vec<String> {
+        let Some(partition) = Partition::of(self).await else { return Vec::new() };
+        neuron_links::users_of(self, &partition.cut_off).await
     }
 
     /// The first running node that is not cut off.

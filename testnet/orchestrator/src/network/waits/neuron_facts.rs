@@ -157,7 +157,7 @@ impl Hindrance {
         if neuron_links::is_excused(neuron, facts.chain.map_or(0, |chain| chain.last_epoch)).await {
             return Ok(Some(Hindrance::Fault));
         }
-        if neuron_links::behind_partition(record).await.contains(&neuron.name) {
+        if record.neurons_cut_off().await.contains(&neuron.name) {
             return Ok(Some(Hindrance::Partition));
         }
         let refusal = if facts.is_validator { weight_rules::why(client, neuron).await? } else { None };
