@@ -160,8 +160,8 @@ call_errors! {
     204 NotEnoughStakeToWithdraw InsufficientBalance "The stake is smaller than the amount."
         "Use at most the stake you hold with this hotkey on this subnet.";
     205 InsufficientLiquidity InsufficientLiquidity
-        "The pool cannot fill this order. The amount is probably too small, or above 1,000 times the reserve."
-        "Use another amount; look at the reserves of the subnet's pool.";
+        "The pool cannot fill this order."
+        "Use an amount that is large enough to trade, and at most 1,000 times the pool's reserve.";
     206 SlippageTooHigh InsufficientLiquidity "The whole order cannot be filled within the limit price."
         "Allow a partial fill, use a smaller amount, or loosen the limit.";
     207 SubtokenDisabled SubtokenDisabled "The subnet has not been started, so its token cannot be traded."

@@ -26,7 +26,7 @@ use taonet_chain::{
     query,
     state::{Overlay, StateRead},
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::{amount::Tao, pool::MAX_INPUT_RATIO};
 
 /// The longest wait that can be detected, in blocks.
 const LONGEST_WAIT: u64 = 1 << 32;
@@ -142,6 +142,7 @@ impl FailedCall<'_> {
             .wait()
             .or_else(|| self.range())
             .or_else(|| self.shortfall())
+            .or_else(|| self.oversized_trade())
             .or_else(|| self.foreign_hotkey());
         let text = text.unwrap_or_else(|| match (error, call) {
             (AmountTooLow | NotEnoughStakeToWithdraw, _) if self.has_no_stake() => {
@@ -198,6 +199,27 @@ impl FailedCall<'_> {
         });
 
         Vec::from_iter(text.split(' ').map(|word| self.with_value(word))).join(" ")
+    }
+
+    fn oversized_trade(&self) -> Option<String> {
+        if self.error != CallError::InsufficientLiquidity {
+            return None;
+        }
+
+        let pool = |netuid| Some(subnets::state_of(self.state, netuid)?.pool);
+        let describe = |units: u64, reserve: u64, unit: char| {
+            let most = reserve.saturating_mul(MAX_INPUT_RATIO);
+            (units > most).then(|| {
+                format!("The amount is too large for the pool, which takes at most {} {unit}.", amount(most))
+            })
+        };
+
+        if let Call::AddStake { netuid, amount, .. } | Call::AddStakeLimit { netuid, amount, .. } = *self.call
+        {
+            return describe(amount.units(), pool(netuid)?.tao.units(), 'τ');
+        }
+        let flow = self.call.stake_flow()?;
+        describe(flow.amount?.units(), pool(flow.from?.1)?.alpha.units(), 'α')
     }
 
     fn shortfall(&self) -> Option<String> {
