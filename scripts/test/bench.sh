@@ -29,7 +29,7 @@ audit) sh scripts/test/python.sh bench-audit "$@" ;;
 contracts) bench --workspace --bench network -- contracts "$@" ;;
 page)
     sh scripts/test/page.sh install
-    PAGE_SCRIPT="testnet/benches/page.js testnet/benches/explorer.js" \
+    PAGE_SCRIPT="testnet/benches/page.js testnet/benches/class.js testnet/benches/explorer.js" \
         python3 -B scripts/test/limit.py 3600 sh scripts/test/page.sh ;;
 instructions)
     mkdir -p "$target"

@@ -123,7 +123,8 @@ async function readOlderBlocks(wanted) {
   if (!hasOlderBlocks(wanted)) return;
 
   const { firstBlock } = wanted;
-  const from = Math.max(earliestBlock(), firstBlock - BLOCKS_PER_REQUEST);
+  // All pages cut the past at the same blocks, so that the server reads each part only once.
+  const from = Math.max(earliestBlock(), firstBlock - 1 - (firstBlock - 2) % BLOCKS_PER_REQUEST);
   const older = await readBlocks(wanted, from, firstBlock - 1);
   // `readNewBlocks` may have begun again meanwhile.
   if (wanted.firstBlock !== firstBlock) return;
@@ -165,7 +166,7 @@ function describeHistory() {
   if (loaded.firstBlock === undefined) return '';
   const start = `History from block ${number(Math.max(loaded.firstBlock, earliestBlock()))}.`;
   if (loaded.hasHistoryFailed) return `${start} Some of the past could not be loaded.`;
-  return hasOlderBlocks(loaded) && state.cursor === undefined ? `${start} Loading earlier blocks …` : start;
+  return hasOlderBlocks(loaded) ? `${start} Loading earlier blocks …` : start;
 }
 
 PANELS.alpha_price.remark = PANELS.events.remark = describeHistory;

@@ -1,12 +1,12 @@
 // The page of a running network: it polls the API, and its buttons run commands.
 //
 // Rules:
-// 1. A hidden page asks nothing. While a warp runs, or the reader looks at the past or into the explorer, it asks
-//    only for the network.
+// 1. A hidden page asks nothing. While a warp runs, or the reader looks into the explorer, it asks only for the
+//    network. While the reader looks at the past, it reads no new blocks.
 // 2. Every list is bounded.
 // 3. The token begins the fragment of the address, which a browser never sends by itself.
-// 4. The page asks for the network also while it reads the past. It says "Live" only if the network answers, no
-//    fault has stopped the chain, and the plots have every block that the last poll but one announced.
+// 4. The page asks for the network also while it reads the past. It says "Live" only if the network answers, the
+//    chain is neither stopped nor paused, and the plots have every block that the last poll but one announced.
 
 const POLL_MS = 500;
 /** After so long without an answer, the page says that it waits. */
@@ -61,23 +61,6 @@ async function act(command) {
   wake();
 }
 
-/** Runs the command of Buy or Sell, and says below these buttons what came of it. */
-async function trade(command) {
-  const say = (textContent, className) => Object.assign($('#traded'), { textContent, className });
-  const [{ trader }, { netuid, name }] = [state.network, shownSubnet()];
-  say('Waiting for the trade to be included in a block …', 'hint').scrollIntoView({ block: 'nearest' });
-  follow();
-  const { ok, text, json } = await api('command', `--json ${command}`).catch(error => ({ text: error.message }));
-  wake();
-  if (!ok) return say(json?.error ? describe(json.error) : text, 'failed');
-  const { fields } = json.events.findLast(event => ['StakeAdded', 'StakeRemoved'].includes(event.name));
-  const size = (fields.alpha_out ?? fields.alpha_in + fields.fee) / 1e9;
-  const cost = (fields.tao_in ?? fields.tao_out) / 1e9;
-  const pause = state.network.production === 'interval' ? '' : ' The shares change only as more blocks are produced.';
-  say(`${trader} ${'tao_in' in fields ? 'bought' : 'sold'} ${alpha(size)} of subnet ${netuid} ${name} for `
-    + `${tao(cost)} in block ${number(json.height)}, at ${alphaPrice(cost / size)} each.${pause}`, '');
-}
-
 function follow() {
   closeStory();
   choose({ cursor: undefined });
@@ -89,7 +72,7 @@ function forgetOtherPast() {
   if (key === loaded.key) return;
   const height = Math.max(0, state.network.height - BLOCKS_PER_REQUEST);
   [loaded, validators] = [{ key, netuid: state.netuid, height }, []];
-  setText($('#traded'), '');
+  forgetTrade();
   Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [], isLoading: true });
   follow();
 }
@@ -113,9 +96,12 @@ async function poll() {
   forgetOtherPast();
   dueHeight = Math.min(before.height, height);
   setWaiting(!answers);
+  if (height !== before.height) checkPendingTrade();
   const isWarping = before.height > 0 && height - before.height > BLOCKS_PER_REQUEST;
-  if (answers && !isWarping && state.cursor === undefined && !state.view) reading ??= catchUp(loaded, height);
+  const reads = answers && !isWarping && !state.view;
+  if (reads && state.cursor === undefined) reading ??= catchUp(loaded, height);
   else loaded.problem = undefined;
+  if (reads && state.cursor !== undefined) readHistory(loaded);
   const until = network.safe_mode_until;
   const safeMode = until && `Safe mode: funds are frozen until block ${until.toLocaleString('en')}.`;
   const text = loaded.problem ?? safeMode;
@@ -138,7 +124,7 @@ async function readPast(wanted) {
   wanted.hasParameters &&= marks.every(mark => mark.kind !== 'event');
   if (state.network.dev && last !== undefined && !wanted.hasParameters) {
     const read = what => api(`${what}?netuid=${wanted.netuid}`);
-    parameters = (await read('parameters')).parameters.filter(parameter => parameter.who !== 'fixed');
+    parameters = (await read('parameters')).parameters.filter(({ who }) => ['owner', 'root'].includes(who));
     ({ validators } = await read('validators'));
     wanted.hasParameters = true;
     showParameter();
@@ -157,18 +143,15 @@ function showParameter() {
   render();
 }
 
+/** A value in a command is one word of ASCII: `0.5 τ` becomes `0.5TAO`. Errors suggest values in quotes. */
+const typedWord = field => field.value.trim().replace(/^"(.*)"$/, '$1')
+  .replace(/\s+(?=\D)/g, '').replace(/τ$/, 'TAO').replace(/α$/, 'alpha');
+
 /** The label and the command of each button, by the id of its form. A button without a command is disabled. */
 function buttons() {
-  const { netuid, network: { production, nodes, checkpoints, trader } } = state;
-  const [hotkey, parameter, saved] = ['hotkey', 'parameter', 'saved'].map(id => $(`#${id}`).value.trim());
-  // A value in a command is one word of ASCII: `0.5 τ` becomes `0.5TAO`. Errors suggest values in quotes.
-  const [amount, value] = ['amount', 'value'].map(id => $(`#${id}`).value.trim().replace(/^"(.*)"$/, '$1')
-    .replace(/\s+(?=\D)/g, '').replace(/τ$/, 'TAO').replace(/α$/, 'alpha'));
-  const order = verb => {
-    // Only a command of `dev` mines the block that a paused network needs.
-    const start = production === 'manual' ? `dev impersonate ${trader} -- ${verb}-stake` : `stake ${verb} -k ${trader}`;
-    return shownSubnet() && hotkey && amount && `${start} -H ${hotkey} -u ${netuid} --amount ${amount}`;
-  };
+  const { netuid, network: { production, nodes, checkpoints } } = state;
+  const [parameter, saved] = ['parameter', 'saved'].map(id => $(`#${id}`).value.trim());
+  const value = typedWord($('#value'));
   const half = nodes.slice(0, nodes.length / 2).map(node => node.name).join();
   let free = 1;
   while (checkpoints.includes(`c${free}`)) free++;
@@ -178,8 +161,8 @@ function buttons() {
     warp: ['Next epoch', shownSubnet() && `dev warp --epochs 1 -u ${netuid}`],
     partition: ['Partition', half && `net partition ${half}`],
     heal: ['Heal links', 'net heal'],
-    buy: ['Buy with τ', order('add')],
-    sell: ['Sell α', order('remove')],
+    buy: ['Buy with τ', tradeCommand('add')],
+    sell: ['Sell α', tradeCommand('remove')],
     set: ['Set', value && `dev set-param ${netuid} ${parameter} ${value}`],
     checkpoint: ['Save', `dev checkpoint c${free}`],
     revert: ['Revert', saved && `dev revert ${saved}`],
@@ -195,10 +178,16 @@ const CONTROLS = {
 function showControls() {
   $('#controls').hidden = $('#trade').hidden = !state.network.dev;
   if (!state.network.dev) return;
-  setOptions($('#saved'), state.network.checkpoints.map(name => [name, name]));
+  const { checkpoints } = state.network;
+  const newest = checkpoints.findLast(name => ![...$('#saved').options].some(option => option.value === name));
+  const chosen = newest ?? $('#saved').value;
+  setOptions($('#saved'), checkpoints.map(name => [name, name]));
+  if (checkpoints.includes(chosen)) $('#saved').value = chosen;
   const option = ({ hotkey, name }) => [name in state.network.participants ? name : hotkey, name];
   const ofEpoch = shownEpoch()?.neurons.filter(isValidator) ?? [];
-  setOptions($('#hotkey'), (ofEpoch.length ? ofEpoch : validators).map(option));
+  const offered = ofEpoch.length ? ofEpoch : validators;
+  setOptions($('#hotkey'), offered.map(option));
+  showHoldings(offered[$('#hotkey').selectedIndex]);
   for (const [id, [label, command]] of Object.entries(buttons())) {
     const [button, code] = $(`#${id}`).children;
     setText(button, label);
@@ -251,8 +240,9 @@ function showLag() {
   const blocks = state.isLoading || loaded.height < dueHeight ? state.network.height - loaded.height : 0;
   const lag = isWaiting ? 'Waiting for the network'
     : state.network.notice?.stopped ? 'Chain stopped' : blocks > 0 && `${inBlocks(blocks)} behind`;
-  setAttributes($('#follow'), { 'aria-pressed': follows }).classList.toggle('behind', follows && !!lag);
-  setText($('#follow'), follows && lag || 'Live');
+  const [text, className] = !follows ? ['Live', ''] : lag ? [lag, 'behind']
+    : state.network.production === 'manual' ? ['Paused', 'paused'] : ['Live', ''];
+  setText(setAttributes($('#follow'), { 'aria-pressed': follows, class: className }), text);
 }
 
 async function watch() {
@@ -266,7 +256,7 @@ async function watch() {
 }
 
 PANELS.governance = {
-  title: 'Governance', plot: bars,
+  title: 'Governance', plot: bars, isPresent: true,
   hint: 'Who can change the rules, and the safeguards against theft. Mainnet has no holder votes and no guards.',
   needs: () => [state.network],
   data() {
@@ -324,7 +314,7 @@ for (const form of document.querySelectorAll('.controls form')) {
     event.preventDefault();
     if (button.ariaBusy) return;
     button.ariaBusy = true;
-    await (form.closest('#trade') ? trade : act)(buttons()[form.id][1]);
+    await (form.id in TRADE_VERBS ? trade(TRADE_VERBS[form.id]) : act(buttons()[form.id][1]));
     button.ariaBusy = null;
   };
 }

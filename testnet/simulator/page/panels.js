@@ -29,6 +29,8 @@ let source;
 const shownBlock = () => state.cursor ?? state.network.height;
 const epochAt = block => state.epochs.findLast(epoch => epoch.block <= block);
 const shownEpoch = () => epochAt(shownBlock());
+/** While the slider of the live page is in the past, what still tells of the present says so. */
+const asPresent = label => !state.range && state.cursor !== undefined ? `${label} (now)` : label;
 const shownSubnet = () => state.network.subnets.find(subnet => subnet.netuid === state.netuid);
 const methodOf = neuron => state.network.participants[neuron.name]?.method ?? '';
 const isValidator = neuron => neuron.validates;
@@ -206,7 +208,7 @@ const PANELS = {
     ...matrix('weight', 'Weights', 'How validators score miners. Consensus clips the striped part.',
       cell => [cell.weight, cell.clipped],
       (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
-    why: () => explainSubnet('The scores behind the weights', 'scores'),
+    why: () => explainSubnet(asPresent('The scores behind the weights'), 'scores'),
   },
   bonds: matrix('bond', 'Bonds', 'Each validator’s share of a miner’s bonds, which determine dividends.',
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
@@ -232,10 +234,10 @@ const PANELS = {
         trades: state.marks.filter(isTrade),
         click: (cursor, _, mark) => mark ? openMark(mark) : choose({ cursor }),
       })),
-    why: () => explainSubnet('Why the price moves', 'price'),
+    why: () => explainSubnet(asPresent('Why the price moves'), 'price'),
   },
   subnets: {
-    title: 'Emission by subnet', plot: bars,
+    title: 'Emission by subnet', plot: bars, isPresent: true,
     hint: 'New TAO per block, by default split by moving price.',
     // A report has no “Why?” that could explain the gate.
     remark: () => source.run ? aboutShares()
@@ -273,7 +275,7 @@ const USUAL_PANELS = ['miners', 'weights', 'subnets', 'alpha_price', 'earnings',
 const updates = [showHeader, showNodes, showBlocks];
 
 function addPanel(name, parent = $('#panels')) {
-  const { title, hint, plot, needs, data, remark, why, isWhyRecorded } = PANELS[name];
+  const { title, hint, plot, needs, data, remark, why, isWhyRecorded, isPresent } = PANELS[name];
   const section = element('section', { id: `panel-${name}`, ariaLabel: title }, element('h2', {}, title),
     element('p', { className: 'hint' }, hint));
   if (why && (source.run || isWhyRecorded)) {
@@ -288,6 +290,11 @@ function addPanel(name, parent = $('#panels')) {
     if (!shown?.every((value, index) => value === needed[index])) show(data());
     shown = needed;
     setText(below, remark?.() ?? '');
+    if (isPresent) setText(section.firstChild, asPresent(title));
+    if (why && source.run && !isWhyRecorded) {
+      setText(setAttributes(section.querySelector('.why'), { 'aria-label': asPresent(`${title}: why?`) }),
+        asPresent('Why?'));
+    }
   });
 }
 
@@ -313,12 +320,14 @@ function showHeader() {
   setText($('title'), [state.view, id, 'taonet'].filter(Boolean).join(' · '));
   setText($('#title'), id ?? '');
   setText($('#height'), id || height ? number(height) : '–');
+  setText($('#price-label'), asPresent('Alpha price'));
   setText($('#price'), subnet ? alphaPrice(subnet.price) : '–');
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
   if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;
   const [min, max] = state.range ?? [state.epochs[0]?.block ?? 0, state.blocks.at(-1)?.height ?? height];
+  setAttributes($('#slider'), { min });
   // A screen reader would speak each new value of the focused slider.
-  if (document.activeElement !== $('#slider')) setAttributes($('#slider'), { min, max }).value = shownBlock();
+  if (document.activeElement !== $('#slider')) setAttributes($('#slider'), { max }).value = shownBlock();
   document.body.classList.toggle('is-loading', state.isLoading);
   const none = state.isLoading ? 'Loading …' : 'No epoch yet';
   setText($('#moment'), epoch ? `Epoch ${epoch.index}, paid in block ${number(epoch.block)}` : none);
@@ -361,7 +370,8 @@ function showNodes() {
   const parts = [...links.map(ofLink), ...nodes.map(ofNode)];
   const canCut = controls.includes('net link _ _ --cut');
   const offered = parts.filter(({ command }) => dev && (canCut || !command.endsWith('--cut')));
-  offered.forEach(part => part.click = () => act(part.command));
+  // The second click of a double click would undo the first, or get in its way.
+  offered.forEach(part => part.click = event => event?.detail > 1 || act(part.command));
 
   let hint = dev ? `Select ${canCut ? 'a link to cut it, or ' : ''}a node to kill it.` : '';
   setButtons($('#nodes'), parts, part => part.create(), (group, { status, label, note, command, click }) => {

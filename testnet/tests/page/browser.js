@@ -138,6 +138,7 @@ describe('the page', () => {
     page = await browser.newPage({ reducedMotion: 'reduce' });
     page.setDefaultTimeout(TIMEOUT_MS);
     page.on('pageerror', error => errors.push(error));
+    page.on('dialog', dialog => dialog.accept());
     await page.goto(url);
   });
 
@@ -505,7 +506,7 @@ describe('the page', () => {
     await slow.goto(url);
     await says(`${Math.min(240, json('query status').height)} blocks behind`);
     release();
-    await says('Live');
+    await says('Paused');
     for (const path of ['blocks', 'epoch']) {
       release = await hold(path);
       taonet('dev mine 20');
@@ -516,12 +517,12 @@ describe('the page', () => {
       release();
       await slow.locator('#moment', { hasText: `block ${subnet.last_epoch_block}` }).waitFor();
       await slow.locator(`#blocks button[title^="Block ${subnet.height},"]`).waitFor();
-      await says('Live');
+      await says('Paused');
     }
     release = await hold('network');
     await says('Waiting for the network');
     release();
-    await says('Live');
+    await says('Paused');
   });
 
   it(`does not grow in ${HOURS} hours`, async context => {

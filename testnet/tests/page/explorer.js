@@ -212,6 +212,10 @@ describe('the explorer', () => {
     for (const [text, title] of [
       [transfer.block_hash.slice(0, 8), `Block ${transfer.height}`],
       [`0x${transfer.id.slice(0, 8).toUpperCase()}`, 'Transaction: transfer'],
+      [`Block ${transfer.height + 1}`, `Block ${transfer.height + 1}`],
+      [`${transfer.id.slice(0, 6)}…${transfer.id.slice(-6)}`, 'Transaction: transfer'],
+      [`#${transfer.height}`, `Block ${transfer.height}`],
+      ['subnet 1', /^Subnet 1 /],
       ['ZO', 'Account //zoe'],
       [HOSTILE.slice(0, 4), `Subnet 2 ${HOSTILE}`],
       ['val', 'Results starting with val'],
@@ -349,6 +353,7 @@ describe('the explorer', () => {
   it('says in a sentence what a purchase brought or why it failed, and shows how it moves the emission', async () => {
     const share = '#panel-subnets .rows > :first-child .value';
     await shows(share, /^0\.1[67]/);
+    page.once('dialog', dialog => dialog.accept());
     await page.click('#buy button');
     await shows('#traded', 'bought');
     const { block, transaction } = taonet('calls //Alice').calls.at(-1);

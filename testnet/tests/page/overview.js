@@ -42,7 +42,22 @@ async function fix(name) {
 
 async function isHealthy() {
   await page.locator('#notice').waitFor({ state: 'hidden' });
-  await shows('#follow:not(.behind)', /^Live$/);
+  await shows('#follow:not(.behind)', /^Paused$/);
+}
+
+/** Types an amount key by key, and presses Buy or Sell. */
+async function order(form, amount) {
+  await page.fill('#amount', '');
+  await page.locator('#amount').pressSequentially(amount);
+  await page.click(`#${form} button`);
+}
+
+/** Holds the next request for such an address back, until the function that it returns is called. */
+async function hold(address) {
+  let release;
+  const held = new Promise(resolve => release = resolve);
+  await page.route(address, route => held.then(() => route.continue()), { times: 1 });
+  return release;
 }
 
 /** Runs in the page. The words that are visible without scrolling, apart from commands. */
@@ -134,7 +149,7 @@ describe('the overview', () => {
     it('says that the chain still runs while a majority is connected', async () => {
       taonet('net partition n0 / n1,n2,n3');
       await shows('#problem', 'The chain can go on. Some links between the nodes are cut.');
-      await shows('#follow:not(.behind)', /^Live$/);
+      await shows('#follow:not(.behind)', /^Paused$/);
       await fix('Heal links');
       await isHealthy();
     });
@@ -148,6 +163,86 @@ describe('the overview', () => {
       await fix('Resume n3');
       await fix('Restart n2');
       await isHealthy();
+    });
+
+    it('calls itself live only while blocks come', async () => {
+      await page.getByRole('button', { name: 'Resume', exact: true }).click();
+      await shows('#follow', /^Live$/);
+      await page.getByRole('button', { name: 'Pause', exact: true }).click();
+      await shows('#follow', /^Paused$/);
+      await page.click('#result button');
+    });
+
+    it('asks before a trade that loses much, and shows what the trader has', async () => {
+      const held = () => taonet('query account //Alice').stakes.find(stake => stake.netuid === 1).alpha;
+      const before = held();
+      await shows('#holdings', `${(before / 1e9).toLocaleString('en', { maximumFractionDigits: 0 }).slice(0, 3)}`);
+
+      const asked = page.waitForEvent('dialog');
+      await order('sell', '10,000');
+      const dialog = await asked;
+      assert.match(dialog.message(), /would sell 6,\d{3}\.\d{4}\sα .*this trade loses 6\d\.\d\d\s%.*Trade anyway\?$/s);
+      await dialog.dismiss();
+      await shows('#traded', 'Nothing was traded.');
+      assert.equal(held(), before);
+    });
+
+    it('says what is wrong with an amount, and trades nothing', async () => {
+      const { nonce } = taonet('query account //Alice');
+      for (const [amount, reason] of [
+        ['99,999,999', 'too large for the pool'], ['-5', 'must be positive'], ['8,5', 'use `8.5` for a fraction'],
+      ]) {
+        await order('buy', amount);
+        await shows('#traded.failed', reason);
+      }
+      assert.equal(taonet('query account //Alice').nonce, nonce);
+    });
+
+    it('says that a trade may have run if its answer is lost', async context => {
+      context.after(() => page.unroute('**/api/command'));
+      await page.route('**/api/command',
+        route => route.request().postData().endsWith('--dry-run') ? route.continue() : route.abort());
+      await order('buy', '1');
+      await shows('#traded', 'the trade may have run');
+    });
+
+    it('follows a trade through a partition, which a phone shows without scrolling', async context => {
+      context.after(() => page.setViewportSize({ width: 1366, height: 768 }));
+      await page.setViewportSize({ width: 390, height: 844 });
+      taonet('dev blocks interval');
+      await shows('#follow', /^Live$/);
+      await page.click('#partition button');
+      await shows('#follow', 'Chain stopped');
+      assert.ok((await page.locator('#follow').boundingBox()).y >= 0, 'it has scrolled away');
+
+      await order('buy', '2');
+      await shows('#traded', 'pending until');
+      await fix('Heal links');
+      await shows('#traded:not(.failed)', /bought .* for 2\.0000\sτ/);
+      taonet('dev blocks manual');
+      await isHealthy();
+    });
+
+    it('offers only parameters that can be set, and the newest checkpoint', async () => {
+      const offered = await page.locator('#parameter option').allTextContents();
+      assert.deepEqual(['kappa', 'scaling_law_power'].map(name => offered.includes(name)), [true, false]);
+
+      for (const name of ['c1', 'c2']) {
+        taonet(`dev checkpoint ${name}`);
+        await page.locator('#saved option', { hasText: name }).waitFor({ state: 'attached' });
+        assert.equal(await page.textContent('#revert code'), `taonet dev revert ${name}`);
+      }
+    });
+
+    it('takes a double click on a node for one', async context => {
+      const commands = [];
+      const note = request => request.url().endsWith('/command') && commands.push(request.postData());
+      context.after(() => page.off('request', note));
+      page.on('request', note);
+
+      await page.getByRole('button', { name: 'n3: running' }).dblclick();
+      await shows('#problem', 'Node n3 is not running.');
+      assert.deepEqual(commands, ['net kill n3']);
     });
 
     it('shows a command in a notice as code', async () => {
@@ -174,11 +269,9 @@ describe('the overview', () => {
     });
 
     it('is live before it has read the past, and then shows the old prices, trades and epochs', async () => {
-      let release;
-      const held = new Promise(resolve => release = resolve);
-      await page.route(/api\/blocks.*&to=1060$/, route => held.then(() => route.continue()), { times: 1 });
+      const release = await hold(/api\/blocks.*&to=1060$/);
       await page.goto(url);
-      await shows('#follow', /^Live$/);
+      await shows('#follow', /^Paused$/);
       await shows('#moment', 'paid in block 1,300');
       await shows('#panel-alpha_price .remark', 'History from block 1,061. Loading earlier blocks');
       release();
@@ -193,6 +286,27 @@ describe('the overview', () => {
       await page.fill('#slider', '20');
       await shows('#moment', 'Epoch 1, paid in block 20');
       await page.click('#follow');
+    });
+
+    it('goes on loading while the slider is in the past, and marks the figures of the present', async () => {
+      const release = await hold(/api\/blocks.*&to=1060$/);
+      await page.reload();
+      await page.click('summary:has-text("Activity")');
+      await shows('#moment', 'paid in block 1,300');
+      await page.dispatchEvent('#slider', 'input');
+      await shows('#follow[aria-pressed=false]');
+      release();
+
+      await hasHistoryFrom(1);
+      await shows('#first-epoch', /^From epoch 1$/);
+      await page.press('#slider', 'Home');
+      await shows('#moment', 'Epoch 1, paid in block 20');
+      for (const part of ['#price-label', '#panel-subnets h2', '#panel-subnets .why', '#panel-weights .why']) {
+        await shows(part, '(now)');
+      }
+
+      await page.click('#follow');
+      await shows('#price-label', /^Alpha price$/);
     });
 
     it('keeps to the limits that the manual states, after a warp', async () => {

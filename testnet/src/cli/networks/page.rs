@@ -4,9 +4,7 @@
 //! Rules:
 //! 1. The server is one of the network's processes, and stops when the network stops. For a network on another
 //!    computer, it runs in the foreground instead. The server listens on loopback only.
-//! 2. The server keeps no history and does nothing between requests. Requests wait in four queues: for past blocks,
-//!    for the present state, for commands, and for views of the explorer. So the page can tell how far it is behind
-//!    even while it reads the past.
+//! 2. The server does nothing between requests.
 //! 3. The server's address and token are in a file that only the current user can read.
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
@@ -15,8 +13,10 @@
 //!
 //! `taonet page` and `taonet up` call `address`. If no server runs, it binds a port and starts `taonet page --serve` in
 //! the background, which ends in `serve`. `taonet_node::page::serve` does the HTTP, and gets the token that clients
-//! must present. It passes each request of the API to `answer`, which blocks and so runs outside the async tasks.
+//! must present. It passes each request of the API to [`api`].
 
+mod api;
+mod cache;
 mod commands;
 mod controls;
 mod explorer;
@@ -29,13 +29,12 @@ mod top;
 pub(crate) use top::Top;
 
 use crate::cli::{
-    chain::screens,
     input::{globals, keys::entropy, lookup::find},
     output::{CommandResult, Output, Signals, block_on, system},
 };
+use api::Api;
 use clap::Args;
-use read::{Live, Network};
-use serde::Serialize;
+use read::Live;
 use serde_json::json;
 use std::{
     fs::{self, File},
@@ -46,26 +45,14 @@ use std::{
         unix::process::CommandExt,
     },
     process::ExitCode,
-    str::FromStr,
-    sync::Arc,
 };
-use taonet_chain::encoding::expect_serialized;
-use taonet_node::{ApiError, cli::Global, files, page::Request};
+use taonet_node::{ApiError, cli::Global, files};
 use taonet_orchestrator::network::{
     process::{Writers, pid_files},
     process_manager::taonet,
     record::NetworkRecord,
 };
-use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE, for_page};
-use tokio::{sync::Semaphore, task::spawn_blocking};
-
-/// How many commands may run at the same time. More than one is needed: while one command waits for a block, another
-/// must be able to heal the network.
-const MAX_COMMANDS: usize = 4;
-
-/// How many views of the explorer may be made at the same time. They have their own queue, so that a long search for an
-/// account's calls delays neither the plots nor a command.
-const MAX_VIEWS: usize = 4;
+use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE};
 
 #[derive(Debug, Args)]
 pub(crate) struct Page {
@@ -168,12 +155,12 @@ async fn serve_in_background(live: Live, record: &NetworkRecord) -> CommandResul
 }
 
 async fn serve(live: Live, listener: &tokio::net::TcpListener, token: &str) -> CommandResult {
-    let live = Arc::new(live);
     let script = [
         SCRIPT,
         include_str!("../../../page/question.js"),
         include_str!("../../../page/notice.js"),
         include_str!("../../../page/history.js"),
+        include_str!("../../../page/trade.js"),
         include_str!("../../../page/live.js"),
         include_str!("../../../page/explorer.js"),
     ]
@@ -184,89 +171,7 @@ async fn serve(live: Live, listener: &tokio::net::TcpListener, token: &str) -> C
         ("/page.js", "text/javascript", &script),
     ];
 
-    let queue = |permits| Arc::new(Semaphore::new(permits));
-    let present = queue(1);
-    let past = queue(1);
-    let commands = queue(MAX_COMMANDS);
-    let views = queue(MAX_VIEWS);
-
-    let api = async |request: Request| {
-        let queue = Arc::clone(match (request.method.as_str(), request.path.as_str()) {
-            ("GET", "/api/network") => &present,
-            (_, "/api/view" | "/api/question") => &views,
-            ("GET", _) => &past,
-            _ => &commands,
-        });
-
-        let permit = queue.acquire_owned().await;
-        let live = Arc::clone(&live);
-        // Move the permit into the task, because the task keeps running even if the client disconnects.
-        let work = spawn_blocking(move || {
-            let _permit = permit;
-            answer(&live, &request)
-        });
-        work.await.map_err(|error| system("the request failed", &error.into()))?
-    };
-
-    taonet_node::page::serve(listener, token, &files, api).await;
+    let api = Api::new(live);
+    taonet_node::page::serve(listener, token, &files, async |request| api.answer(request).await).await;
     Ok(ExitCode::SUCCESS)
-}
-
-/// Answers one request of the API with JSON.
-fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
-    // A missing netuid is an error only for the paths that use it.
-    let netuid = number(request, "netuid");
-    let block = |name| number(request, name);
-
-    Ok(match (request.method.as_str(), request.path.as_str()) {
-        ("GET", "/api/network") => encoded(&with_notice(&live.network())),
-        ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
-        ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
-        ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
-        ("GET", "/api/validators") => encoded(&json!({ "validators": live.validators(netuid?)? })),
-        ("GET", "/api/question") => encoded(&json!({ "question": question::latest(live, netuid?)? })),
-        ("POST", "/api/view") => encoded(&explorer::view(live, &request.body)?),
-        ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
-        _ => {
-            let remedy = "Use GET /api/network, /api/blocks, /api/epoch, /api/parameters, /api/validators or \
-                          /api/question, or POST /api/view or /api/command.";
-            return Err(ApiError::not_found("unknown path", remedy));
-        }
-    })
-}
-
-/// Adds the field `notice`, which only the page shows.
-fn with_notice(network: &Network) -> serde_json::Value {
-    let mut json = json!(network);
-    json["notice"] = json!(notice::of(network));
-    json
-}
-
-/// Adds the readable forms of each parameter's value and range, as the field `shown`.
-fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
-    let mut json = json!(answer);
-    for (index, parameter) in answer.parameters.iter().enumerate() {
-        let [value, min, max] = [&parameter.value, &parameter.min, &parameter.max]
-            .map(|text| screens::parameter_value(&parameter.name, text));
-        let range = screens::parameter_range(parameter);
-        json["parameters"][index]["shown"] =
-            json!({ "value": value, "min": min, "max": max, "range": range });
-    }
-    json
-}
-
-fn encoded(value: &impl Serialize) -> String {
-    for_page(&expect_serialized(serde_json::to_string(value)))
-}
-
-/// Reads a number from the request's query string.
-fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
-    let value =
-        request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());
-    value.ok_or_else(|| {
-        ApiError::invalid(
-            format!("`{name}` is missing or invalid"),
-            "Add it to the URL's query string as a number.",
-        )
-    })
 }

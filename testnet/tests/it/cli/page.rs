@@ -65,6 +65,26 @@ fn assert_documented(value: &Value) {
 }
 
 #[test]
+fn the_page_serves_nothing_of_a_reverted_chain() {
+    let home = Home::new();
+    home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
+    let server = Server::of(&home);
+    let run = |command: &str| assert_eq!(server.json("POST /api/command", command)["ok"], true, "{command}");
+    let next = number(&server.json("GET /api/network", ""), "height") + 1;
+    let marks =
+        || server.json(&format!("GET /api/blocks?netuid=1&from={next}&to={next}"), "")["marks"].clone();
+
+    run("dev checkpoint before");
+    run("dev impersonate //Alice -- add-stake -H val-a -u 1 --amount 5");
+    assert_eq!(marks()[0]["kind"], "buy");
+
+    run("dev revert before");
+    assert_eq!(marks(), serde_json::json!([]));
+    run("dev set-param 1 kappa 60%");
+    assert_eq!(marks()[0]["kind"], "event");
+}
+
+#[test]
 fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     let home = Home::new();
     home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);

@@ -7,7 +7,8 @@
 //!    an option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
 //!    another node, or a stored key.
 //! 3. The controls run only on a development network of this computer. If it is restricted, a node may refuse them.
-//! 4. A command may begin with [`AS_JSON`], for a caller that puts the result into its own words.
+//! 4. A command may begin with [`AS_JSON`], for a caller that puts the result into its own words. A trade may then
+//!    go on with [`CONFIRMED`], for a caller that has shown the warnings of its dry run.
 //!
 //! `POST /api/command` and `top.rs` call `run`. The command lines are composed elsewhere: in the page's scripts, in
 //! `top.rs` and `frame.rs`, in the marks of `read.rs`, and in the explorer's "Why?" buttons. A line that is changed or
@@ -31,9 +32,11 @@ use tokio::time::timeout;
 
 /// The prefix of a command whose output is wanted as JSON.
 const AS_JSON: &str = "--json ";
+/// The prefix of a trade that the user has confirmed.
+const CONFIRMED: &str = "--yes ";
 
 /// The patterns of the allowed commands that change nothing.
-const READS: [&str; 17] = [
+const READS: [&str; 18] = [
     "explain epoch --netuid _ --block _",
     "explain neuron _ --netuid _ --block _",
     "explain weight _ _ --netuid _ --block _",
@@ -46,6 +49,7 @@ const READS: [&str; 17] = [
     "explain price --netuid _",
     "explain price --netuid _ --buy _",
     "query block _",
+    "query tx _",
     "governance list",
     "governance show _",
     "safe-mode show",
@@ -67,6 +71,9 @@ pub(super) struct Printed {
     /// Its stdout alone, if the command was run with `--json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     json: Option<Value>,
+    /// Its stderr alone, if the command was run with `--json`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warnings: Option<String>,
 }
 
 /// Makes a `taonet` command use the network of `record`, whatever the environment variables say.
@@ -131,8 +138,9 @@ pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
     let output = block_on(async { Ok(work.await.map_err(failed)?) }).map_err(|error| error.error)?;
 
     let json = if line.starts_with(AS_JSON) { serde_json::from_slice(&output.stdout).ok() } else { None };
+    let warnings = json.as_ref().map(|_| String::from_utf8_lossy(&output.stderr).trim_end().to_owned());
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).trim_end().to_owned();
-    Ok(Printed { ok: output.status.success(), text, json })
+    Ok(Printed { ok: output.status.success(), text, json, warnings })
 }
 
 /// Whether a command line is allowed and changes nothing.
@@ -143,6 +151,9 @@ pub(super) fn only_reads(line: &str) -> bool {
 /// Fails unless the command line is allowed. `is_dev` says whether the network is a development network.
 fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
     let line = line.strip_prefix(AS_JSON).unwrap_or(line);
+    let is_trade = |line: &&str| controls::trades().any(|pattern| matches_pattern(line, pattern));
+    let line = line.strip_prefix(CONFIRMED).filter(is_trade).unwrap_or(line);
+
     let is_in = |patterns: &[&str]| patterns.iter().any(|pattern| matches_pattern(line, pattern));
     let refusal = |sentence| {
         ApiError::named(Code::PolicyViolation, ErrorName::NotAllowed, sentence, "Run it in a shell.")
@@ -193,6 +204,7 @@ mod tests {
             "",
             "down",
             "--json down",
+            "--yes dev revert c1",
             "keep reboot",
             "dev mine",
             "dev mine ",

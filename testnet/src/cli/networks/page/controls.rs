@@ -13,7 +13,7 @@ enum Needs {
 }
 
 /// The patterns of the commands. `commands.rs` explains their syntax.
-const CONTROLS: [(&str, Needs); 17] = [
+const CONTROLS: [(&str, Needs); 13] = [
     ("dev blocks _", Needs::Node(Permission::ControlTime)),
     ("dev mine _", Needs::Node(Permission::ControlTime)),
     ("dev warp --epochs _ -u _", Needs::Node(Permission::ControlTime)),
@@ -27,6 +27,11 @@ const CONTROLS: [(&str, Needs); 17] = [
     ("net kill _", Needs::Nothing),
     ("net restart _", Needs::Nothing),
     ("net resume _", Needs::Nothing),
+];
+
+const TRADES: [(&str, Needs); 6] = [
+    ("stake add -k //_ -H _ -u _ --amount _ --dry-run", Needs::Nothing),
+    ("stake remove -k //_ -H _ -u _ --amount _ --dry-run", Needs::Nothing),
     ("stake add -k //_ -H _ -u _ --amount _", Needs::Nothing),
     ("stake remove -k //_ -H _ -u _ --amount _", Needs::Nothing),
     ("dev impersonate //_ -- add-stake -H _ -u _ --amount _", Needs::DevelopmentCall),
@@ -35,7 +40,11 @@ const CONTROLS: [(&str, Needs); 17] = [
 
 /// The patterns of all commands that change a network.
 pub(super) fn all() -> Vec<&'static str> {
-    CONTROLS.iter().map(|(pattern, _)| *pattern).collect()
+    CONTROLS.iter().chain(&TRADES).map(|(pattern, _)| *pattern).collect()
+}
+
+pub(super) fn trades() -> impl Iterator<Item = &'static str> {
+    TRADES.iter().map(|(pattern, _)| *pattern)
 }
 
 /// The patterns of the commands that a network of this computer would accept.
@@ -46,5 +55,5 @@ pub(super) fn offered(kind: NetworkKind, default_key_governs: bool) -> Vec<&'sta
         Needs::Node(permission) => permission.is_granted(kind),
         Needs::DevelopmentCall => kind.is_open() || default_key_governs,
     };
-    CONTROLS.iter().filter(|(_, needs)| is_met(*needs)).map(|(pattern, _)| *pattern).collect()
+    CONTROLS.iter().chain(&TRADES).filter(|(_, needs)| is_met(*needs)).map(|(pattern, _)| *pattern).collect()
 }

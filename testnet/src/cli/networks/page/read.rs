@@ -5,7 +5,7 @@
 //! 2. No request can cause an unbounded amount of work.
 //! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
 //!
-//! `page.rs` maps each `GET` path to a method of `Live`, and `top.rs` calls the same methods directly. The methods
+//! `api.rs` maps each `GET` path to a method of `Live`, and `top.rs` calls the same methods directly. The methods
 //! block, and connect to the nodes anew each time, so they must not be called from an async task. `Live::network` is
 //! polled for the present state, and `blocks` and `epoch` read the past.
 //!
@@ -43,7 +43,7 @@ use taonet_node::{
     health::{Problem, Verdict},
     proto,
 };
-use taonet_orchestrator::network::{record::NetworkRecord, time::mode_name};
+use taonet_orchestrator::network::{endpoint::Endpoint, record::NetworkRecord, time::mode_name};
 use taonet_simulator::{
     HarnessError,
     explain::{self, epoch::epoch, whole},
@@ -113,6 +113,23 @@ pub(super) struct Network {
     /// The secret URI of a funded account. This account signs the trades that the user makes on the page or in
     /// `taonet top`.
     pub(super) trader: String,
+    #[serde(skip)]
+    pub(super) trader_account: Option<AccountId>,
+    /// What the trader has, on a development network.
+    pub(super) holdings: Option<Holdings>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Holdings {
+    balance: f64,
+    stakes: Vec<Stake>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Stake {
+    netuid: u32,
+    hotkey: String,
+    alpha: f64,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -279,12 +296,16 @@ impl Live {
         address_book::table(&self.global, &[])
     }
 
-    /// Connects to the node from which the chain is read.
-    pub(super) fn client(&self) -> Result<BlockingClient, ApiError> {
+    /// The node from which the chain is read.
+    pub(super) fn endpoint(&self) -> Result<Endpoint, ApiError> {
         match self.record() {
-            Some(record) => local::client(&record),
-            None => lookup::endpoint(&self.global)?.connect_blocking(),
+            Some(record) => local::endpoint(&record),
+            None => lookup::endpoint(&self.global),
         }
+    }
+
+    pub(super) fn client(&self) -> Result<BlockingClient, ApiError> {
+        self.endpoint()?.connect_blocking()
     }
 
     /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
@@ -434,6 +455,14 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
         network.production = mode_name(control.production());
         network.checkpoints =
             client.ask(Client::checkpoints)?.into_iter().map(|checkpoint| checkpoint.name).collect();
+    }
+
+    if let Some(trader) = network.trader_account.filter(|_| network.dev) {
+        let account = client.ask(async |client| client.account(&trader).await)?;
+        let stake =
+            |proto::Stake { netuid, hotkey, alpha, .. }| Stake { netuid, hotkey, alpha: whole(alpha) };
+        let stakes = account.stakes.into_iter().map(stake).collect();
+        network.holdings = Some(Holdings { balance: whole(account.balance), stakes });
     }
 
     let all = client.ask(Client::subnets)?;

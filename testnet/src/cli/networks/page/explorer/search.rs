@@ -65,8 +65,10 @@ impl Explorer<'_> {
 
         // Look for exact matches first. `missing` is the error to report if nothing is found in the end.
         let (mut matches, mut missing) = self.exact_matches(wanted).await?;
-        let same_name = subnets.iter().filter(|subnet| subnet.name.to_lowercase() == lowercase);
-        matches.extend(same_name.map(Match::subnet));
+        let is_named = |subnet: &&proto::Subnet| {
+            subnet.name.to_lowercase() == lowercase || lowercase == format!("subnet {}", subnet.netuid)
+        };
+        matches.extend(subnets.iter().filter(is_named).map(Match::subnet));
         let mut title = format!("Results for {wanted}");
 
         // Otherwise, treat the text as the prefix of a name or of a hash.
@@ -79,12 +81,13 @@ impl Explorer<'_> {
             matches.extend(subnets.iter().filter(|subnet| begins(&subnet.name)).map(Match::subnet));
             matches.extend(self.accounts_named(begins)?);
 
-            // The user may have copied a shortened hash together with its ellipsis.
-            let digits = lowercase.strip_prefix("0x").unwrap_or(&lowercase).trim_end_matches('…');
+            // The user may have copied a hash that was shortened to its two ends.
+            let hash = lowercase.strip_prefix("0x").unwrap_or(&lowercase);
+            let (digits, end) = hash.split_once('…').unwrap_or((hash, ""));
             if (HASH_DIGITS..64).contains(&digits.len())
                 && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
             {
-                matches.extend(self.hashes_with_prefix(digits).await?);
+                matches.extend(self.hashes_with_ends(digits, end).await?);
                 if let Some(error) = &mut missing {
                     let blocks = grouped(SEARCHED_BLOCKS);
                     error.sentence += &format!(", and no hash in the last {blocks} blocks starts with it");
@@ -120,7 +123,8 @@ impl Explorer<'_> {
 
         // Each form that the text fits replaces `missing`, so the error is about the most specific reading of the
         // text.
-        if let Ok(height) = count(wanted) {
+        if let Ok(height) = count(wanted.to_lowercase().trim_start_matches("block ").trim_start_matches('#'))
+        {
             missing = self.client.block_at(height).await.err();
             if missing.is_none() {
                 matches.push(Match::block(height));
@@ -167,18 +171,18 @@ impl Explorer<'_> {
         Ok(all.into_iter().map(|(name, account)| Match::Account(name.to_owned(), account)).collect())
     }
 
-    /// The newest blocks and their transactions whose hashes begin with these digits.
-    async fn hashes_with_prefix(&self, digits: &str) -> Result<Vec<Match>, ApiError> {
+    /// The newest blocks and their transactions whose hashes begin and end with these digits.
+    async fn hashes_with_ends(&self, start: &str, end: &str) -> Result<Vec<Match>, ApiError> {
+        let fits = |hash: &Hash| hash.to_string().strip_prefix(start).is_some_and(|rest| rest.ends_with(end));
         let newest = self.client.status().await?.height;
         let mut matches = Vec::new();
         for height in (newest.saturating_sub(SEARCHED_BLOCKS) + 1..=newest).rev() {
             let Some(raw) = found(self.client.raw_block(height).await)? else { break };
-            if raw.committed.block.id().to_string().starts_with(digits) {
+            if fits(&raw.committed.block.id()) {
                 matches.push(Match::block(height));
             }
             let ids = raw.receipts.iter().map(|receipt| receipt.transaction);
-            let fitting = ids.filter(|id| id.to_string().starts_with(digits));
-            matches.extend(fitting.map(|id| Match::transaction(&id, height)));
+            matches.extend(ids.filter(fits).map(|id| Match::transaction(&id, height)));
         }
 
         Ok(matches)

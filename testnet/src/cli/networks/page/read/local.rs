@@ -6,6 +6,7 @@ use taonet_chain::Code;
 use taonet_consensus::LinkStatus;
 use taonet_node::{ApiError, ErrorName, client::BlockingClient, health::Verdict, proto};
 use taonet_orchestrator::network::{
+    endpoint::Endpoint,
     health::Health,
     record::{NetworkRecord, NodeRecord},
 };
@@ -21,7 +22,10 @@ struct NodeAnswers {
 pub(super) fn read_nodes(record: &NetworkRecord, network: &mut Network) -> Result<BlockingClient, ApiError> {
     network.id.clone_from(&record.id);
     network.slot_ms = record.slot_ms;
-    network.trader = record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default();
+    if let Some(trader) = record.accounts.first() {
+        network.trader.clone_from(&trader.uri);
+        network.trader_account = trader.address.parse().ok();
+    }
     network.set_participants(record.listed_members());
 
     let Survey { verdict, states, answers } =
@@ -41,14 +45,14 @@ pub(super) fn read_nodes(record: &NetworkRecord, network: &mut Network) -> Resul
     node.endpoint().connect_blocking()
 }
 
-/// Connects to the node with the highest block and the longest history.
-pub(super) fn client(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
+/// The node with the highest block and the longest history.
+pub(super) fn endpoint(record: &NetworkRecord) -> Result<Endpoint, ApiError> {
     let chosen = block_on(async {
         let statuses = record.ask_all(|client| async move { client.status().await }).await;
         let node = highest(record, statuses.into_iter().map(|status| Some(status.ok()?.height)))?;
         Ok(record.node_for_history(node).await.endpoint())
     });
-    chosen.map_err(|error| error.error)?.connect_blocking()
+    chosen.map_err(|error| error.error)
 }
 
 /// The health of the network. The two lists have one entry for each node.

@@ -1,0 +1,217 @@
+//! Answers the requests of the live page, which `docs/spec/page-api.md` describes.
+//!
+//! Rules:
+//! 1. Requests wait in five queues: for the network, for the newest blocks, for the past, for commands, and for views
+//!    of the explorer. So a page stays live while it, or another page, reads the past.
+//! 2. Pages share their work. One reading of the network answers all requests that came before it began, and blocks and
+//!    epochs are read only once (`cache.rs`).
+
+use super::{
+    cache::Cache,
+    commands, explorer, notice, question,
+    read::{Live, Network},
+};
+use crate::cli::{chain::screens, output::system};
+use serde::Serialize;
+use serde_json::json;
+use std::{
+    str::FromStr,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Instant,
+};
+use taonet_chain::encoding::expect_serialized;
+use taonet_node::{ApiError, page::Request};
+use taonet_simulator::scenario::report::for_page;
+use tokio::{
+    sync::{Mutex, Semaphore},
+    task::spawn_blocking,
+};
+
+/// How many commands may run at the same time. More than one is needed: while one command waits for a block, another
+/// must be able to heal the network.
+const MAX_COMMANDS: usize = 4;
+
+/// How many views of the explorer may be made at the same time. They have their own queue, so that a long search for an
+/// account's calls delays neither the plots nor a command.
+const MAX_VIEWS: usize = 4;
+
+/// A request that begins at most this many blocks before the newest one goes ahead of those for the past.
+const RECENT_BLOCKS: u64 = 40;
+
+pub(super) struct Api {
+    live: Arc<Live>,
+    /// The last reading of the network. Its lock is the queue.
+    network: Arc<Mutex<Option<Reading>>>,
+    /// The height of that reading.
+    height: Arc<AtomicU64>,
+    cache: Arc<Cache>,
+    recent: Queue,
+    past: Queue,
+    commands: Queue,
+    views: Queue,
+}
+
+struct Reading {
+    began: Instant,
+    json: String,
+}
+
+/// Runs a limited number of blocking jobs at a time, in the order of their arrival.
+struct Queue(Arc<Semaphore>);
+
+impl Queue {
+    fn new(jobs: usize) -> Queue {
+        Queue(Arc::new(Semaphore::new(jobs)))
+    }
+
+    async fn run(
+        &self,
+        job: impl FnOnce() -> Result<String, ApiError> + Send + 'static,
+    ) -> Result<String, ApiError> {
+        let permit = Arc::clone(&self.0).acquire_owned().await;
+        // The job takes the permit along, because it keeps running even if the client disconnects.
+        blocking(move || {
+            let _permit = permit;
+            job()
+        })
+        .await?
+    }
+}
+
+async fn blocking<T: Send + 'static>(job: impl FnOnce() -> T + Send + 'static) -> Result<T, ApiError> {
+    spawn_blocking(job).await.map_err(|error| system("the request failed", &error.into()))
+}
+
+impl Api {
+    pub(super) fn new(live: Live) -> Api {
+        Api {
+            live: Arc::new(live),
+            network: Arc::default(),
+            height: Arc::default(),
+            cache: Arc::default(),
+            recent: Queue::new(1),
+            past: Queue::new(1),
+            commands: Queue::new(MAX_COMMANDS),
+            views: Queue::new(MAX_VIEWS),
+        }
+    }
+
+    pub(super) async fn answer(&self, request: Request) -> Result<String, ApiError> {
+        let queue = match (request.method.as_str(), request.path.as_str()) {
+            ("GET", "/api/network") => return self.network().await,
+            ("GET", "/api/blocks") => {
+                return self.of_blocks(number(&request, "from")?, number(&request, "to")?, request).await;
+            }
+            ("GET", "/api/epoch") => {
+                let block = number(&request, "block")?;
+                return self.of_blocks(block, block, request).await;
+            }
+            (_, "/api/view" | "/api/question") => &self.views,
+            ("GET", _) => &self.recent,
+            _ => &self.commands,
+        };
+
+        let live = Arc::clone(&self.live);
+        queue.run(move || route(&live, &request)).await
+    }
+
+    async fn network(&self) -> Result<String, ApiError> {
+        let asked = Instant::now();
+        let mut last = Arc::clone(&self.network).lock_owned().await;
+        if let Some(reading) = last.as_ref().filter(|reading| reading.began > asked) {
+            return Ok(reading.json.clone());
+        }
+
+        let live = Arc::clone(&self.live);
+        let height = Arc::clone(&self.height);
+        blocking(move || {
+            let began = Instant::now();
+            let network = live.network();
+            height.store(network.height, Ordering::Relaxed);
+            last.insert(Reading { began, json: encoded(&with_notice(&network)) }).json.clone()
+        })
+        .await
+    }
+
+    /// Answers a request about the blocks `from..=to`.
+    async fn of_blocks(&self, from: u64, to: u64, request: Request) -> Result<String, ApiError> {
+        let key = self.cache.key(&self.live, &request, to).await;
+        if let Some(json) = key.as_ref().and_then(|key| self.cache.get(key)) {
+            return Ok(json);
+        }
+
+        let is_recent = from.saturating_add(RECENT_BLOCKS) >= self.height.load(Ordering::Relaxed);
+        let queue = if is_recent { &self.recent } else { &self.past };
+
+        let live = Arc::clone(&self.live);
+        let cache = Arc::clone(&self.cache);
+        let read = move || route(&live, &request);
+        queue
+            .run(move || match key {
+                Some(key) => cache.get_or_read(key, read),
+                None => read(),
+            })
+            .await
+    }
+}
+
+/// Answers one request with JSON. This blocks.
+fn route(live: &Live, request: &Request) -> Result<String, ApiError> {
+    // A missing netuid is an error only for the paths that use it.
+    let netuid = number(request, "netuid");
+    let block = |name| number(request, name);
+
+    Ok(match (request.method.as_str(), request.path.as_str()) {
+        ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
+        ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
+        ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
+        ("GET", "/api/validators") => encoded(&json!({ "validators": live.validators(netuid?)? })),
+        ("GET", "/api/question") => encoded(&json!({ "question": question::latest(live, netuid?)? })),
+        ("POST", "/api/view") => encoded(&explorer::view(live, &request.body)?),
+        ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
+        _ => {
+            let remedy = "Use GET /api/network, /api/blocks, /api/epoch, /api/parameters, /api/validators or \
+                          /api/question, or POST /api/view or /api/command.";
+            return Err(ApiError::not_found("unknown path", remedy));
+        }
+    })
+}
+
+/// Adds the field `notice`, which only the page shows.
+fn with_notice(network: &Network) -> serde_json::Value {
+    let mut json = json!(network);
+    json["notice"] = json!(notice::of(network));
+    json
+}
+
+/// Adds the readable forms of each parameter's value and range, as the field `shown`.
+fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
+    let mut json = json!(answer);
+    for (index, parameter) in answer.parameters.iter().enumerate() {
+        let [value, min, max] = [&parameter.value, &parameter.min, &parameter.max]
+            .map(|text| screens::parameter_value(&parameter.name, text));
+        let range = screens::parameter_range(parameter);
+        json["parameters"][index]["shown"] =
+            json!({ "value": value, "min": min, "max": max, "range": range });
+    }
+    json
+}
+
+fn encoded(value: &impl Serialize) -> String {
+    for_page(&expect_serialized(serde_json::to_string(value)))
+}
+
+/// Reads a number from the request's query string.
+fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
+    let value =
+        request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());
+    value.ok_or_else(|| {
+        ApiError::invalid(
+            format!("`{name}` is missing or invalid"),
+            "Add it to the URL's query string as a number.",
+        )
+    })
+}
