@@ -45,7 +45,7 @@ fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
     assert!(stranger("dev fund //Zed 5").contains("Funded"));
 
     let command = "dev set-param restrict_dev true --key keys/sudo";
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/book/upgrade.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../CHANGELOG.md");
     assert!(fs::read_to_string(page).expect("the page").contains(command));
     export.run(0, command);
 
