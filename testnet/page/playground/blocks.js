@@ -6,7 +6,7 @@
 // 3. An action leads to a new URL, for which controls.js fetches a new recording. So the browser's Back undoes it.
 // 4. A story is the start of a recording, up to its first final block. A step is one phase, or one message.
 
-/* global $, clamp, drawChains, element, linksOf, networkDiagram, nodeTable, number */
+/* global $, clamp, drawChains, element, linksOf, networkDiagram, nodeTable, number, numberField */
 /* global setAttributes, setChildren, setText, sum */
 /* exported blocks */
 
@@ -91,9 +91,9 @@ class BlocksPlayer {
     $('#node-count').onchange = ({ target }) => {
       location.hash = this.address({ nodes: target.value, actions: 'none', step: 0 });
     };
-    $('#seed').onchange = ({ target }) => {
-      if (target.reportValidity()) location.hash = this.address({ seed: target.valueAsNumber, step: 0 });
-    };
+    this.showSeed = numberField($('#seed'), 'seed', seed => {
+      location.hash = this.address({ seed, step: 0 });
+    });
   }
 
   /** @returns {Phase[]} Where Step, Back and Play stop, unless they stop at every message. */
@@ -308,7 +308,7 @@ class BlocksPlayer {
 
   drawSettings() {
     const { inputs, command } = this.answer;
-    Object.assign($('#seed'), inputs.seed);
+    this.showSeed(inputs.seed.value);
     $('#node-count').value = inputs.nodes.value;
 
     // Each word gets its own box, or a line could break after the dashes of a flag.

@@ -4,6 +4,7 @@
 // 1. The state is the URL's `#view?name=value&…`. The server checks it, and knows the defaults and the limits.
 // 2. One request is under way at a time, so answers come in order. Only the newest state's answer moves the sliders.
 // 3. A slider enters the history when it is released, and once until another one moves.
+// 4. The server reads what is typed into a field. Only a number that it accepts enters the state.
 //
 // The server joins plots.js and the scripts of this folder into one script. A change of the URL (`followUrl`) or
 // of a slider calls `load`, which asks the server, draws the answer with its function in `VIEWS`, and updates the
@@ -19,18 +20,70 @@ const all = selector => [...document.querySelectorAll(selector)];
 // `state` is the newest `{view, query}`. Each change makes a new object, so `load` can compare by identity.
 let state, isLoading;
 
+/**
+ * Makes a text field take the numbers of an input. A field of the type `number` would drop a comma without a word.
+ * After a text that the server refuses, the field returns to its value, and the reason stays below it.
+ * @param {HTMLInputElement} field
+ * @param {string} name The input's name in the URL.
+ * @param {(value: number) => void} accept Called with the number that the user has entered.
+ * @returns {(value: number) => void} The function that shows a value.
+ */
+function numberField(field, name, accept) {
+  const refusal = element('p', { className: 'failed', role: 'alert' });
+  field.closest('.sliders, #run-settings').after(refusal);
+
+  let shown = '';
+  let isTyping = false;
+  /** The request for the last text that was entered, until it is answered or no longer wanted. */
+  let request;
+
+  // An answer must not overwrite a number that is being typed or read.
+  const show = value => {
+    shown = value;
+    if (!isTyping && !request) field.value = value;
+  };
+
+  const forget = () => {
+    request = undefined;
+    setText(refusal, '');
+  };
+  field.parentElement.addEventListener('input', forget);
+  addEventListener('hashchange', forget);
+
+  const read = async () => {
+    isTyping = false;
+    const own = request = ask({ view: state.view, query: new URLSearchParams({ [name]: field.value }) });
+    const { problem, inputs } = await own;
+    if (request !== own) return;
+
+    request = undefined;
+    setText(refusal, problem ?? '');
+    show(problem ? shown : inputs[name].value);
+    if (!problem) accept(shown);
+  };
+
+  field.oninput = () => { isTyping = true; };
+  field.onchange = read;
+  field.onblur = () => {
+    isTyping = false;
+    show(shown);
+  };
+  return show;
+}
+
 /** Turns a `data-input` into a slider with a field. Returns the function that shows `{value, min, max}`. */
 function slider(parent) {
   const { input: name, step = '1', unit = '' } = parent.dataset;
   const [ariaLabel, limits] = [parent.textContent, element('small')];
-  const field = element('input', { type: 'number', ariaLabel, step: step < 1 ? 'any' : 1, required: true });
+  const field = element('input', { type: 'text', ariaLabel, inputMode: step < 1 ? 'text' : 'numeric' });
   const range = element('input', { type: 'range', ariaLabel, step });
   parent.replaceChildren(element('span', {}, ariaLabel, limits), field, unit, range);
   parent.style.setProperty('--colour', `var(--${COLOUR[name.split('.')[0]] ?? 'accent'})`);
 
   const set = value => {
     const query = new URLSearchParams(state.query);
-    query.set(name, field.value = range.value = value);
+    query.set(name, range.value = value);
+    showInField(value);
     load({ ...state, query });
   };
 
@@ -50,21 +103,16 @@ function slider(parent) {
   range.oninput = () => set(range.value);
   range.onchange = () => isHeld || remember();
 
-  // An answer must not overwrite a number that is being typed. The first answer opens the folded section of a slider
-  // that the URL sets.
-  let [isTyping, isFirst] = [false, true];
-  field.oninput = () => { isTyping = true; };
-  field.onchange = () => {
-    isTyping = false;
-    if (!field.reportValidity()) return;
-    set(field.valueAsNumber);
+  const showInField = numberField(field, name, value => {
+    set(value);
     remember();
-  };
-  field.onblur = () => { isTyping = false; };
+  });
 
+  // The first answer opens the folded section of a slider that the URL sets.
+  let isFirst = true;
   return ({ value, min, max }) => {
     Object.assign(range, { min, max, value });
-    if (!isTyping) Object.assign(field, { min, max, value });
+    showInField(value);
     field.style.width = `${Math.max(String(max).length, step.length) + 2}ch`;
     const isCustom = state.query.has(name) && state.query.get(name) !== new URLSearchParams(LESSON_1).get(name);
     if (isCustom && isFirst) parent.closest('details')?.setAttribute('open', '');

@@ -295,6 +295,10 @@ describe('the Blocks view', () => {
     await open('actions=0-crash-n1&step=5');
     await page.selectOption('#node-count', '7');
     await shows('#narration', /seven nodes.*any five/);
+    await page.press('#seed', 'ControlOrMeta+a');
+    await page.keyboard.type('4,2\n');
+    await shows('article [role=alert]', '`4,2`. Use a whole number');
+    assert.equal(await page.inputValue('#seed'), '1');
     await page.fill('#seed', '42');
     await page.keyboard.press('Enter');
     await shows('#replay', '--seed 42 --nodes 7 --actions none');

@@ -24,7 +24,7 @@ const errors = [];
 
 const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 const slider = name => page.getByRole('slider', { name });
-const field = name => page.getByRole('spinbutton', { name });
+const field = name => page.getByLabel(name).and(page.locator('input:not([type=range])'));
 const get = path => fetch(`${origin}/api/${path}`, { headers: { authorization: 'Bearer playground' } });
 const numbersIn = text => text.match(/\d[\d,]*(\.\d+)?/g).map(digits => Number(digits.replaceAll(',', '')));
 const shown = async selector => numbersIn((await page.locator(selector).allTextContents()).join(' '));
@@ -38,6 +38,13 @@ async function open(hash) {
   await page.goto('about:blank');
   await page.goto(`${origin}/#${hash}`);
   await shows('canvas[aria-label*=":"]:visible');
+}
+
+/** Replaces the text of a field key by key, and leaves the field with `key`, if there is one. */
+async function type(name, text, key = 'Tab') {
+  await field(name).press('ControlOrMeta+a');
+  await page.keyboard.type(text);
+  if (key) await page.keyboard.press(key);
 }
 
 /** The numbers that a plot reads out after a key. */
@@ -201,6 +208,39 @@ describe('the playground', () => {
         assert.doesNotMatch(await page.innerHTML('article:visible'), /NaN|undefined|Infinity/);
       }
     }
+  });
+
+  it('reads typed numbers as the command line does', async () => {
+    await open('yuma');
+    for (const [text, value, share] of [['8,000', '8000', '50.00'], [' 1_000 ', '1000', '11.11']]) {
+      await type('Stake of eve', text);
+      await shows('#verdict', `with ${share} % of the stake`);
+      assert.equal(await field('Stake of eve').inputValue(), value);
+      assert.ok(page.url().includes(`&eve=${value}&`), page.url());
+    }
+
+    await open('dtao');
+    await type('Initial price of A', '0.125', 'Enter');
+    await shows('#moved', 'One alpha costs 0.1250');
+  });
+
+  it('refuses a decimal comma and a number out of range, says so, and keeps the old value', async () => {
+    for (const [hash, name, text, value, remedy] of [
+      ['yuma', 'Stake of eve', '800,5', '2000', 'Use a whole number from 0 to 20000.'],
+      ['yuma', 'Stake of ann', '-5', '4000', 'Use a whole number from 0 to 20000.'],
+      ['yuma?kappa=40', 'Kappa', '0,5', '40', 'Use a whole number from 0 to 100.'],
+      ['dtao', 'Price of B', '0,1', '0.3', 'Use a number with a decimal point from 0.05 to 1.'],
+    ]) {
+      await open(hash);
+      await type(name, text);
+      await shows('article [role=alert]', `\`${text}\`. ${remedy}`);
+      assert.equal(await field(name).inputValue(), value);
+      assert.equal(new URL(page.url()).hash, `#${hash}`);
+    }
+
+    await slider('Price of B').press('End');
+    assert.equal(await field('Price of B').inputValue(), '1');
+    assert.equal(await page.locator('article [role=alert]:not(:empty)').count(), 0);
   });
 
   it('says what is wrong with a URL, as text and without numbers', async () => {

@@ -72,7 +72,7 @@ fn genesis(inputs: &mut Inputs<'_>) -> Result<Genesis, ApiError> {
     // The three subnets have the same TAO in their pools, so the amount of alpha sets each price.
     let tao = Tao::whole(inputs.number("pool", 10_000, 2_000..=50_000)?);
     for (netuid, (name, price)) in (TRADED..).zip([("a", 0.4), ("b", 0.3), ("c", 0.2)]) {
-        let price: f64 = inputs.number(name, price, 0.05..=1.0)?;
+        let price = inputs.price(name, price, 0.05..=1.0)?;
         genesis.subnets.push(GenesisSubnet {
             netuid,
             name: name.to_owned(),

@@ -1,8 +1,12 @@
 //! The inputs of a view, from the query of a URL. The answer repeats them with their limits, for the page's sliders.
+//!
+//! The page sends a number as it was typed, and the readers of the command line decide what it means.
 
 use serde_json::{Map, Value, json};
-use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive, str::FromStr};
+use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 use taonet_node::ApiError;
+use taonet_simulator::explain::whole;
+use taonet_subnets::values::{self, Currency};
 
 /// An error repeats at most this many characters of the URL.
 const MAX_QUOTED: usize = 40;
@@ -30,7 +34,7 @@ impl<'a> Inputs<'a> {
         Ok(Inputs { unread, read: Map::new() })
     }
 
-    /// The value of an input, or `default` if the URL has none.
+    /// The whole number of an input, or `default` if the URL has none.
     pub(super) fn number<T>(
         &mut self,
         name: &str,
@@ -38,18 +42,43 @@ impl<'a> Inputs<'a> {
         range: RangeInclusive<T>,
     ) -> Result<T, ApiError>
     where
-        T: Copy + Display + FromStr + Into<Value> + PartialOrd,
+        T: Copy + Display + Into<Value> + PartialOrd + TryFrom<i128>,
+    {
+        self.parsed(name, default, range, "whole number", |text| values::count(text).ok())
+    }
+
+    /// The price of an input in TAO, or `default` if the URL has none.
+    pub(super) fn price(
+        &mut self,
+        name: &str,
+        default: f64,
+        range: RangeInclusive<f64>,
+    ) -> Result<f64, ApiError> {
+        let parse = |text: &str| values::amount(text, Currency::Tao).ok().map(whole);
+        self.parsed(name, default, range, "number with a decimal point", parse)
+    }
+
+    /// Reads an input with `parse`, and checks its range. `kind` tells the user what `parse` accepts.
+    fn parsed<T>(
+        &mut self,
+        name: &str,
+        default: T,
+        range: RangeInclusive<T>,
+        kind: &str,
+        parse: impl Fn(&str) -> Option<T>,
+    ) -> Result<T, ApiError>
+    where
+        T: Copy + Display + Into<Value> + PartialOrd,
     {
         let min = *range.start();
         let max = *range.end();
 
-        let value = match self.unread.remove(name) {
+        let value = match self.unread.remove(name).map(decoded) {
             None => default,
-            Some(text) => match text.parse::<T>() {
-                Ok(value) if range.contains(&value) => value,
+            Some(text) => match parse(&text) {
+                Some(value) if range.contains(&value) => value,
                 _ => {
-                    let kind = if Into::<Value>::into(default).is_f64() { "number" } else { "whole number" };
-                    let message = format!("invalid value for `{name}`: {}", quoted(text));
+                    let message = format!("invalid value for `{name}`: {}", quoted(&text));
                     return Err(ApiError::invalid(message, &format!("Use a {kind} from {min} to {max}.")));
                 }
             },
@@ -77,6 +106,21 @@ impl<'a> Inputs<'a> {
             &format!("Use one of: {known}."),
         ))
     }
+}
+
+/// Undoes the encoding of a query, in which `+` is a space and `%2C` a comma.
+fn decoded(text: &str) -> String {
+    let text = text.replace('+', " ");
+    let mut parts = text.split('%');
+    let mut bytes = Vec::from(parts.next().unwrap_or_default());
+
+    for part in parts {
+        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].into_iter().chain(part[2..].bytes())),
+            None => bytes.extend("%".bytes().chain(part.bytes())),
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 fn quoted(text: &str) -> String {
