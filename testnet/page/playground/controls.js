@@ -19,6 +19,8 @@ const LESSON_1 = 'ann=4000&ben=4000&eve=2000&ann.good=90&ann.fair=0&ann.pal=10&b
 const all = selector => [...document.querySelectorAll(selector)];
 // `state` is the newest `{view, query}`. Each change makes a new object, so `load` can compare by identity.
 let state, isLoading;
+/** Settles when the text that was last entered into a field has been accepted or refused. */
+let lastEntry;
 
 /**
  * Makes a text field take the numbers of an input. A field of the type `number` would drop a comma without a word.
@@ -63,7 +65,7 @@ function numberField(field, name, accept) {
   };
 
   field.oninput = () => { isTyping = true; };
-  field.onchange = read;
+  field.onchange = () => { lastEntry = read(); };
   field.onblur = () => {
     isTyping = false;
     show(shown);
@@ -155,13 +157,32 @@ async function load(next) {
   for (const [name, input] of Object.entries(answer.inputs ?? {})) SLIDERS.get(name)?.(input);
 }
 
+/** @type {(hash: string) => HTMLAnchorElement|undefined} */
+const tabOf = hash => all('nav a').find(link => link.hash.split('?')[0] === hash.split('?')[0]);
+
 function followUrl() {
   const [name, ...query] = location.hash.slice(1).split('?');
   const view = name || 'yuma';
-  for (const link of all('nav a')) setAttributes(link, { 'aria-current': link.hash === `#${view}` });
+  for (const link of all('nav a')) setAttributes(link, { 'aria-current': link === tabOf(`#${view}`) });
   $('#reset').hash = VIEWS.has(view) ? view : 'yuma';
   load({ view, query: new URLSearchParams(query.join('?') || (view === 'yuma' ? LESSON_1 : '')) });
 }
 
-addEventListener('hashchange', followUrl);
+for (const link of all('nav a')) {
+  link.onclick = async event => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+
+    // This click may have ended the typing of a number, which belongs to the view that is being left.
+    await lastEntry;
+    if (link.ariaCurrent !== 'true' || $('#problem').textContent) location.hash = link.hash;
+  };
+}
+
+// A tab leads back to the last valid settings of its view.
+addEventListener('hashchange', ({ oldURL }) => {
+  const { hash } = new URL(oldURL);
+  if (tabOf(hash) && !$('#problem').textContent) tabOf(hash).hash = hash;
+  followUrl();
+});
 followUrl();

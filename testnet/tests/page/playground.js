@@ -279,6 +279,21 @@ describe('the playground', () => {
     await shows('h2', 'When is the next halving?');
   });
 
+  it('keeps the settings of a view when a tab is clicked', async () => {
+    const tab = name => page.getByRole('navigation').getByRole('link', { name }).click();
+    await open('supply?issued=0');
+    await tab('Supply');
+    await tab('Yuma');
+    await type('Stake of eve', '12000', null);
+    await tab('Supply');
+    await shows('#delay', 'The next halving comes at');
+    assert.equal(await field('Starting supply').inputValue(), '0');
+    await tab('Yuma');
+    await shows('#verdict', '60.00 % of the stake');
+    await page.getByText('Start over').click();
+    await shows('#verdict', '20.00 % of the stake');
+  });
+
   it('ends with the newest state, although an answer is late', async () => {
     await open('yuma');
     let hold;
