@@ -23,7 +23,7 @@ function yuma() {
 
   // In each epoch's matrices, a row is a validator and a column is a miner, in the order of the names above. `sweep`
   // has the cabal's shares of the stake and of the rewards for each stake of eve.
-  return ({ inputs, epochs, owner, cabal, wins, sweep, wins_at: winsAt }) => {
+  return ({ inputs, epochs, owner, cabal, sweep, wins_at: winsAt }) => {
     const { stake, weights, consensus, clipped, vtrust, incentive, dividends } = epochs.at(-1);
     const votes = miner => validators.map((name, row) =>
       ({ name, colour: COLOUR[name], stake: stake[row], weight: weights[row][miner], kept: clipped[row][miner] }));
@@ -46,7 +46,12 @@ function yuma() {
       paid('owner', 'of the subnet', owner),
     ]);
 
+    const bothSides = at => at.needs_both_sides
+      ? ` Neither side has ${inputs.kappa.value}\u00a0% of the stake, so a miner is paid only if both give it weight.`
+      : '';
+
     // As lesson 4 shows, a cabal that earns more than its share of the stake has not lost.
+    const { wins } = cabal;
     const isEven = percent(cabal.pay) === percent(cabal.stake);
     const grows = !wins && !isEven && cabal.pay > cabal.stake;
     let verdict = 'loses';
@@ -58,7 +63,8 @@ function yuma() {
     setText($('#verdict'), `The cabal ${verdict}: with ${percent(cabal.stake)} of the stake, `
       + `it gets ${percent(cabal.pay)} of miner and validator rewards.`
       + (grows ? ' Rewards become stake, so its share rises.' : '')
-      + (sum(incentive) ? '' : ' No weight has enough support, so validators are rewarded by stake alone.'));
+      + (sum(incentive) ? bothSides(cabal)
+        : ' No weight has enough support, so validators are rewarded by stake alone.'));
 
     const overEpochs = (top, value) => ({
       top, range: [1, epochs.length],
@@ -79,9 +85,10 @@ function yuma() {
       ],
       annotate: (pen, { x, y }) => pen.dot(x(cabal.eve), y(cabal.pay * 100), 'text'),
     });
+    const first = sweep.find(at => at.eve === winsAt);
     setText($('#answer'), winsAt === null ? `No stake up to ${number(inputs.eve.max)} α is enough.`
       : `The cabal wins once eve has ${number(winsAt)} α, which is `
-        + `${percent(sweep.find(at => at.eve === winsAt).stake)} of the stake.`);
+        + `${percent(first.stake)} of the stake.${bothSides(first)}`);
   };
 }
 

@@ -139,6 +139,20 @@ describe('the playground', () => {
     assert.ok(stake < rewards && rewards < 50);
   });
 
+  it('agrees with the exercise of lesson 4 about a kappa of 70 %', async () => {
+    await open('yuma');
+    for (const summary of await page.locator('summary:visible').all()) await summary.click();
+    await type('Kappa', '70');
+    await shows('#answer', /is 30.00\s% of the stake. Neither side has 70\s% of the stake, so a miner is paid only if/);
+    await type('Stake of eve', '12000');
+    await shows('#verdict', /The cabal wins: with 60.00\s%.* Neither side has 70\s%/);
+
+    for (const name of ['ann', 'ben']) await type(`${name}’s weight for pal`, '0');
+    await shows('#verdict', 'No weight has enough support');
+    assert.match(await page.textContent('#verdict'), /^The cabal breaks even: with 60.00\s% .* gets 60.00\s%/);
+    assert.match(await page.textContent('#answer'), /which is 70.00\s% of the stake.$/);
+  });
+
   it('shows the trades of a node, and its emission', async () => {
     const subnet = (name, { tao = 8000, alpha, stake = 30_000, root = 0 }) => `[[subnet]]
       name = "${name}"

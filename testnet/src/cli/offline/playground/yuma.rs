@@ -71,6 +71,11 @@ struct Cabal {
     eve: u64,
     stake: f64,
     pay: f64,
+    /// Whether neither the cabal nor the honest validators have kappa of the stake.
+    needs_both_sides: bool,
+    /// Whether the cabal gets more than half of the rewards, and its miner is paid. If no miner is paid, the rewards
+    /// merely follow the stake.
+    wins: bool,
 }
 
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
@@ -91,9 +96,9 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let mut sweep = Vec::from_iter((0..=MAX_STAKE / SWEEP_STEP).map(|step| setup.cabal(step * SWEEP_STEP)));
 
     // The smallest stake that wins lies within one step below the first winning point. A binary search finds it.
-    let wins_at = sweep.iter().find(|cabal| cabal.wins()).map(|first| {
+    let wins_at = sweep.iter().find(|cabal| cabal.wins).map(|first| {
         let below = Vec::from_iter(first.eve.saturating_sub(SWEEP_STEP)..=first.eve);
-        below[0] + below.partition_point(|eve| !setup.cabal(*eve).wins()) as u64
+        below[0] + below.partition_point(|eve| !setup.cabal(*eve).wins) as u64
     });
 
     // Points on both sides of that stake let the plot show the jump.
@@ -107,7 +112,7 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
 
     let cabal = setup.cabal(setup.stakes[EVE]);
     Ok(json!({
-        "epochs": setup.epochs(), "owner": whole(split().0), "cabal": cabal, "wins": cabal.wins(), "sweep": sweep,
+        "epochs": setup.epochs(), "owner": whole(split().0), "cabal": cabal, "sweep": sweep,
         "wins_at": wins_at,
     }))
 }
@@ -167,14 +172,12 @@ impl Setup {
         self.stakes[EVE] = eve;
         let last = self.epochs().pop().unwrap_or_default();
         let pay = (last.dividends[EVE] + last.incentive[PAL]) / whole(split().1);
-        Cabal { eve, stake: last.stake[EVE], pay }
-    }
-}
+        let stake = last.stake[EVE];
+        let kappa = f64::from(self.kappa) / f64::from(u16::MAX);
 
-impl Cabal {
-    /// Whether the cabal gets more than half of the rewards.
-    fn wins(&self) -> bool {
-        self.pay > 0.5
+        let needs_both_sides = stake.max(1.0 - stake) < kappa;
+        let wins = pay > 0.5 && last.incentive[PAL] > 0.0;
+        Cabal { eve, stake, pay, needs_both_sides, wins }
     }
 }
 
