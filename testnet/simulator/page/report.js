@@ -84,6 +84,7 @@ source = {
     const { epochs = [], price: prices = [] } = recording.subnets[state.netuid] ?? {};
     const marks = recording.marks.filter(mark => !isTrade(mark) || mark.netuid === state.netuid);
     Object.assign(state, { epochs, prices, marks, network: networkAt(state.cursor) });
+    $('#start-story').hidden = !storyEpoch();
   },
 };
 

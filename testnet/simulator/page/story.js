@@ -1,8 +1,8 @@
 // One epoch in five steps, beside the panels with its numbers. The texts come with the epoch.
 //
-// The page stays at this epoch until the story is closed. The network goes on.
+// The page stays at this epoch until the story is closed, and choosing another block closes it. The network goes on.
 
-/** The open story: `{epoch, steps, cursor}`, where `cursor` is the block that was chosen before. */
+/** The open story: `{epoch, steps, cursor, none}`. `cursor` was chosen before, and `none` is told without an epoch. */
 let story;
 
 function question(epoch, best) {
@@ -19,15 +19,17 @@ function question(epoch, best) {
   return [element('div', { className: 'answers' }, ...epoch.story.answers.map(answer)), verdict];
 }
 
-const NO_STORY = [['miners', 'No miner earns more than another yet',
-  ['This walkthrough compares two miners with different rewards. Try again after the next epoch.']]];
+const NO_STORY = [['miners', 'No two miners to compare',
+  ['This walkthrough needs an epoch in which Yuma consensus pays two miners different amounts.']]];
 const NOT_LOADED = [['miners', 'Loading …', ['The epochs are still loading. Try again in a moment.']]];
+
+const storyEpoch = () => [...state.epochs, shownEpoch()].findLast(epoch => epoch?.story);
 
 function startStory() {
   closeStory();
-  const epoch = [...state.epochs, shownEpoch()].findLast(epoch => epoch?.story);
+  const epoch = storyEpoch();
   const none = state.isLoading ? NOT_LOADED : NO_STORY;
-  story = { epoch, steps: structuredClone(epoch?.story.steps ?? none), cursor: state.cursor };
+  story = { epoch, steps: structuredClone(epoch?.story.steps ?? none), cursor: state.cursor, none };
   if (epoch) {
     story.steps.at(-1)[2].push(...question(epoch, epoch.neurons[epoch.story.uid]));
     // Nodes forget old blocks, perhaps before the reader reaches the last step. An error shows when it is opened.
@@ -42,7 +44,7 @@ function showStep(index) {
   const heading = element('h2', { tabIndex: -1 }, story.epoch ? `${index + 1} of 5 · ${title}` : title);
   const isLast = index === story.steps.length - 1;
   $('#story-text').replaceChildren(heading, ...parts.map(part => part instanceof Node ? part : element('p', {}, part)));
-  Object.assign($('#story-back'), { hidden: !index, onclick: () => showStep(index - 1) });
+  Object.assign($('#story-back'), { hidden: !story.epoch, disabled: !index, onclick: () => showStep(index - 1) });
   Object.assign($('#story-next'), { hidden: isLast, onclick: () => showStep(index + 1) });
   (isLast ? heading : $('#story-next')).focus({ preventScroll: true });
   $('.told')?.classList.remove('told');
@@ -61,6 +63,17 @@ function closeStory() {
   story = undefined;
 }
 
+/** Closes a story that no longer fits the page, and leaves the page at its block. */
+function closeOutdatedStory() {
+  if (!story) return;
+  const hasLoaded = story.none === NOT_LOADED && !state.isLoading;
+  const isOutdated = story.epoch ? state.cursor !== story.epoch.block : hasLoaded || storyEpoch();
+  if (!isOutdated) return;
+  story.cursor = state.cursor;
+  closeStory();
+}
+
+updates.push(closeOutdatedStory);
 $('#start-story').onclick = startStory;
 $('#story-close').onclick = closeStory;
 $('#story').addEventListener('keydown', event => event.key === 'Escape' && closeStory());

@@ -1,0 +1,88 @@
+// The reports of scenarios and their walkthrough, in a real browser. `scripts/test/page.sh` runs this file.
+
+/* global choose, state */
+
+const assert = require('node:assert/strict');
+const { spawnSync } = require('node:child_process');
+const fs = require('node:fs');
+const os = require('node:os');
+const { after, afterEach, before, describe, it } = require('node:test');
+const { chromium } = require('playwright-core');
+
+const home = fs.mkdtempSync(`${os.tmpdir()}/taonet-reports-`);
+const options = { cwd: home, env: { ...process.env, TAONET_HOME: home }, encoding: 'utf8' };
+const program = fs.realpathSync(process.env.TAONET);
+
+let browser;
+let page;
+const errors = [];
+
+const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const button = name => page.getByRole('button', { name }).first();
+
+/**
+ * Runs scenarios, and checks the exit code.
+ * @type {(words: string, code?: number) => void}
+ */
+function run(words, code = 0) {
+  const { status, stdout, stderr } = spawnSync(program, ['scenario', 'run', ...words.split(' ')], options);
+  assert.equal(status, code, stdout + stderr);
+}
+
+/** @param {string} folder A report's folder in `out`. */
+async function open(folder) {
+  await page.goto(`file://${home}/out/${folder}/report.html`);
+  await shows('#moment', 'Epoch');
+}
+
+describe('a report', () => {
+  before(async () => {
+    run('leaked-answers null-leader --report out');
+    browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu'] });
+    page = await browser.newPage();
+    page.setDefaultTimeout(60_000);
+    page.on('pageerror', error => errors.push(error));
+  });
+
+  afterEach(() => assert.deepEqual(errors.splice(0), []));
+
+  after(async () => {
+    await browser?.close();
+    fs.rmSync(home, { recursive: true });
+  });
+
+  it('offers the walkthrough only if it has one', async () => {
+    for (const [name, hasStory] of [['null-leader', false], ['leaked-answers', true]]) {
+      await open(name);
+      assert.equal(await page.isVisible('#start-story'), hasStory, name);
+    }
+  });
+
+  it('goes through the walkthrough with clicks on one spot', async () => {
+    await open('leaked-answers');
+    await button('Who earns').click();
+    const { x, y, width, height } = await button('Next').boundingBox();
+    for (const step of [2, 3, 4, 5]) {
+      await page.mouse.click(x + width / 2, y + height / 2);
+      assert.match(await page.textContent('#story h2'), new RegExp(`^${step} of 5`));
+    }
+  });
+
+  it('closes the walkthrough when the slider moves, and stays where the slider is', async () => {
+    await open('leaked-answers');
+    await button('Who earns').click();
+    await page.press('#slider', 'Home');
+    await page.locator('#story').waitFor({ state: 'hidden' });
+    await shows('#moment', 'No epoch yet');
+  });
+
+  it('stops saying that there is nothing to compare once there is', async () => {
+    await open('leaked-answers');
+    // A live page has the button before its first epoch. A subnet without epochs stands in for that.
+    await page.evaluate(() => choose({ netuid: state.netuid + 1 }));
+    await page.dispatchEvent('#start-story', 'click');
+    await shows('#story', 'two miners');
+    await page.evaluate(() => choose({ netuid: state.netuid - 1 }));
+    await page.locator('#story').waitFor({ state: 'hidden' });
+  });
+});
