@@ -88,10 +88,12 @@ source = {
   },
 };
 
-setText($('#about'), [about, note].filter(Boolean).join(' '));
-setText($('#run'), `Ran on ${report.layer} with seed ${report.seed}. State root: ${report.root}`);
+$('#about').append(...withCode([about, note].filter(Boolean).join(' ')));
+const rules = recording.runtime ? ` under runtime ${recording.runtime}` : '';
+setText($('#run'), `Ran on ${report.layer}${rules} with seed ${report.seed}. State root: ${report.root}`);
 $('#checks').append(...report.findings.map(({ held, expr, about, missed, block, facts }) => element('li', {},
-  element('p', {}, element('b', { className: held ? 'held' : 'failed' }, held ? '✔ Held ' : '✘ Did not hold '), about),
+  element('p', {}, element('b', { className: held ? 'held' : 'failed' }, held ? '✔ Held ' : '✘ Did not hold '),
+    ...withCode(about)),
   element('code', {}, expr),
   element('small', {}, missed ?? `Block ${block}: ${facts.map(fact => fact.join(' = ')).join(', ')}`))));
 const usual = [...factPanels(), ...subnets.length ? USUAL_PANELS : [], ...nodeNames.length ? ['height', 'lag'] : []];

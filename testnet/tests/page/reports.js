@@ -51,6 +51,23 @@ describe('a report', () => {
     fs.rmSync(home, { recursive: true });
   });
 
+  it('names its runtime, sets commands as code, and names no flag in its dialogs', async () => {
+    run('leaked-answers --runtime 425 --report out/old');
+    for (const [folder, runtime] of [['old/leaked-answers', 425], ['null-leader', 495]]) {
+      await open(folder);
+      assert.match(await page.textContent('#run'), new RegExp(`^Ran on sim under runtime ${runtime} with seed`));
+      assert.doesNotMatch(await page.innerText('body'), /`/);
+    }
+    await shows('#about code');
+
+    for (const name of [/^crony/, 'Emission split: why?']) {
+      await button(name).click();
+      await shows('#answer dl');
+      assert.doesNotMatch(await page.innerText('#answer'), /--formulas|`/);
+      await page.keyboard.press('Escape');
+    }
+  });
+
   it('offers the walkthrough only if it has one', async () => {
     for (const [name, hasStory] of [['null-leader', false], ['leaked-answers', true]]) {
       await open(name);

@@ -30,7 +30,7 @@ use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId, Event,
-    ledger::governance::HOLDERS,
+    ledger::{added_params, governance::HOLDERS},
     params::Param,
     query::{self, SubnetInfo},
 };
@@ -58,6 +58,8 @@ const SMALLEST_TRADE: u64 = 100_000_000;
 /// The recorded data of a run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Recording {
+    /// The number of the runtime in the last recorded block.
+    pub runtime: Option<u16>,
     /// The subnets by netuid.
     pub subnets: BTreeMap<u16, SubnetRecord>,
     /// The nodes by name.
@@ -347,6 +349,7 @@ impl Recording {
     pub fn after_block(&mut self, sim: &Sim, actions: Vec<String>) {
         let view = sim.view();
         let block = sim.height();
+        self.runtime = Some(added_params::runtime(sim.state()).number);
         for subnet in query::subnets(sim.state()).iter().filter(|subnet| subnet.netuid != 0) {
             self.subnet(block, subnet);
             if block > 0 && subnet.epochs.last_block == block {
@@ -410,7 +413,10 @@ fn general_texts(epoch: &Epoch) -> impl Iterator<Item = (String, String)> {
     let of_epoch = screen::with_causes(&screen::epoch(epoch, false), &causes);
 
     let of_neuron = move |uid| Some((format!("neuron {uid}"), screen::neuron(epoch, uid, false)?));
-    [("epoch".to_owned(), of_epoch)].into_iter().chain((0..).map_while(of_neuron))
+    let all = [("epoch".to_owned(), of_epoch)].into_iter().chain((0..).map_while(of_neuron));
+
+    // The reader of a report has no command to add a flag to.
+    all.map(|(topic, text)| (topic, text.replace(screen::MORE_WITH_FLAGS, "")))
 }
 
 /// The topics and texts about each kind of payment, and about the weight and the bond of each validator for each

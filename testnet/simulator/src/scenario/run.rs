@@ -20,7 +20,7 @@ use super::{
 use crate::harness::HarnessError;
 use serde::Serialize;
 use std::{collections::BTreeSet, fmt};
-use taonet_chain::{Hash, query};
+use taonet_chain::{Hash, ledger::added_params, query};
 
 /// The result of an assertion.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -189,6 +189,7 @@ impl<'a> Run<'a> {
         let view = backend.view()?;
         let block = view.height();
         let recording = &mut self.recording;
+        recording.runtime = Some(added_params::runtime(view.state()).number);
 
         for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
             recording.subnet(block, subnet);

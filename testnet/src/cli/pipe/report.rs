@@ -6,7 +6,11 @@ use crate::cli::{
     input::{lookup, names::Names},
 };
 use serde_json::{Value, json};
-use taonet_chain::{Code, Hash, ledger::subnets::ROOT, query};
+use taonet_chain::{
+    Code, Hash,
+    ledger::{added_params, subnets::ROOT},
+    query,
+};
 use taonet_node::{ApiError, Client, client::BlockingClient};
 use taonet_simulator::{
     HarnessError,
@@ -94,8 +98,10 @@ fn record_block(
     let events = client.raw_block(height)?.events;
     let state = client.state_after(height);
     let subnets = query::subnets(&state);
+    let runtime = added_params::runtime(&state);
     state.finish()?;
 
+    recording.runtime = Some(runtime.number);
     recording.add_marks(marks(height, &events, &|account| names.of(account)));
     for subnet in subnets.iter().filter(|subnet| subnet.netuid != ROOT) {
         recording.subnet(height, subnet);

@@ -27,6 +27,10 @@ const NOTABLE: f64 = 0.01;
 /// The maximum number of rows in the table of payments.
 const MAX_PAYMENTS: usize = 40;
 
+/// The last line of a text without formulas.
+pub(crate) const MORE_WITH_FLAGS: &str =
+    "Add --formulas for the formulas and exact amounts, or --json for all the data.";
+
 /// The text about an epoch.
 pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     let mut page = Page::new(formulas);
@@ -74,8 +78,7 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
 fn footer(page: &mut Page, epoch: &Epoch) {
     if !page.formulas {
         page.legend(0, "");
-        return page
-            .legend(0, "Add --formulas for the formulas and exact amounts, or --json for all the data.");
+        return page.legend(0, MORE_WITH_FLAGS);
     }
 
     let tokens = page.amounts();

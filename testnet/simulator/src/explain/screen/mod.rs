@@ -42,6 +42,7 @@ pub use causes::{told, told_of_epoch, with_causes};
 pub use change::change;
 pub use collateral::collateral;
 pub use drift::drift;
+pub(crate) use epoch::MORE_WITH_FLAGS;
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{alpha_halvings, halving, removal, stake};
