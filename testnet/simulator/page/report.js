@@ -2,7 +2,7 @@
 //
 // Rule: the plots of the facts that the assertions name come first, unless the scenario lists its plots.
 
-const { about, note, plots, participants, report, recording, validators, netuid: forked } =
+const { about, note, plots, participants, report, recording, validators, netuid: forked, is_broken: isBroken } =
   JSON.parse($('#recording').textContent);
 
 /** The panels that show a fact for everybody. Any other fact gets a panel of its own. */
@@ -91,9 +91,18 @@ source = {
 $('#about').append(...withCode([about, note].filter(Boolean).join(' ')));
 const rules = recording.runtime ? ` under runtime ${recording.runtime}` : '';
 setText($('#run'), `Ran on ${report.layer}${rules} with seed ${report.seed}. State root: ${report.root}`);
+
+/** An assertion's result. A broken scenario needs only one assertion to fail. */
+function verdictOf(held) {
+  const verdict = (className, words) => element('b', { className }, `${words} `);
+  if (!isBroken) return held ? verdict('held', '✔ Held') : verdict('failed', '✘ Did not hold');
+  if (!held) return verdict('held', '✔ Fails as expected');
+  const allHeld = report.findings.every(finding => finding.held);
+  return allHeld ? verdict('failed', '✘ Held, but should fail') : verdict('', 'Held');
+}
+
 $('#checks').append(...report.findings.map(({ held, expr, about, missed, block, facts }) => element('li', {},
-  element('p', {}, element('b', { className: held ? 'held' : 'failed' }, held ? '✔ Held ' : '✘ Did not hold '),
-    ...withCode(about)),
+  element('p', {}, verdictOf(held), ...withCode(about)),
   element('code', {}, expr),
   element('small', {}, missed ?? `Block ${block}: ${facts.map(fact => fact.join(' = ')).join(', ')}`))));
 const usual = [...factPanels(), ...subnets.length ? USUAL_PANELS : [], ...nodeNames.length ? ['height', 'lag'] : []];

@@ -51,6 +51,47 @@ describe('a report', () => {
     fs.rmSync(home, { recursive: true });
   });
 
+  it('of a broken scenario fails as expected, names the change, and leaves the other report alone', async () => {
+    run('leaked-answers --broken --report out');
+    await page.goto(`file://${home}/out/index.html`);
+    assert.match(await page.textContent('h1'), /1 of 1 broken scenarios failed as expected$/);
+    await page.locator('section', { hasText: '✔ Fails as expected' }).getByRole('link').click();
+    await shows('#about', /^Broken on purpose. The change: The validator asks its own questions/);
+    await shows('#checks .held', '✔ Fails as expected');
+    assert.equal(await page.locator('.failed:visible').count(), 0);
+
+    await open('leaked-answers');
+    await shows('#about', /^A miner has a copy/);
+    await shows('#checks .held', '✔ Held');
+  });
+
+  it('stays in the index with its latest result, until its folder is gone', async () => {
+    const write = (name, expr) => fs.writeFileSync(`${home}/${name}.toml`, `schema = 1
+      name = "${name}"
+      time.until.blocks = 2
+      assert = [{ expr = "${expr}" }]
+      fails_if = { path = "seed", to = 9, about = "" }`);
+    const listed = async () => {
+      await page.goto(`file://${home}/many/index.html`);
+      return (await page.locator('section :is(h2, b)').allTextContents()).join(' | ');
+    };
+
+    for (const name of ['a', 'b']) {
+      write(name, 'height() == 2');
+      run(`${name}.toml --report many`);
+    }
+    assert.equal(await listed(), 'a | ✔ Held | b | ✔ Held');
+
+    fs.rmSync(`${home}/many/b`, { recursive: true });
+    run('a.toml --broken --report many', 1);
+    write('a', 'height() == 3');
+    run('a.toml --report many', 1);
+    assert.equal(await listed(), 'a.broken | ✘ Held, but should fail | a | ✘ Did not hold');
+    await page.getByRole('link', { name: 'a.broken' }).click();
+    await shows('#about', 'with seed set to 9');
+    await shows('#checks .failed', 'Held, but should fail');
+  });
+
   it('names its runtime, sets commands as code, and names no flag in its dialogs', async () => {
     run('leaked-answers --runtime 425 --report out/old');
     for (const [folder, runtime] of [['old/leaked-answers', 425], ['null-leader', 495]]) {

@@ -12,7 +12,7 @@ use super::{
     run::Report,
 };
 use crate::explain::{roles::NeuronRole, worth};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
@@ -59,7 +59,9 @@ pub fn for_page(json: &str) -> String {
 /// The data of a report's page.
 #[derive(Clone, Debug, Serialize)]
 pub struct Page<'a> {
-    about: &'a str,
+    about: String,
+    /// Whether the scenario ran with the change of its `fails_if` table, and so should fail.
+    is_broken: bool,
     note: Option<&'static str>,
     plots: Vec<&'a String>,
     participants: BTreeMap<&'a String, Participant>,
@@ -94,7 +96,8 @@ impl<'a> Page<'a> {
         let note = note(&report.recording);
         let validators = report.recording.validators(|name| NeuronRole::named(&participants.get(name)?.role));
         Page {
-            about: &scenario.about,
+            about: scenario.about.clone(),
+            is_broken: false,
             note,
             plots,
             participants,
@@ -102,6 +105,12 @@ impl<'a> Page<'a> {
             report,
             recording: &report.recording,
         }
+    }
+
+    /// The same page with the introduction of its entry in the index, and with that entry's expected result.
+    #[must_use]
+    pub fn listed_as(self, entry: &IndexEntry) -> Page<'a> {
+        Page { about: entry.about.clone(), is_broken: entry.is_broken, ..self }
     }
 }
 
@@ -135,27 +144,63 @@ pub(crate) fn styled() -> String {
     HTML.replace(r#"<link rel="stylesheet" href="page.css">"#, &format!("<style>{STYLE}</style>"))
 }
 
-/// A page that links to `NAME/report.html` for each run. Each run is a name, a description and a result. The result is
-/// `Ok(true)` if all assertions held, `Ok(false)` if one failed, and `Err(reason)` if the scenario could not run.
-/// Successful runs are listed last.
-pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
-    runs.sort_by_key(|(_, _, result)| *result == Ok(true));
-    let held = runs.iter().filter(|(_, _, result)| *result == Ok(true)).count();
-    let all = runs.len();
+/// A run in the index of a folder of reports.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct IndexEntry {
+    /// The name of the scenario.
+    pub name: String,
+    /// What the scenario shows, or what was changed to break it.
+    pub about: String,
+    /// Whether the scenario ran with the change of its `fails_if` table, and so should fail.
+    pub is_broken: bool,
+    /// Whether all assertions held, or why the scenario could not run.
+    pub held: Result<bool, String>,
+}
+
+impl IndexEntry {
+    /// The folder of the run's report. The name of a scenario has no dot, so a broken run overwrites no other.
+    pub fn folder(&self) -> String {
+        if self.is_broken { format!("{}.broken", self.name) } else { self.name.clone() }
+    }
+
+    /// Whether the scenario held, or failed if it was broken.
+    pub fn is_as_expected(&self) -> bool {
+        self.held == Ok(!self.is_broken)
+    }
+}
+
+/// A page that links to the `report.html` in the folder of each run. Runs with the expected result are listed last.
+pub fn index(mut runs: Vec<IndexEntry>) -> String {
+    runs.sort_by_key(IndexEntry::is_as_expected);
+
+    let mut counts = Vec::new();
+    for (is_broken, words) in [(false, "scenarios held"), (true, "broken scenarios failed as expected")] {
+        let of_kind = Vec::from_iter(runs.iter().filter(|run| run.is_broken == is_broken));
+        let as_expected = of_kind.iter().filter(|run| run.is_as_expected()).count();
+        if !of_kind.is_empty() {
+            counts.push(format!("{as_expected} of {} {words}", of_kind.len()));
+        }
+    }
 
     // Reuse the start of the report's page, up to the logo.
     let mut html = styled().split_inclusive("</b> taonet ").next().unwrap_or_default().to_owned();
-    let _ =
-        writeln!(html, r#"<span>{held} of {all} scenarios held</span></h1></header><main class="index">"#);
+    let _ = writeln!(html, r#"<span>{}</span></h1></header><main class="index">"#, counts.join(", and "));
 
-    for (name, about, result) in runs {
-        let name = escaped(name);
-        let about = escaped(about);
-        let link = format!(r#"<a href="./{name}/report.html">{name}</a>"#);
-        let (title, class, verdict) = match result {
-            Ok(true) => (link, "held", "✔ Held".to_owned()),
-            Ok(false) => (link, "failed", "✘ Did not hold".to_owned()),
-            Err(error) => (name, "failed", format!("✘ Could not run: {}", escaped(error))),
+    for run in runs {
+        let folder = escaped(&run.folder());
+        let about = escaped(&run.about);
+        let title = if run.held.is_ok() {
+            format!(r#"<a href="./{folder}/report.html">{folder}</a>"#)
+        } else {
+            folder
+        };
+        let class = if run.is_as_expected() { "held" } else { "failed" };
+        let verdict = match (&run.held, run.is_broken) {
+            (Ok(true), false) => "✔ Held".to_owned(),
+            (Ok(false), false) => "✘ Did not hold".to_owned(),
+            (Ok(true), true) => "✘ Held, but should fail".to_owned(),
+            (Ok(false), true) => "✔ Fails as expected".to_owned(),
+            (Err(error), _) => format!("✘ Could not run: {}", escaped(error)),
         };
         let _ = writeln!(
             html,

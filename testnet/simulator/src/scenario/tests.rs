@@ -6,7 +6,7 @@ use super::{
     file::{BackendKind, When},
     read::{broken, check_backend, read, read_setup},
     record::{EpochRecord, NeuronRecord, Recording},
-    report::{Case, csv, html, index, junit},
+    report::{Case, IndexEntry, csv, html, index, junit},
     run::{Report, run},
     start,
 };
@@ -417,7 +417,9 @@ fn recording() -> Recording {
 #[test]
 fn pages_need_no_other_file_and_no_name_becomes_markup() {
     let hostile = "</script><!--<img>".to_owned();
-    let index = index(vec![("a", &hostile, Ok(true)), (&hostile, "", Err(&hostile))]);
+    let entry =
+        |name: &str, held| IndexEntry { name: name.into(), about: hostile.clone(), is_broken: false, held };
+    let index = index(vec![entry("a", Ok(true)), entry(&hostile, Err(hostile.clone()))]);
     assert!(index.contains("1 of 2 scenarios held") && index.contains("\"./a/report.html\""));
     for page in [html(&format!("{hostile:?}")), index] {
         for foreign in ["<img", "<!--", "src=", "page.css", "https://"] {

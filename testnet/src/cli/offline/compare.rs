@@ -21,7 +21,7 @@ use taonet_orchestrator::screen::Screen;
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html, outcome::Section},
-    scenario::{BackendKind, Checked, Report, file::Until},
+    scenario::{BackendKind, Checked, Report, file::Until, report::Page},
 };
 
 /// A table on the screen has this many of the rows that rise most, and as many of those that fall most.
@@ -188,7 +188,7 @@ impl Compare {
     fn write_files(&self, comparison: &Comparison, runs: &[(Checked, Report)]) -> Result<(), String> {
         let Some(folder) = &self.report else { return Ok(()) };
         for (name, (checked, report)) in ["before", "after"].into_iter().zip(runs) {
-            write_report(&folder.join(name), checked, report)?;
+            write_report(&folder.join(name), &Page::new(&checked.scenario, report), report)?;
         }
 
         write(

@@ -40,13 +40,16 @@ use taonet_simulator::{
     HarnessError, layout,
     scenario::{
         BackendKind, Checked, Document, Report, broken, bundled,
-        file::nearest,
+        file::{Change, nearest},
         library, name_runtime,
         read::{lints::clashes, of_change, read},
-        report::{Case, Page, csv, html, index, junit, note},
+        report::{Case, IndexEntry, Page, csv, html, index, junit, note},
         run::{CheckResult, distinct},
     },
 };
+
+/// The file beside `index.html` that holds its entries, so that a later run can add to them.
+const INDEX_ENTRIES: &str = "index.json";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Scenario {
@@ -325,7 +328,13 @@ impl Run {
         };
 
         let file = job.source.name.clone();
-        let about = checked.scenario.about.clone();
+        let about = match &checked.scenario.fails_if {
+            Some(change) if self.broken && change.about.is_empty() => {
+                format!("Broken on purpose, with {}.", edit(change))
+            }
+            Some(change) if self.broken => format!("Broken on purpose. The change: {}", change.about),
+            _ => checked.scenario.about.clone(),
+        };
         Finished { file, about, seconds: started.elapsed().as_secs_f64(), result, name }
     }
 
@@ -357,10 +366,8 @@ impl Run {
             && let Some(change) = &job.checked.scenario.fails_if
         {
             if report.held() {
-                let to = change.to.as_ref().map_or_else(|| "removed".to_owned(), |to| format!("set to {to}"));
-                let path = &change.path;
                 text +=
-                    &format!("    all assertions hold, but at least one should fail with `{path}` {to}\n");
+                    &format!("    all assertions hold, but at least one should fail with {}\n", edit(change));
             } else if !change.about.is_empty() {
                 text += &wrap("    the change: ", 6, &change.about);
             }
@@ -376,9 +383,11 @@ impl Run {
     /// to reproduce the run.
     fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
         let Ok(report) = &finished.result else { return Ok(()) };
+        let entry = self.index_entry(finished);
+        let page = Page::new(&job.checked.scenario, report).listed_as(&entry);
 
         if let Some(folder) = &self.report {
-            write_report(&folder.join(&finished.name), &job.checked, report)?;
+            write_report(&folder.join(entry.folder()), &page, report)?;
         }
 
         if report.held() != self.broken {
@@ -386,7 +395,7 @@ impl Run {
         }
 
         let folder = self.bundle.join(&finished.name);
-        write_report(&folder, &job.checked, report)?;
+        write_report(&folder, &page, report)?;
 
         // Write the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
         // `again.txt` also has `--broken`, and applies the change again.
@@ -404,13 +413,29 @@ impl Run {
         report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
     }
 
-    /// Writes the page that lists the reports, if `--report` is given.
+    fn index_entry(&self, finished: &Finished) -> IndexEntry {
+        IndexEntry {
+            name: finished.name.clone(),
+            about: finished.about.clone(),
+            is_broken: self.broken,
+            held: finished.result.as_ref().map(Report::held).map_err(String::clone),
+        }
+    }
+
+    /// Writes the page that lists the reports, if `--report` is given. It keeps those of earlier runs that still exist.
     fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
         let Some(folder) = &self.report else { return Ok(()) };
-        let runs = all
-            .iter()
-            .map(|scenario| (&*scenario.name, &*scenario.about, scenario.result.as_ref().map(Report::held)));
-        write(folder, "index.html", &index(runs.collect()))?;
+        let new = Vec::from_iter(all.iter().map(|finished| self.index_entry(finished)));
+
+        // If the earlier entries are missing or damaged, the index starts anew.
+        let earlier = fs::read(folder.join(INDEX_ENTRIES)).unwrap_or_default();
+        let mut runs: Vec<IndexEntry> = serde_json::from_slice(&earlier).unwrap_or_default();
+        runs.retain(|run| folder.join(run.folder()).join("report.html").exists());
+        runs.retain(|run| new.iter().all(|newer| newer.folder() != run.folder()));
+        runs.extend(new);
+
+        write(folder, INDEX_ENTRIES, &format!("{:#}\n", json!(runs)))?;
+        write(folder, "index.html", &index(runs))?;
         output.note(format!("reports: {}", folder.join("index.html").display()));
         Ok(())
     }
@@ -423,6 +448,14 @@ impl Run {
         let runtime =
             self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
         format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
+    }
+}
+
+/// Says what a change does to the file: "`seed` set to 9".
+fn edit(Change { path, to, .. }: &Change) -> String {
+    match to {
+        Some(to) => format!("`{path}` set to {to}"),
+        None => format!("`{path}` removed"),
     }
 }
 
@@ -518,8 +551,8 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
 }
 
 /// Writes the report of a run as an HTML page, as JSON and as CSV tables.
-pub(crate) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
-    let page = expect_serialized(serde_json::to_string(&Page::new(&checked.scenario, report)));
+pub(crate) fn write_report(folder: &Path, page: &Page<'_>, report: &Report) -> Result<(), String> {
+    let page = expect_serialized(serde_json::to_string(page));
     write(folder, "report.html", &html(&page))?;
 
     let note = note(&report.recording);
