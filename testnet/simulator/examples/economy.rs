@@ -10,10 +10,22 @@
 //! Parts 1 to 3 have the rules, in the order of the lessons in `docs/book`. Part 4 joins them into a block, and part 5
 //! tells a story with them.
 //!
-//! The constants are the demo's, so you can predict its next epoch. Start `taonet up -d --preset demo --blocks manual`,
-//! and use `taonet dev mine --with-neurons` to stop one block before an epoch, when the weights are final. Then
-//! `subnets show`, `weights show` and `subnets metagraph -u 0` print the inputs. The bonds are in
-//! `explain epoch --json`: each is now 0.9 × `bond_before` + 0.1 × `bond_target`.
+//! The constants are the demo's, so you can predict its next epoch. These commands stop one block before an epoch, when
+//! the weights are final, and print the inputs for the subnet `text`:
+//!
+//! ```sh
+//! taonet up -d --preset demo --blocks manual
+//! taonet dev warp --epochs 1 --with-neurons
+//! taonet dev mine 19 --with-neurons
+//! taonet explain emission          # the shares of all subnets, the gate's bar, and the split of the new alpha
+//! taonet subnets show -u text
+//! taonet weights show -u text
+//! taonet subnets metagraph -u 0    # the stake on root
+//! taonet explain epoch --json      # each bond is now 0.9 × `bond_before` + 0.1 × `bond_target`
+//! ```
+//!
+//! To check your prediction, run `taonet dev mine 1` and `taonet explain epoch`. A trade also waits for a block, so
+//! send it with `--no-wait`. `taonet down` removes the network.
 //!
 //! The real chain counts in integers, and has more rules. This model leaves out accounts and transaction fees,
 //! registration, permits and inactive validators, commit-reveal, child keys, locks, claims on root, the exponents of a
