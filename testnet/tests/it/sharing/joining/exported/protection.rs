@@ -27,7 +27,7 @@ impl Export {
 }
 
 #[test]
-fn the_command_of_the_upgrade_page_closes_a_network_of_revision_4() {
+fn the_command_of_the_changelog_closes_a_network_of_revision_4() {
     let export = Export::new(None, &format!("--blocks 100ms {}", own_hosts(241, 1)));
     export.edit_genesis(|mut genesis| {
         genesis.params.remove("restrict_dev");
