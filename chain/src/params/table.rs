@@ -448,7 +448,7 @@ params! {
     1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
         "The version of Bittensor's rules that this network follows. A new genesis names the newest.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether contracts under runtime 425 can also call the precompile functions added after taonet 0.1.0.";
+        "Whether contracts under runtime 425 can call all precompile functions, instead of only 88.";
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "How many blocks an owner must wait between changes to the number of mechanisms or their emission split.";
     1_085 loopback_axons bool = true, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
