@@ -42,7 +42,8 @@ async function open(hash) {
 
 /** Replaces the text of a field key by key, and leaves the field with `key`, if there is one. */
 async function type(name, text, key = 'Tab') {
-  await field(name).press('ControlOrMeta+a');
+  await field(name).click();
+  await page.keyboard.press('ControlOrMeta+a');
   await page.keyboard.type(text);
   if (key) await page.keyboard.press(key);
 }
