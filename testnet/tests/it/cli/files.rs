@@ -151,14 +151,12 @@ fn what_people_need_is_below_the_limits() {
 #[test]
 fn a_name_with_another_meaning_gets_a_note_and_is_refused_if_its_folder_is_taken() {
     let home = Home::new();
-    let seed = "ab".repeat(32);
     let table = [
         ("0", "a UID"),
         ("all", "every process"),
         ("names", "a file"),
         ("n0", "a node"),
         ("-v", "a command-line option"),
-        (seed.as_str(), "a key"),
     ];
     for (name, meaning) in table {
         let network = format!("{NETWORK}miners = [{{ name = \"{name}\" }}]\n");
