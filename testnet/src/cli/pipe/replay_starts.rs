@@ -1,6 +1,6 @@
 //! Copies of a simulated network from its past, so that a report replays little more than the epochs that it shows.
 
-use std::{collections::VecDeque, sync::Arc};
+use std::{collections::VecDeque, rc::Rc};
 use taonet_chain::{ledger::subnets, query};
 use taonet_simulator::{harness::Sim, scenario::record::MAX_EPOCHS};
 
@@ -12,11 +12,11 @@ const MAX_COPIES: usize = MAX_EPOCHS / EPOCHS_APART as usize + 1;
 
 /// The copies, oldest first. There is always one. Checkpoints share them.
 #[derive(Clone)]
-pub(super) struct ReplayStarts(VecDeque<Arc<Sim>>);
+pub(super) struct ReplayStarts(VecDeque<Rc<Sim>>);
 
 impl ReplayStarts {
     pub(super) fn new(first: &Sim) -> ReplayStarts {
-        ReplayStarts([Arc::new(first.clone())].into())
+        ReplayStarts([Rc::new(first.clone())].into())
     }
 
     pub(super) fn oldest(&self) -> &Sim {
@@ -34,7 +34,7 @@ impl ReplayStarts {
         if self.0.len() == MAX_COPIES {
             self.0.pop_front();
         }
-        self.0.push_back(Arc::new(sim.clone()));
+        self.0.push_back(Rc::new(sim.clone()));
     }
 }
 

@@ -157,11 +157,9 @@ impl Pace {
         // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
-        let behind_partition = record.neurons_cut_off().await;
+        let cut_off = record.neurons_cut_off().await;
         for &neuron in &running {
-            if behind_partition.contains(&neuron.name)
-                || (self.epochs_wait && neuron_links::is_closed(neuron))
-            {
+            if cut_off.contains(&neuron.name) || (self.epochs_wait && neuron_links::is_closed(neuron)) {
                 continue;
             }
 
