@@ -176,7 +176,8 @@ describe('the overview', () => {
     it('asks before a trade that loses much, and shows what the trader has', async () => {
       const held = () => taonet('query account //Alice').stakes.find(stake => stake.netuid === 1).alpha;
       const before = held();
-      await shows('#holdings', `${(before / 1e9).toLocaleString('en', { maximumFractionDigits: 0 }).slice(0, 3)}`);
+      const shown = (before / 1e9).toLocaleString('en', { minimumFractionDigits: 4, maximumFractionDigits: 4 });
+      await shows('#holdings', `${shown} α with val-a`);
 
       const asked = page.waitForEvent('dialog');
       await order('sell', '10,000');
