@@ -247,8 +247,7 @@ def test_a_dead_loop_is_reported_and_a_handled_error_is_not(taonet):
     def reported():
         # A transaction of the programs needs its block.
         net.blocks(1, wait=False)
-        status = net.run("status")
-        return set(net.crashed()) >= set(DEAD) and status
+        return set(net.crashed()) >= set(DEAD) and net.run("status")
 
     status = eventually(reported)
     assert sorted(net.crashed()) == sorted(DEAD) and not status["well"]
