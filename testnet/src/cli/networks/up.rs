@@ -324,7 +324,10 @@ impl Up {
         if let Some(Pace::OnRequest(production)) = self.blocks {
             let height = match network.mode_set_at {
                 Some(height) => height,
-                None => TimeControl::of(&network.record).await?.switch_to(production).await?,
+                None => {
+                    let control = TimeControl::of(&network.record).await?;
+                    control.on_quorum_side(&network.record).await?.switch_to(production).await?
+                }
             };
             let next = if production == Production::Manual {
                 "mine the next block with: taonet dev mine 1"

@@ -74,13 +74,17 @@ impl NetworkRecord {
         neuron_links::users_of(self, &partition.cut_off).await
     }
 
-    /// The first running node that is not cut off.
-    pub(crate) async fn leading_node(&self) -> Option<&NodeRecord> {
+    /// The running nodes that are not cut off.
+    pub(crate) async fn leading_nodes(&self) -> Vec<&NodeRecord> {
         let cut_off = Partition::of(self).await.map(|partition| partition.cut_off).unwrap_or_default();
         let is_leading = |node: &&NodeRecord| {
             NodeState::of(node.process) == NodeState::Running && !cut_off.contains(&node.name)
         };
-        self.nodes.iter().find(is_leading)
+        self.nodes.iter().filter(is_leading).collect()
+    }
+
+    pub(crate) async fn leading_node(&self) -> Option<&NodeRecord> {
+        self.leading_nodes().await.first().copied()
     }
 
     /// Moves the nodes that are cut off to the end of a list, and otherwise keeps its order.

@@ -73,9 +73,8 @@ pub(super) async fn longest_history<'a>(usual: &'a NodeRecord, nodes: &[&'a Node
 impl NetworkRecord {
     /// The running node to ask about the past, in place of `usual`.
     pub async fn node_for_history<'a>(&'a self, usual: &'a NodeRecord) -> &'a NodeRecord {
-        let running = Vec::from_iter(self.nodes.iter().filter(|node| node.can_answer()));
         // Without the box, the futures that await this one would be nested too deeply for the compiler.
-        Box::pin(longest_history(usual, &running)).await
+        Box::pin(async { longest_history(usual, &self.leading_nodes().await).await }).await
     }
 
     /// Says which early blocks or epochs a copy of this node's database lacks, if any, and whether they can be had.

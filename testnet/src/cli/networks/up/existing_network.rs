@@ -359,7 +359,7 @@ impl Up {
 
             let now = Productions::ask(&network.record).await;
             if now.common() != Some(wanted) && (wanted != Production::Interval || now.is_held()) {
-                let control = TimeControl::of(&network.record).await?;
+                let control = TimeControl::of(&network.record).await?.on_quorum_side(&network.record).await?;
                 // A network with a problem cannot be held, and must still start so that it can be repaired.
                 match Health::of(&network.record).await.problem() {
                     Some(_) => control.release(wanted).await?,

@@ -80,6 +80,20 @@ fn exhaustive_a_muted_node_counts_as_cut_off() {
 }
 
 #[test]
+fn a_kept_network_resumes_in_another_mode_with_a_node_cut_off() {
+    let home = network("--nodes 4");
+    run(&home, "net partition n0");
+    let id = text(&status(&home), "id").to_owned();
+    run(&home, "down --keep");
+
+    run(&home, &format!("up -d --name {id} --blocks manual"));
+    assert_eq!(run(&home, "dev mine 3")["nodes"], 3);
+    run(&home, "net heal");
+    until("all nodes make manual blocks", || status(&home)["blocks"] == "manual");
+    is_one_chain(&home);
+}
+
+#[test]
 fn what_a_cut_off_node_prevents_is_refused_with_the_true_reason() {
     let home = network("--nodes 4 --blocks manual");
     run(&home, "net partition n0");
