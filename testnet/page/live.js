@@ -230,6 +230,8 @@ function showStatus() {
   setText($('#headline'), headline());
   setText($('#market-note'), subnet?.note ?? '');
   $('#market-note').hidden = !subnet?.note;
+  setText($('#next-label'), asPresent('Next epoch'));
+  setText($('#network h2'), asPresent('Nodes'));
   setText($('#next-epoch'), left === undefined ? '–' : `in ${wait}`);
   $('#progress').value = clamp(1 - left / subnet?.tempo, 0, 1) || 0;
 }

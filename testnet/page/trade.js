@@ -16,6 +16,10 @@ const TRADE_VERBS = { buy: 'add', sell: 'remove' };
 
 /** @type {string | undefined} The ID of the newest trade, while it waits for the chain to go on. */
 let pendingTrade;
+/** The number of the newest trade. What becomes of an older one is not shown. */
+let newestTrade = 0;
+/** The alpha that the trader has with the chosen validator. */
+let chosenStake = 0;
 
 /**
  * @param {Verb} verb
@@ -35,7 +39,7 @@ const sayOfTrade = (textContent, className = '') => Object.assign($('#traded'), 
 
 /** @param {Printed} printed An amount that cannot be read is a usage error, which has no JSON. */
 function sayWhyNot({ json, text }) {
-  const reason = json?.error ? describe(json.error) : text.split('\n\n')[0].replace(/^error: /, '');
+  const reason = json?.error ? describe(json.error) : text.split('\n\n')[0].replace(/^error: (.*>': )?/, '');
   // A remedy may repeat the command, with the options that only this page needs.
   sayOfTrade(capitalized(reason.replace(/ --(json|yes|dry-run)\b/g, '')), 'failed');
 }
@@ -46,7 +50,7 @@ const runForJson = command => api('command', `--json ${command}`)
 
 /**
  * @param {{events: object[]}} outcome A dry run, or an executed transaction.
- * @returns {{isPurchase: boolean, terms: string, price: number}}
+ * @returns {{isPurchase: boolean, terms: string, size: number, price: number}}
  */
 function readTrade({ events }) {
   const { fields } = events.findLast(event => ['StakeAdded', 'StakeRemoved'].includes(event.name));
@@ -54,7 +58,7 @@ function readTrade({ events }) {
   const cost = (fields.tao_in ?? fields.tao_out) / 1e9;
   const { name } = state.network.subnets.find(subnet => subnet.netuid === fields.netuid);
   const terms = `${alpha(size)} of subnet ${fields.netuid} ${name} for ${tao(cost)}`;
-  return { isPurchase: 'tao_in' in fields, terms, price: cost / size };
+  return { isPurchase: 'tao_in' in fields, terms, size, price: cost / size };
 }
 
 /** @param {{events: object[], height: number}} executed */
@@ -69,12 +73,15 @@ function sayExecuted(executed) {
 /** @type {(dryRun: Printed) => boolean} */
 function isConfirmed({ json, warnings }) {
   if (!warnings) return true;
-  const { isPurchase, terms } = readTrade(json);
-  const plan = `${state.network.trader} would ${isPurchase ? 'buy' : 'sell'} ${terms}.`;
+  const { isPurchase, terms, size } = readTrade(json);
+  const isAll = !isPurchase && alpha(size) === alpha(chosenStake);
+  const plan = `${state.network.trader} would ${isPurchase ? 'buy' : 'sell'} ${terms}`
+    + `${isAll ? ', which is the whole stake' : ''}.`;
   return confirm(`${plan}\n\n${capitalized(warnings.replace(/\s+/g, ' '))}\n\nTrade anyway?`);
 }
 
 function forgetTrade() {
+  newestTrade++;
   pendingTrade = undefined;
   sayOfTrade('');
 }
@@ -82,10 +89,12 @@ function forgetTrade() {
 /** @param {Verb} verb */
 async function trade(verb) {
   forgetTrade();
-  if (/^[-−]/.test($('#amount').value.trim())) return sayOfTrade('The amount must be positive.', 'failed');
+  const own = newestTrade;
+  if (!/^[+\d.,]/.test(typedWord($('#amount')))) return sayOfTrade('The amount must be a positive number.', 'failed');
 
   const [command, unmined] = [tradeCommand(verb), tradeCommand(verb, false)];
   const dryRun = await runForJson(`${unmined} --dry-run`);
+  if (own !== newestTrade) return;
   if (!dryRun.ok) return sayWhyNot(dryRun);
   if (!isConfirmed(dryRun)) return sayOfTrade('Nothing was traded.', 'hint');
 
@@ -93,6 +102,7 @@ async function trade(verb) {
   follow();
   const printed = await runForJson(`--yes ${command}`);
   wake();
+  if (own !== newestTrade) return;
   if (printed.ok) return sayExecuted(printed.json);
   if (printed.isLost) {
     return sayOfTrade('The answer was lost, so the trade may have run. Look under Activity before you repeat it.',
@@ -122,6 +132,7 @@ function showHoldings(validator) {
   if (!holdings || !validator) return setText($('#holdings'), '');
 
   const stake = holdings.stakes.find(({ netuid, hotkey }) => netuid === state.netuid && hotkey === validator.hotkey);
+  chosenStake = stake?.alpha ?? 0;
   setText($('#holdings'),
-    `${trader} now has ${tao(holdings.balance)}, and ${alpha(stake?.alpha ?? 0)} with ${validator.name}.`);
+    `${trader} now has ${tao(holdings.balance)}, and ${alpha(chosenStake)} with ${validator.name}.`);
 }

@@ -183,6 +183,7 @@ describe('the overview', () => {
       await order('sell', '10,000');
       const dialog = await asked;
       assert.match(dialog.message(), /would sell 6,\d{3}\.\d{4}\sα .*this trade loses 6\d\.\d\d\s%.*Trade anyway\?$/s);
+      assert.match(dialog.message(), /which is the whole stake/);
       await dialog.dismiss();
       await shows('#traded', 'Nothing was traded.');
       assert.equal(held(), before);
@@ -191,7 +192,8 @@ describe('the overview', () => {
     it('says what is wrong with an amount, and trades nothing', async () => {
       const { nonce } = taonet('query account //Alice');
       for (const [amount, reason] of [
-        ['99,999,999', 'too large for the pool'], ['-5', 'must be positive'], ['8,5', 'use `8.5` for a fraction'],
+        ['99,999,999', 'too large for the pool'], ['-5', 'must be a positive'],
+        ['8,5', 'use `8.5` for a fraction'],
       ]) {
         await order('buy', amount);
         await shows('#traded.failed', reason);

@@ -26,7 +26,7 @@ use taonet_chain::encoding::expect_serialized;
 use taonet_node::{ApiError, page::Request};
 use taonet_simulator::scenario::report::for_page;
 use tokio::{
-    sync::{Mutex, Semaphore},
+    sync::{AcquireError, Mutex, OwnedSemaphorePermit, Semaphore},
     task::spawn_blocking,
 };
 
@@ -47,7 +47,7 @@ pub(super) struct Api {
     network: Arc<Mutex<Option<Reading>>>,
     /// The height of that reading.
     height: Arc<AtomicU64>,
-    cache: Arc<Cache>,
+    cache: Cache,
     recent: Queue,
     past: Queue,
     commands: Queue,
@@ -59,25 +59,17 @@ struct Reading {
     json: String,
 }
 
-/// Runs a limited number of blocking jobs at a time, in the order of their arrival.
+/// Lets a limited number of requests work at a time, in the order of their arrival.
 struct Queue(Arc<Semaphore>);
 
 impl Queue {
-    fn new(jobs: usize) -> Queue {
-        Queue(Arc::new(Semaphore::new(jobs)))
+    fn new(requests: usize) -> Queue {
+        Queue(Arc::new(Semaphore::new(requests)))
     }
 
-    async fn run(
-        &self,
-        job: impl FnOnce() -> Result<String, ApiError> + Send + 'static,
-    ) -> Result<String, ApiError> {
-        let permit = Arc::clone(&self.0).acquire_owned().await;
-        // The job takes the permit along, because it keeps running even if the client disconnects.
-        blocking(move || {
-            let _permit = permit;
-            job()
-        })
-        .await?
+    /// A blocking job must take its turn along, because it keeps running even if the client disconnects.
+    async fn wait(&self) -> Result<OwnedSemaphorePermit, AcquireError> {
+        Arc::clone(&self.0).acquire_owned().await
     }
 }
 
@@ -91,7 +83,7 @@ impl Api {
             live: Arc::new(live),
             network: Arc::default(),
             height: Arc::default(),
-            cache: Arc::default(),
+            cache: Cache::default(),
             recent: Queue::new(1),
             past: Queue::new(1),
             commands: Queue::new(MAX_COMMANDS),
@@ -114,8 +106,10 @@ impl Api {
             _ => &self.commands,
         };
 
+        let turn = queue.wait().await;
         let live = Arc::clone(&self.live);
-        queue.run(move || route(&live, &request)).await
+        let (json, _turn) = blocking(move || (route(&live, &request), turn)).await?;
+        json
     }
 
     async fn network(&self) -> Result<String, ApiError> {
@@ -145,16 +139,24 @@ impl Api {
 
         let is_recent = from.saturating_add(RECENT_BLOCKS) >= self.height.load(Ordering::Relaxed);
         let queue = if is_recent { &self.recent } else { &self.past };
+        let turn = queue.wait().await;
 
+        // Another page may have asked for the same while this request was waiting.
+        if let Some(json) = key.as_ref().and_then(|key| self.cache.get(key)) {
+            return Ok(json);
+        }
         let live = Arc::clone(&self.live);
-        let cache = Arc::clone(&self.cache);
-        let read = move || route(&live, &request);
-        queue
-            .run(move || match key {
-                Some(key) => cache.get_or_read(key, read),
-                None => read(),
-            })
-            .await
+        let asked = request.clone();
+        let (json, _turn) = blocking(move || (route(&live, &asked), turn)).await?;
+        let json = json?;
+
+        // After a revert in the meantime, the answer is not about the block of its key.
+        if let Some(key) = key
+            && self.cache.key(&self.live, &request, to).await.is_some_and(|now| now == key)
+        {
+            self.cache.insert(key, json.clone());
+        }
+        Ok(json)
     }
 }
 

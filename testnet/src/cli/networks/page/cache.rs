@@ -10,7 +10,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
-use taonet_node::{ApiError, Client, page::Request};
+use taonet_node::{Client, page::Request};
 use tokio::{task::spawn_blocking, time::timeout};
 
 const MAX_AGE: Duration = Duration::from_secs(30);
@@ -77,23 +77,13 @@ impl Cache {
         answers.iter().find(|answer| answer.key == *key).map(|answer| answer.json.clone())
     }
 
-    pub(super) fn get_or_read(
-        &self,
-        key: Key,
-        read: impl FnOnce() -> Result<String, ApiError>,
-    ) -> Result<String, ApiError> {
-        if let Some(json) = self.get(&key) {
-            return Ok(json);
-        }
-        let json = read()?;
-
+    pub(super) fn insert(&self, key: Key, json: String) {
         let mut answers = lock(&self.answers);
-        answers.push_back(Answer { key, read_at: Instant::now(), json: json.clone() });
+        answers.push_back(Answer { key, read_at: Instant::now(), json });
         while answers.len() > MAX_ANSWERS
             || answers.iter().map(|answer| answer.json.len()).sum::<usize>() > MAX_BYTES
         {
             answers.pop_front();
         }
-        Ok(json)
     }
 }
