@@ -67,6 +67,19 @@ pub struct BlockTrace {
     pub entries: usize,
     /// The number of receipts that were compared.
     pub receipts: usize,
+    /// The events `TimelockedWeightsDropped` of earlier blocks, with their heights. See [`BlockTrace::with_past`].
+    pub earlier_drops: Vec<(u64, Event)>,
+}
+
+impl BlockTrace {
+    /// Adds the commits that were dropped before this block. The state remembers only those of the SDK.
+    #[must_use]
+    pub fn with_past<'e>(self, past: impl Iterator<Item = (u64, &'e Event)>) -> BlockTrace {
+        let drops = past.filter(|(block, event)| {
+            *block < self.block && matches!(event, Event::TimelockedWeightsDropped { .. })
+        });
+        BlockTrace { earlier_drops: drops.map(|(block, event)| (block, event.clone())).collect(), ..self }
+    }
 }
 
 /// Executes a block on the state `before`, and compares the result with `record` and with the state `after`.
@@ -107,6 +120,7 @@ pub fn trace(
         events: replayed.events,
         entries: replayed.changes.len(),
         receipts: replayed.receipts.len(),
+        earlier_drops: Vec::new(),
     })
 }
 

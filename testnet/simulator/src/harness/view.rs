@@ -338,7 +338,7 @@ impl History {
         let EpochBlock { record, before, after } = self.epoch_block(view, netuid, subnet)?;
         let then = View { state: &after, height: record.block.header.height, ..*view };
 
-        let (mut epoch, trace) = then.traced(netuid, 0, record, &before)?;
+        let (mut epoch, trace) = then.traced(netuid, 0, record, &before, self.events())?;
         inherited::add(&mut epoch, &trace, self.events(), &view.directory.names);
         Ok(epoch)
     }
@@ -409,7 +409,7 @@ impl View<'_> {
     /// # Errors
     /// The subnet does not exist, or it had no epoch in this block.
     pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
-        self.traced(self.netuid(subnet)?, 0, block, before).map(|(epoch, _)| epoch)
+        self.traced(self.netuid(subnet)?, 0, block, before, std::iter::empty()).map(|(epoch, _)| epoch)
     }
 
     /// The height of a subnet's most recent epoch.
@@ -449,8 +449,9 @@ impl View<'_> {
         events: impl Iterator<Item = (u64, &'e Event)>,
     ) -> Result<String, HarnessError> {
         let then = View { state: after, height: record.block.header.height, ..*self };
-        let (mut epoch, trace) = then.traced(netuid, mechanism, record, before)?;
-        inherited::add(&mut epoch, &trace, events, &self.directory.names);
+        let events = Vec::from_iter(events);
+        let (mut epoch, trace) = then.traced(netuid, mechanism, record, before, events.iter().copied())?;
+        inherited::add(&mut epoch, &trace, events.into_iter(), &self.directory.names);
 
         let last = Some((&epoch, &trace, before));
         let pay = Pay::new(epoch.netuid, last, (self.state, self.height), &self.directory.names);
@@ -458,12 +459,13 @@ impl View<'_> {
     }
 
     /// Like [`View::epoch`], and also returns the trace of the block.
-    fn traced(
+    fn traced<'e>(
         &self,
         netuid: u16,
         mechanism: u8,
         block: &Record,
         before: &dyn StateRead,
+        past: impl Iterator<Item = (u64, &'e Event)>,
     ) -> Result<(Epoch, BlockTrace), HarnessError> {
         let ran_now = |netuid: &u16| {
             subnets::state_of(self.state, *netuid)
@@ -478,7 +480,7 @@ impl View<'_> {
         }
 
         let network = Network { genesis: settings(self.state).genesis, branch: 0 };
-        let trace = explain::trace(&network, before, self.state, block)?;
+        let trace = explain::trace(&network, before, self.state, block)?.with_past(past);
         Ok((epoch(&trace, before, netuid, mechanism.into(), &self.directory.names)?, trace))
     }
 }

@@ -277,8 +277,14 @@ impl<'c> Executed<'c> {
         names: &explain::Names,
     ) -> Result<Executed<'c>, CliError> {
         let (before, trace) = execute(client, block)?;
+        let events = match inherited::first_block(&before, netuid, block) {
+            Some(first) => client.ask(|client| client.past_events(first..=block, &inherited::EVENTS))?.1,
+            None => Vec::new(),
+        };
+        let past = events.iter().map(|(block, event)| (*block, event));
+        let trace = trace.with_past(past.clone());
+
         let explained = epoch(&trace, &before, netuid, mechanism, names);
-        let first = inherited::first_block(&before, netuid, block);
         // A failed read of the state would be the real cause of any error, so it is reported first.
         before.finish()?;
 
@@ -287,10 +293,7 @@ impl<'c> Executed<'c> {
             _ => disagreement(error),
         })?;
 
-        if let Some(first) = first {
-            let (_, events) = client.ask(|client| client.past_events(first..=block, &inherited::EVENTS))?;
-            inherited::add(&mut epoch, &trace, events.iter().map(|(block, event)| (*block, event)), names);
-        }
+        inherited::add(&mut epoch, &trace, past, names);
         Ok(Executed { epoch, trace, before })
     }
 }

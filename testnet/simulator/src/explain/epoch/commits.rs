@@ -4,8 +4,12 @@ use crate::explain::trace::BlockTrace;
 use taonet_chain::{
     AccountId, CallError, Event,
     drand::{Ciphertext, Due},
-    ledger::{commits, epochs::Mechanism, timelocks},
-    query::{CommitsInfo, TimelockedInfo},
+    ledger::{
+        commits,
+        epochs::Mechanism,
+        timelocks::{self, Dropped},
+    },
+    query::{CommitsInfo, TimelockedInfo, epoch_info},
     state::StateRead,
 };
 
@@ -53,10 +57,31 @@ pub(super) fn notes(
     });
 
     let dropped = mechanism.index().and_then(|index| timelocks::dropped(before, index, &hotkey));
+    let dropped = dropped_since_last_epoch(hotkey, mechanism, trace, before).or(dropped);
     let dropped = dropped.map(|commit| (commit.committed, was_dropped(commit.block, commit.error)));
 
     let all = dropped.into_iter().chain(by_hash).chain(timelocked);
     all.map(|(block, state)| format!("its commit from block {block} {state}")).collect()
+}
+
+/// The hotkey's last commit that was dropped between the previous epoch and this one.
+fn dropped_since_last_epoch(
+    voter: AccountId,
+    Mechanism { netuid: subnet, number }: Mechanism,
+    trace: &BlockTrace,
+    before: &dyn StateRead,
+) -> Option<Dropped> {
+    let previous = epoch_info(before, subnet)?.last_block;
+    let mut recent = trace.earlier_drops.iter().rev().take_while(|(block, _)| *block > previous);
+
+    recent.find_map(|(block, event)| match *event {
+        Event::TimelockedWeightsDropped { netuid, mechanism, hotkey, committed, error }
+            if (netuid, mechanism, hotkey) == (subnet, number, voter) =>
+        {
+            Some(Dropped { committed, block: *block, error })
+        }
+        _ => None,
+    })
 }
 
 /// What the epoch's block did with a commit whose round had come; `None` if it revealed the weights.

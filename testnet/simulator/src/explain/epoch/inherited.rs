@@ -13,6 +13,7 @@ use taonet_chain::{
     AccountId, Event,
     event::EventKind,
     ledger::{neurons, params},
+    query::epoch_info,
     state::StateRead,
 };
 
@@ -55,8 +56,8 @@ impl Neuron {
     }
 }
 
-/// The first block whose events can matter for the epoch that a subnet ran in `block`; `None` if nobody registered
-/// recently enough to inherit anything. `before` is the state before that block.
+/// The first block whose events can matter for the epoch that a subnet ran in `block`; `None` without
+/// commit-reveal. `before` is the state before that block. The same events serve [`BlockTrace::with_past`].
 pub fn first_block(before: &dyn StateRead, netuid: u16, block: u64) -> Option<u64> {
     // Inherited weights count once the reveal period has passed, and the validator's next commit replaces them an epoch
     // later. Looking back further also covers a validator that misses some epochs.
@@ -67,7 +68,9 @@ pub fn first_block(before: &dyn StateRead, netuid: u16, block: u64) -> Option<u6
     let earliest = block.saturating_sub(blocks).max(1);
 
     let registrations = neurons::neurons(before, netuid).into_iter().map(|neuron| neuron.registered_at);
-    registrations.filter(|registered| values.commit_reveal_enabled && *registered >= earliest).min()
+    let after_previous = epoch_info(before, netuid)?.last_block.saturating_add(1).max(earliest);
+    let first = registrations.filter(|registered| *registered >= earliest).fold(after_previous, u64::min);
+    values.commit_reveal_enabled.then_some(first)
 }
 
 /// Fills in each neuron's `inherited`, and adds it to its summary. `past` has events with the heights of their blocks,
