@@ -23,7 +23,7 @@ const KEYS: &str = r#"?seed = #
 ?link = { latency_ms = # }
 ?consensus = 'stake'
 [[account]]
-name = 'whale'
+name = 'whale'|address = 'whale'
 ?balance = #.5
 ?trades = [{ subnet = 'own', with = 'whale', policy = 'whale:#@100..200' }]
 [[subnet]]
