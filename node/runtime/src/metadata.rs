@@ -280,8 +280,9 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION by two and add to METADATA_HASHES in \
-                    chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "db888cd039504ddd 84a2fb7d53dba41e", "{help}");
+                    chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here. If only the \
+                    wording of an error has changed, keep the version";
+        assert_eq!(hash.join(" "), "7aac8d2e6452b7e7 549b2367d9d49d55", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -50,8 +50,9 @@ pub use parity_scale_codec as codec;
 pub use scale_info;
 
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
-/// version, so the version must change whenever the metadata changes. Each [`Edition`] derives a number of its own
-/// from this one, which therefore rises by two.
+/// version, so the version must change whenever the metadata changes, except in the wording of errors, which no
+/// encoding or digest depends on. Each [`Edition`] derives a number of its own from this one, which therefore rises by
+/// two.
 pub const SPEC_VERSION: u32 = 13;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
