@@ -14,6 +14,7 @@ import os
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
+from functools import cached_property
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
@@ -389,10 +390,20 @@ class AnyNetwork(ABC):
         payer, payee = self._coldkey(sender), self._coldkey(receiver)
         # The program gets keys here, so it cannot tell that a neuron's name has led to the sender.
         neuron = next((name for name in (receiver, sender) if self._record(name)), None)
-        if neuron and len({self._pipe.ask("get.state.address", account=key) for key in (payer, payee)}) == 1:
+        if neuron and self._address_of(payer) == self._address_of(payee):
             hint = f'Write "{neuron}.hot" for its hotkey, and "{neuron}.cold" for its coldkey.'
             raise invalid(f"{neuron} means its coldkey here, which would pay itself", hint)
         self.send("tx", "transfer", "-k", payer, "--to", payee, "--amount", amount(tao))
+
+    @cached_property
+    def _addresses(self) -> dict[str, str]:
+        return {}
+
+    def _address_of(self, key: str) -> str:
+        """Asks only once for each key, because two more requests would make a Sim's transfer a quarter slower."""
+        if key not in self._addresses:
+            self._addresses[key] = self._pipe.ask("get.state.address", account=key)
+        return self._addresses[key]
 
     def add_stake(self, who: str, neuron: str, tao: Amount, netuid: int = 1) -> None:
         """Buys alpha with TAO and stakes it to a neuron."""
