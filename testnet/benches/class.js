@@ -45,21 +45,20 @@ async function stayLive(get, isDone) {
 async function readPast(get) {
   const { height, subnets } = await get('network');
   const earliest = height - HISTORY_BLOCKS + 1;
-  let [from, to] = [height - BLOCKS_PER_REQUEST + 1, height];
-  let [block, epochs] = [subnets[0].last_epoch, 0];
 
-  while (to >= earliest || epochs < HISTORY_EPOCHS) {
-    const nextPoll = sleep(POLL_MS);
-    if (to >= earliest) await get(`blocks?netuid=1&from=${from}&to=${to}`);
-    to = from - 1;
-    from = Math.max(earliest, to - (to - 1) % BLOCKS_PER_REQUEST);
-
-    const end = performance.now() + POLL_MS / 2;
-    for (; epochs < HISTORY_EPOCHS && performance.now() < end; epochs++) {
+  const readBlocks = async () => {
+    for (let [from, to] = [height - BLOCKS_PER_REQUEST + 1, height]; to >= earliest;) {
+      await get(`blocks?netuid=1&from=${from}&to=${to}`);
+      to = from - 1;
+      from = Math.max(earliest, to - (to - 1) % BLOCKS_PER_REQUEST);
+    }
+  };
+  const readEpochs = async () => {
+    for (let [block, count] = [subnets[0].last_epoch, 0]; count < HISTORY_EPOCHS; count++) {
       block = (await get(`epoch?netuid=1&block=${block}`)).previous;
     }
-    await nextPoll;
-  }
+  };
+  await Promise.all([readBlocks(), readEpochs()]);
 }
 
 async function measure() {

@@ -1,13 +1,13 @@
 // Reads the past of the chosen subnet into `state`, and says where it begins.
 //
 // Rules:
-// 1. The newest blocks and the newest epoch come first. `readHistory` adds a few older ones after each poll, and
-//    the next poll does not wait for it, so the page stays live.
+// 1. The newest blocks and the newest epoch come first. `readHistory` then adds the older ones. No poll waits for
+//    it, so the page stays live.
 // 2. The history ends at `HISTORY`, or earlier if the node has nothing older.
 // 3. Each function takes `wanted`, the value of `loaded` that it reads for. Another subnet or a revert replaces
 //    `loaded`, and then the answers are dropped.
 
-/* global $, PANELS, POLL_MS, api, clamp, indexed, loaded, number, render, setText, shownSubnet, state */
+/* global $, PANELS, api, clamp, indexed, loaded, number, render, setText, shownSubnet, state */
 /* exported readEpoch, readHistory, readNewBlocks, showHistoryStart */
 
 /**
@@ -115,49 +115,51 @@ async function readEpoch(wanted, block = 0) {
   return epoch;
 }
 
+/** @type {(wanted: Loaded) => boolean} */
+const isOnScreen = wanted => wanted === loaded && !document.hidden && !state.view;
+
 /**
- * Extends the prices and marks into the past, by one request.
+ * Extends the prices and marks into the past.
  * @param {Loaded} wanted
  */
 async function readOlderBlocks(wanted) {
-  if (!hasOlderBlocks(wanted)) return;
+  while (isOnScreen(wanted) && hasOlderBlocks(wanted)) {
+    const { firstBlock } = wanted;
+    // All pages cut the past at the same blocks, so that the server reads each part only once.
+    const from = Math.max(earliestBlock(), firstBlock - 1 - (firstBlock - 2) % BLOCKS_PER_REQUEST);
+    const older = await readBlocks(wanted, from, firstBlock - 1);
+    // `readNewBlocks` may have begun again meanwhile.
+    if (wanted.firstBlock !== firstBlock) return;
 
-  const { firstBlock } = wanted;
-  // All pages cut the past at the same blocks, so that the server reads each part only once.
-  const from = Math.max(earliestBlock(), firstBlock - 1 - (firstBlock - 2) % BLOCKS_PER_REQUEST);
-  const older = await readBlocks(wanted, from, firstBlock - 1);
-  // `readNewBlocks` may have begun again meanwhile.
-  if (wanted.firstBlock !== firstBlock) return;
-
-  wanted.firstBlock = older.blocks[0]?.height ?? firstBlock;
-  wanted.lacksOlderBlocks = wanted.firstBlock > from;
-  for (const list of ['prices', 'marks']) keep(wanted, list, [...older[list], ...state[list]]);
+    wanted.firstBlock = older.blocks[0]?.height ?? firstBlock;
+    wanted.lacksOlderBlocks = wanted.firstBlock > from;
+    for (const list of ['prices', 'marks']) keep(wanted, list, [...older[list], ...state[list]]);
+  }
 }
 
 /**
- * Reads missing epochs for half a poll's time, newest first. Each epoch names the one before.
+ * Reads missing epochs, newest first. Each epoch names the one before.
  * @param {Loaded} wanted
  */
 async function readOlderEpochs(wanted) {
-  const end = performance.now() + POLL_MS / 2;
   const limit = epochLimit(state.epochs);
 
   let epoch = state.epochs.at(-1);
-  for (let count = 1; epoch && count < limit && performance.now() < end; count++) {
+  for (let count = 1; epoch && count < limit && isOnScreen(wanted); count++) {
     epoch = await readEpoch(wanted, epoch.previous);
   }
 }
 
 /**
- * Reads a little further into the past. After a failure, the next call tries again.
+ * Reads what is missing of the past. After a failure, the next call tries again.
  * @param {Loaded} wanted
  */
 async function readHistory(wanted) {
   if (wanted !== loaded || wanted.isReadingHistory) return;
 
   wanted.isReadingHistory = true;
-  wanted.hasHistoryFailed = await readOlderBlocks(wanted).then(() => readOlderEpochs(wanted))
-    .then(() => false, () => true);
+  const results = await Promise.allSettled([readOlderBlocks(wanted), readOlderEpochs(wanted)]);
+  wanted.hasHistoryFailed = results.some(({ status }) => status === 'rejected');
   wanted.isReadingHistory = false;
 }
 
