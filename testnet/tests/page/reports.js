@@ -92,6 +92,13 @@ describe('a report', () => {
     await shows('#checks .failed', 'Held, but should fail');
   });
 
+  it('overwrites no other list in its folder', () => {
+    fs.mkdirSync(`${home}/site`);
+    fs.writeFileSync(`${home}/site/index.json`, '["mine"]');
+    run('a.toml --report site', 1);
+    assert.equal(fs.readFileSync(`${home}/site/index.json`, 'utf8'), '["mine"]');
+  });
+
   it('names its runtime, sets commands as code, and names no flag in its dialogs', async () => {
     run('leaked-answers --runtime 425 --report out/old');
     for (const [folder, runtime] of [['old/leaked-answers', 425], ['null-leader', 495]]) {

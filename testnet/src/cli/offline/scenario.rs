@@ -49,7 +49,7 @@ use taonet_simulator::{
 };
 
 /// The file beside `index.html` that holds its entries, so that a later run can add to them.
-const INDEX_ENTRIES: &str = "index.json";
+const INDEX_ENTRIES: &str = "taonet-index.json";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Scenario {
@@ -427,9 +427,7 @@ impl Run {
         let Some(folder) = &self.report else { return Ok(()) };
         let new = Vec::from_iter(all.iter().map(|finished| self.index_entry(finished)));
 
-        // If the earlier entries are missing or damaged, the index starts anew.
-        let earlier = fs::read(folder.join(INDEX_ENTRIES)).unwrap_or_default();
-        let mut runs: Vec<IndexEntry> = serde_json::from_slice(&earlier).unwrap_or_default();
+        let mut runs = earlier_entries(&folder.join(INDEX_ENTRIES))?;
         runs.retain(|run| folder.join(run.folder()).join("report.html").exists());
         runs.retain(|run| new.iter().all(|newer| newer.folder() != run.folder()));
         runs.extend(new);
@@ -448,6 +446,15 @@ impl Run {
         let runtime =
             self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
         format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
+    }
+}
+
+fn earlier_entries(file: &Path) -> Result<Vec<IndexEntry>, String> {
+    match fs::read(file).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        entries => entries.map_err(|error| {
+            format!("failed to read {}: {error}; remove it to start a new index", file.display())
+        }),
     }
 }
 
