@@ -9,6 +9,7 @@
 pub mod world;
 
 use std::{env, fs, path::Path, process::Command, time::Instant};
+use taonet_api::secrets;
 use taonet_chain::{
     Block, Certificate, CommittedBlock, Draft, Genesis, Keypair, Network, Outcome,
     beacon::round_secret,
@@ -123,7 +124,7 @@ fn write_node_files(world: World, dir: &Path) {
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
     fs::write(dir.join(config::FILE_NAME), settings.to_toml().expect("UTF-8")).expect("settings");
     fs::write(dir.join("genesis.toml"), genesis_of(world).to_toml()).expect("a genesis file");
-    config::save_key(&dir.join("key"), &Keypair::from_seed(AUTHORITY_SEED)).expect("a key file");
+    secrets::save_key(&dir.join("key"), &Keypair::from_seed(AUTHORITY_SEED)).expect("a key file");
 }
 
 /// Starts a node, and prints the time of each step and the memory after it.

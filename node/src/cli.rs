@@ -1,17 +1,16 @@
 //! The options that all commands share, and `taonet node`, which runs one node until it is told to stop.
 
 use crate::{
-    client::Access,
-    config::{NodeConfig, TrustedBlock},
+    config::NodeConfig,
     endpoints::substrate::{Options, Runtime},
     error::{Error, exit_code},
     node,
-    operations::telemetry,
     store::Syncs,
-    system::signals::stop_signal,
 };
 use clap::Args;
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
+use taonet_api::{client::Access, trusted_block::TrustedBlock};
+use taonet_support::{logging, signals::stop_signal};
 
 /// The number of tokio worker threads, which serve clients. The driver and the network each have their own thread.
 const WORKERS: usize = 2;
@@ -127,13 +126,13 @@ impl NodeCommand {
         config.settings.rpc.insecure |= self.insecure;
         config.settings.trust = self.trust.or(config.settings.trust);
 
-        telemetry::init_logging(&config.settings.log, telemetry::LogFormat::Full);
+        logging::init_logging(&config.settings.log, logging::LogFormat::Full);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(WORKERS)
             .max_blocking_threads(BLOCKING_THREADS)
             .enable_all()
             .build();
-        let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
+        let runtime = runtime.map_err(|source| Error::system("start the runtime", source))?;
 
         let mut options = Options::new(substrate);
         options.addresses = self.substrate;
@@ -143,6 +142,9 @@ impl NodeCommand {
         }
 
         let syncs = if self.no_sync { Syncs::Off } else { Syncs::On };
-        runtime.block_on(async { node::run(config, &options, syncs, stop_signal()?).await })
+        runtime.block_on(async {
+            let stop = stop_signal().map_err(|source| Error::system("watch for signals", source))?;
+            node::run(config, &options, syncs, stop).await
+        })
     }
 }

@@ -41,18 +41,15 @@ mod old_files;
 mod settings;
 
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
-pub use credentials::{NEVER_SIGNED, create_never_signed, load_account, load_key, load_signing_key};
+pub use credentials::{NEVER_SIGNED, create_never_signed};
 pub use settings::{P2pTable, RpcTable, Settings, StorageTable, TlsSettings};
-pub use taonet_api::{
-    secrets::{OF_SDK, hex_bytes, is_secret, parse_secret, save_key},
-    trusted_block::TrustedBlock,
-};
 
 use crate::{Error, store::History};
 use std::{
     io,
     path::{Path, PathBuf},
 };
+use taonet_api::{secrets::load_key, trusted_block::TrustedBlock};
 use taonet_chain::{Genesis, Keypair};
 
 /// The name of the settings file in a node's directory.
@@ -106,8 +103,8 @@ const MAX_GENESIS_BYTES: u64 = 512 << 20;
 /// The text of a genesis or a fork.
 pub fn read_genesis(file: &Path) -> Result<String, Error> {
     // A pipe or a device gets the smaller limit.
-    let limit = if file.is_file() { MAX_GENESIS_BYTES } else { crate::system::files::MAX_DATA_BYTES };
-    crate::system::files::read_text(file, limit)
+    let limit = if file.is_file() { MAX_GENESIS_BYTES } else { taonet_support::files::MAX_DATA_BYTES };
+    Ok(taonet_support::files::read_text(file, limit)?)
 }
 
 /// Reads a genesis file.
@@ -119,11 +116,12 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
 
     let text = read_genesis(file)?;
     for remark in taonet_chain::genesis::spellings::remarks(&text, true) {
-        crate::telemetry::print_note(&format!("note: {}, {remark}", file.display()));
+        taonet_support::logging::print_note(&format!("note: {}, {remark}", file.display()));
     }
 
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
+            let sentence = taonet_support::text::pasted(&text).map_or(sentence, str::to_owned);
             let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
             Error::config_at(file, line, sentence, remedy)
         }
@@ -133,7 +131,7 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
 
 /// Reads a text file. `if_missing` is the advice for the error that the file does not exist.
 fn read(file: &Path, if_missing: &str) -> Result<String, Error> {
-    crate::system::files::read(file).map_err(|error| unreadable(file, error, if_missing))
+    taonet_support::files::read(file).map_err(|error| unreadable(file, error, if_missing))
 }
 
 fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
@@ -144,6 +142,7 @@ fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
 mod tests {
     use super::*;
     use std::fs;
+    use taonet_api::secrets::save_key;
     use taonet_chain::DevOptions;
 
     fn written(text: &str) -> (tempfile::TempDir, PathBuf) {
@@ -250,7 +249,14 @@ mod tests {
                     assert_eq!(Settings::load(&file).ok(), Some(settings), "{text}");
                 }
                 Err(error) => {
-                    let Error::Config { sentence, remedy, .. } = error else { panic!("{error}") };
+                    let Error::Process(taonet_api::Error::Config(taonet_support::files::FileError {
+                        sentence,
+                        remedy,
+                        ..
+                    })) = error
+                    else {
+                        panic!("{error}")
+                    };
                     assert!(!sentence.is_empty() && !remedy.is_empty(), "{text}");
                 }
             }

@@ -36,14 +36,12 @@ pub(crate) use mining::ControlStatus;
 pub(crate) use rejoin::Rejoin;
 
 use crate::{
-    api_error::ApiError,
     error::Error,
     operations::{
         health::observer::Observer,
         refusals::Refusals,
         telemetry::{Metrics, Progress, contained},
     },
-    proto::{self, mine_request::Until},
     store::{Revert, RocksStore},
 };
 use clock::{Clock, Timers};
@@ -57,6 +55,10 @@ use std::{
     sync::Arc,
     thread,
     time::{Duration, Instant},
+};
+use taonet_api::{
+    api_error::ApiError,
+    proto::{self, mine_request::Until},
 };
 use taonet_chain::{
     AccountId, AuthoritySet, BlockId, Genesis, Head, Transaction, state::StateRead, violations,
@@ -149,7 +151,7 @@ pub(crate) fn spawn(parts: Parts) -> Result<Ended, Error> {
     };
 
     let thread = thread::Builder::new().name("driver".into()).spawn(body);
-    thread.map_err(|source| Error::System { doing: "start the driver's thread", source })?;
+    thread.map_err(|source| Error::system("start the driver's thread", source))?;
     Ok(ended)
 }
 
@@ -159,7 +161,7 @@ fn run_in_own_runtime(parts: Parts) -> Result<(), Error> {
     let runtime = runtime::Builder::new_current_thread()
         .enable_time()
         .build()
-        .map_err(|source| Error::System { doing: "start the driver's runtime", source })?;
+        .map_err(|source| Error::system("start the driver's runtime", source))?;
 
     runtime.block_on(run(parts))
 }
@@ -173,7 +175,7 @@ pub(crate) fn panic_error(reason: Box<dyn Any + Send>) -> Error {
 
     let text = reason.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| reason.downcast_ref::<&str>().copied());
-    Error::Internal(text.unwrap_or("panicked without a message").to_owned())
+    Error::Driver(text.unwrap_or("panicked without a message").to_owned())
 }
 
 async fn run(parts: Parts) -> Result<(), Error> {

@@ -1,24 +1,18 @@
 //! Errors that end a process. Each error has a message, a suggestion of what to try, and an exit code.
 
-use crate::{
-    api_error::{ApiError, ErrorName},
-    streams,
-};
 use std::{
     io::{self, Write},
-    net::SocketAddr,
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_api::error::{CHECK_THE_LIMITS, FREE_THE_PORT, NO_SPACE};
-use taonet_chain::{
-    Code, Hash,
-    text::{places, shortened},
-};
-
-pub use taonet_api::error::{
-    EXIT_CONFIG, EXIT_FAILED, EXIT_IN_USE, EXIT_STORAGE, FREE_THE_DISK, remedy_for_full_disk,
-    remedy_for_open_files, report, wrap,
+use taonet_api::{ApiError, ErrorName};
+use taonet_chain::{Code, Hash, text::places};
+use taonet_support::{
+    files::{self, FileError},
+    report::{
+        EXIT_CONFIG, EXIT_IN_USE, EXIT_STORAGE, NO_SPACE, remedy_for_full_disk, remedy_for_open_files, report,
+    },
+    streams,
 };
 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
@@ -32,9 +26,9 @@ pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs)]
 pub enum Error {
-    /// A file in the directory of a node is missing or wrong. Lines count from 1.
-    #[error("{}{}: {sentence}", file.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
-    Config { file: PathBuf, line: Option<usize>, sentence: String, remedy: String },
+    /// A file, an address or a call to the operating system has failed, as it could for a neuron.
+    #[error(transparent)]
+    Process(#[from] taonet_api::Error),
     /// The directory holds the blocks of another network.
     #[error(
         "{} belongs to another network: its genesis is {}, but this node's genesis is {}",
@@ -63,18 +57,9 @@ pub enum Error {
     /// The operating system refused an operation of the database.
     #[error("cannot use the database in {}: {detail}", dir.display())]
     Storage { dir: PathBuf, detail: String },
-    /// The node's address, the token or a certificate is unusable.
-    #[error("{0}")]
-    Access(ApiError),
-    /// The system does not let the process listen on an address.
-    #[error("failed to listen on {address}: {source}")]
-    Listen { address: SocketAddr, source: io::Error },
     /// The peer-to-peer network cannot start.
     #[error("failed to connect to peers: {0}")]
     Peers(#[from] taonet_p2p::Error),
-    /// Another call to the operating system failed.
-    #[error("failed to {doing}: {source}")]
-    System { doing: &'static str, source: io::Error },
     /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
     #[error("an invariant was violated after block {height}: {violation}")]
     Invariant { height: u64, violation: taonet_chain::Error },
@@ -82,9 +67,9 @@ pub enum Error {
     /// different program.
     #[error("the authorities finalized block {height}, but {}", why_halted(reason))]
     Halted { height: u64, reason: taonet_chain::Error },
-    /// A bug, or a state that this program did not write.
+    /// The driver's thread has ended because of a bug, or of a state that this program did not write.
     #[error("internal error: {0}")]
-    Internal(String),
+    Driver(String),
 }
 
 fn why_halted(reason: &taonet_chain::Error) -> String {
@@ -115,14 +100,17 @@ impl Error {
         sentence: impl ToString,
         remedy: impl Into<String>,
     ) -> Error {
-        let sentence = shortened(sentence.to_string());
-        Error::Config { file: file.into(), line, sentence, remedy: remedy.into() }
+        taonet_api::Error::config_at(file, line, sentence, remedy).into()
     }
 
     /// An error in the value of a TOML file at a path such as `p2p.peers.2`.
     pub(crate) fn config_key(file: &Path, path: &str, sentence: impl ToString, remedy: &str) -> Error {
-        let line = crate::system::files::read(file).ok().and_then(|text| places::line_of(&text, path));
+        let line = files::read(file).ok().and_then(|text| places::line_of(&text, path));
         Error::config_at(file, line, sentence, remedy)
+    }
+
+    pub(crate) fn system(doing: &'static str, source: io::Error) -> Error {
+        taonet_api::Error::System { doing, source }.into()
     }
 
     pub(crate) fn storage(dir: &Path, error: impl ToString) -> Error {
@@ -136,7 +124,7 @@ impl Error {
         }
 
         let remedy = match self {
-            Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
+            Error::Process(error) => error.remedy(),
             Error::OtherNetwork { dir, .. } => {
                 return format!(
                     "use the genesis that the database was created with, or, if this one is correct, move {} aside",
@@ -162,11 +150,9 @@ impl Error {
             Error::Storage { .. } => {
                 "check that the directory exists, is writable and is on a healthy disk, then start again"
             }
-            Error::Listen { .. } => FREE_THE_PORT,
             Error::Peers(_) => {
                 "choose different [p2p] listen addresses in node.toml, or stop the process that uses them"
             }
-            Error::System { .. } => CHECK_THE_LIMITS,
             Error::Invariant { .. } => {
                 "stop all nodes of the network and keep their directories for a bug report; without \
                  --check-invariants a node keeps running"
@@ -184,7 +170,7 @@ impl Error {
                 "run the same version of taonet as the other nodes; if you already do, move the `db` folder out of \
                  the node's directory and start the node again: it will sync the chain from its peers"
             }
-            Error::Internal(_) => "keep the log for a bug report, move the database aside and sync again",
+            Error::Driver(_) => "keep the log for a bug report, move the database aside and sync again",
         };
         remedy.into()
     }
@@ -192,55 +178,39 @@ impl Error {
     /// The exit code of a process that ends with this error.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Error::Listen { .. }
-            | Error::InUse { .. }
-            | Error::Peers(taonet_p2p::Error::PortTaken { .. }) => EXIT_IN_USE,
-            Error::Config { .. } | Error::OtherNetwork { .. } | Error::Access(_) | Error::Peers(_) => {
-                EXIT_CONFIG
-            }
-            Error::System { .. } => EXIT_FAILED,
+            Error::Process(error) => error.exit_code(),
+            Error::InUse { .. } | Error::Peers(taonet_p2p::Error::PortTaken { .. }) => EXIT_IN_USE,
+            Error::OtherNetwork { .. } | Error::Peers(_) => EXIT_CONFIG,
             Error::OtherFormat { .. }
             | Error::Corrupt { .. }
             | Error::NoSpace { .. }
             | Error::Storage { .. }
             | Error::Invariant { .. }
             | Error::Halted { .. }
-            | Error::Internal(_) => EXIT_STORAGE,
+            | Error::Driver(_) => EXIT_STORAGE,
         }
     }
 }
 
-impl From<taonet_api::error::Error> for Error {
-    fn from(error: taonet_api::error::Error) -> Error {
-        use taonet_api::error::Error::{Access, Config, Internal, Listen, System};
-
-        match error {
-            Config { file, line, sentence, remedy } => Error::Config { file, line, sentence, remedy },
-            Access(error) => Error::Access(error),
-            Listen { address, source } => Error::Listen { address, source },
-            System { doing, source } => Error::System { doing, source },
-            Internal(sentence) => Error::Internal(sentence),
-        }
+impl From<FileError> for Error {
+    fn from(error: FileError) -> Error {
+        Error::Process(error.into())
     }
 }
 
 impl From<Error> for ApiError {
     fn from(error: Error) -> ApiError {
         let name = match error {
-            Error::Access(error) => return error,
-            Error::Config { .. } => return ApiError::invalid(&error, &error.remedy()),
+            Error::Process(error) => return error.into(),
             Error::OtherNetwork { .. }
             | Error::OtherFormat { .. }
             | Error::InUse { .. }
             | Error::Corrupt { .. }
             | Error::NoSpace { .. }
             | Error::Storage { .. } => ErrorName::Storage,
-            Error::Listen { .. }
-            | Error::Peers(_)
-            | Error::System { .. }
-            | Error::Invariant { .. }
-            | Error::Halted { .. }
-            | Error::Internal(_) => ErrorName::Internal,
+            Error::Peers(_) | Error::Invariant { .. } | Error::Halted { .. } | Error::Driver(_) => {
+                ErrorName::Internal
+            }
         };
         ApiError::named(Code::Internal, name, &error, &error.remedy())
     }
@@ -255,17 +225,5 @@ mod tests {
         let error =
             Error::storage("db".as_ref(), "IO error: While open a file: db/12.sst: Too many open files");
         assert!(error.remedy().contains("ulimit -Hn"), "{}", error.remedy());
-    }
-
-    #[test]
-    fn a_report_is_wrapped_below_its_first_word() {
-        assert_eq!(report("no", "this"), "error: no\ntry:   this\n");
-        let long = report(&"word ".repeat(40), &"x".repeat(120));
-        let lines: Vec<&str> = long.lines().collect();
-        assert_eq!(lines.len(), 4, "{long}");
-        assert!(lines[..3].iter().all(|line| line.chars().count() <= 100), "{long}");
-        assert!(lines[0].starts_with("error: word") && lines[1].starts_with("       word"), "{long}");
-        assert_eq!(lines[0].chars().count(), 96, "the line has as many words as fit");
-        assert_eq!(lines[3], format!("try:   {}", "x".repeat(120)), "a long word stays whole");
     }
 }

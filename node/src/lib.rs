@@ -9,8 +9,7 @@
 //!
 //! Where to begin: [`config`] has the settings, and [`spawn`] starts a node. `driver.rs` is the main loop, and
 //! [`store`] is the database. `rpc/` serves the API that `api/proto/taonet/v1/node.proto` describes, and [`client`] is
-//! the client for it. [`roles`] has the miner and the validator of a subnet. `examples/small_node.rs` is a whole
-//! node in one file.
+//! the client for it. `examples/small_node.rs` is a whole node in one file.
 //!
 //! A first reader can skip two folders. `endpoints/` serves the official SDK, Ethereum's tools and browsers.
 //! `operations/` has health, logs and the aids for development.
@@ -33,42 +32,13 @@ pub mod node;
 mod operations;
 mod rpc;
 pub mod store;
-mod system;
 
 pub use driver::last_signed::last_signed_in;
 pub use endpoints::{page, substrate};
 pub use operations::{calls::inner::find_call, directory, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
-pub use system::files;
-pub use system::{log_marks, network_id::NetworkId, pid_note, ports, streams};
+pub use taonet_api::client;
 
-/// The errors of the API.
-pub mod api_error {
-    pub use taonet_api::api_error::*;
-}
-
-/// Signed HTTP requests between neurons.
-pub mod btauth {
-    pub use taonet_neuron::btauth::*;
-}
-
-/// The typed client of a node's API.
-pub mod client {
-    pub use taonet_api::client::*;
-}
-
-/// The messages of the API. `api/proto/generate` generates them from `api/proto/taonet/v1`.
-pub mod proto {
-    pub use taonet_api::proto::*;
-}
-
-/// The miner, the validator and the customers of a subnet.
-pub mod roles {
-    pub use taonet_neuron::roles::*;
-}
-
-pub use api_error::{ApiError, ErrorName};
-pub use client::{Client, Signer};
 pub use config::{NodeConfig, Settings};
 pub use error::Error;
 pub use node::{Handle, run, spawn};

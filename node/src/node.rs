@@ -14,16 +14,13 @@ mod external_address;
 mod known_peers;
 
 use crate::{
-    api_error::ApiError,
-    client::{Access, Client},
-    config::{ApiCredentials, FILE_NAME, NEVER_SIGNED, NodeConfig, TrustedBlock, take_never_signed},
+    config::{ApiCredentials, FILE_NAME, NEVER_SIGNED, NodeConfig, take_never_signed},
     driver::{self, MAX_WAITING_REQUESTS},
     endpoints::{
         ethereum,
         substrate::{self, Options},
     },
     error::Error,
-    log_marks,
     operations::{
         directory,
         follower::{self, Follower},
@@ -36,15 +33,22 @@ use crate::{
     },
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
     store::{Checkpoints, Migration, RocksStore, Syncs},
-    system::{connections::listen, network_id::NetworkId},
 };
 use branches::Branches;
 use futures::future::{FutureExt, OptionFuture};
 use prometheus_client::registry::Registry;
 use std::{net::SocketAddr, panic::AssertUnwindSafe, pin::pin, sync::Arc};
+use taonet_api::{
+    api_error::ApiError,
+    client::{Access, Client},
+    connections::listen,
+    network_id::NetworkId,
+    trusted_block::TrustedBlock,
+};
 use taonet_chain::Network;
 use taonet_consensus::{Config as ReplicaConfig, Control, Production, Store};
 use taonet_p2p::Address;
+use taonet_support::log_marks;
 use tokio::{
     net::TcpListener,
     sync::{mpsc, oneshot, watch},
@@ -400,7 +404,7 @@ async fn serve(
 async fn end_reason(ended: &mut driver::Ended) -> Error {
     match ended.await {
         Ok(Err(error)) => error,
-        _ => Error::Internal("the consensus thread exited unexpectedly".into()),
+        _ => Error::Driver("the consensus thread exited unexpectedly".into()),
     }
 }
 
@@ -471,7 +475,7 @@ impl Handle {
         let ended = self.driver_thread.ended;
         let result = if ended.is_terminated() { Ok(Ok(())) } else { ended.await };
         let _ = self.server.await;
-        result.unwrap_or_else(|_| Err(Error::Internal("the consensus thread exited without a result".into())))
+        result.unwrap_or_else(|_| Err(Error::Driver("the consensus thread exited without a result".into())))
     }
 }
 

@@ -16,12 +16,12 @@ use std::{
     process::{Child, Command, Stdio},
     time::{Instant, UNIX_EPOCH},
 };
+use taonet_api::{ApiError, client::Client};
 use taonet_chain::{
     Event, Transaction,
     contracts::{Message, decode},
     ledger::params::Limits,
 };
-use taonet_node::{ApiError, client::Client};
 use taonet_orchestrator::load::Spread;
 use tempfile::TempDir;
 

@@ -14,7 +14,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use toml::Value;
 
 /// The files of a subnet in Rust. [`skeleton`] fills in `{{…}}` and replaces the name `my-subnet`.

@@ -384,10 +384,7 @@ impl NetworkKind {
 fn syntax_error(text: &str, message: String, span: Option<Range<usize>>) -> Error {
     let offset = span.and_then(|span| text.get(..span.start)).map(str::len);
     let line = offset.map(|offset| crate::text::places::line_at(text, offset));
-
-    // Text that was pasted from a dump of hyperparameters gets a more helpful message than the parser's.
-    let pasted = offset.and_then(|offset| dumps::unreadable(text, offset));
-    let sentence = pasted.unwrap_or(message).trim_end_matches('.').replace('\n', "; ");
+    let sentence = message.trim_end_matches('.').replace('\n', "; ");
 
     let remedy = "Fix this line; for an example, see the genesis.toml that `taonet up` writes.";
     Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }

@@ -44,7 +44,7 @@ pub fn of(text: &str, path: &str) -> Place {
 
 /// A marker that ends a generated line of TOML if the next entry is on the same line in the user's file, as in pasted
 /// JSON. [`line_at`] does not count such line breaks.
-pub(crate) const SAME_LINE: &str = " # in one line with the next entry\n";
+pub const SAME_LINE: &str = " # in one line with the next entry\n";
 
 /// The line of the byte `at` in the user's file. Lines count from 1.
 pub fn line_at(text: &str, at: usize) -> usize {

@@ -29,15 +29,14 @@ pub use light::{LightClient, VerifiedValue};
 pub use signer::{Signer, Submitted, VALIDITY_BLOCKS};
 
 use crate::{
-    Error,
     api_error::{ApiError, ErrorName, Paid, connect_error},
     links,
+    network_id::NetworkId,
     proto::{
         self, GetBlockRequest, GetTransactionRequest, Production, chain_client::ChainClient,
         development_client::DevelopmentClient, get_block_request::Block as BlockId,
         links_client::LinksClient, mine_request::Until, neuron_links_client::NeuronLinksClient,
     },
-    system::{files, network_id::NetworkId},
 };
 use futures::future::BoxFuture;
 use std::{
@@ -53,6 +52,7 @@ use taonet_chain::{
     ledger::channels::Channel,
 };
 use taonet_consensus::NodeFaults;
+use taonet_support::files;
 use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject};
 use tonic::{
     Status, Streaming,
@@ -476,7 +476,7 @@ pub struct Access {
 fn token(text: &str) -> Result<String, String> {
     let Some(file) = text.strip_prefix('@') else { return Ok(text.to_owned()) };
     let content = files::read_text(file.as_ref(), files::MAX_FILE_BYTES)
-        .map_err(|error| format!("{error}. {}", error.remedy()))?;
+        .map_err(|error| format!("{error}. {}", error.remedy))?;
 
     let token = content.trim();
     if token.is_empty() { Err(format!("{file} is empty")) } else { Ok(token.to_owned()) }
@@ -589,10 +589,7 @@ impl Access {
             ApiError::invalid(sentence, remedy)
         };
 
-        let text = files::read_text(file, files::MAX_FILE_BYTES).map_err(|error| match error {
-            Error::Config { sentence, .. } => unreadable(&sentence),
-            other => other.into(),
-        });
+        let text = files::read_text(file, files::MAX_FILE_BYTES).map_err(|error| unreadable(&error.sentence));
         let text = text?.into_bytes();
 
         // Parse the file now, so that a wrong one gets a clear error before any connection is made.

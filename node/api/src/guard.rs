@@ -18,10 +18,7 @@
 //! browser extensions. The last two accept the token in the path of the URL too. Whoever creates the guard decides
 //! whether it checks the `Host` header.
 
-use crate::{
-    api_error::{ApiError, ErrorName},
-    system::connections::locked,
-};
+use crate::api_error::{ApiError, ErrorName};
 use axum::{
     extract::{Request, State},
     http::{
@@ -38,6 +35,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_chain::{Code, Domain, Hash};
+use taonet_support::locked;
 use tonic::Status;
 
 /// What precedes the token in the header.

@@ -1,19 +1,18 @@
 //! Internal: no stable API. What a node and its clients share: the gRPC API, its client and its errors.
 //!
-//! Programs should take [`client`], [`proto`] and [`api_error`] from `taonet-node`, which exports them. The folder
-//! `proto` describes the API. The other modules have what both ends of a connection need: credentials, logs, and safe
-//! access to files and ports.
+//! The folder `proto` describes the API, and [`client`] calls it. The other modules have what both ends of a connection
+//! need: errors, credentials, and the limits of a server.
 
 #![allow(missing_docs, reason = "many items are public only so that the node and the neurons can use them")]
 
 pub mod api_error;
 pub mod client;
+pub mod connections;
 pub mod error;
 pub mod guard;
 pub mod links;
-pub mod logging;
+pub mod network_id;
 pub mod secrets;
-pub mod system;
 pub mod trusted_block;
 
 /// The messages of the API. `proto/generate` generates them.

@@ -6,12 +6,13 @@
 //! 2. A key file holds a seed or a mnemonic, or the JSON that the SDK writes. Only its owner may be able to read it.
 //! 3. No error repeats any part of a secret.
 
-use crate::{Error, system::files};
+use crate::Error;
 use bip39::{Language, Mnemonic};
 use ring::pbkdf2;
 use serde_json::Value;
 use std::{fs, io, num::NonZeroU32, os::unix::fs::PermissionsExt, path::Path};
 use taonet_chain::{AccountId, Hash, Keypair, SigningKey, Sr25519Keypair, WalletKey};
+use taonet_support::files;
 
 /// The prefix of a URI that means the official SDK's sr25519 key, as in `sdk://Alice`.
 pub const OF_SDK: &str = "sdk:";
@@ -93,7 +94,7 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
     Ok(seed)
 }
 
-/// Like the node's `load_key`, but also reads the sr25519 keys of the official SDK, unless they are encrypted.
+/// Like [`load_key`], but also reads the sr25519 keys of the official SDK, unless they are encrypted.
 pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     if is_encrypted(file) {
         let remedy = "if you only need the address, pass the wallet's `coldkeypub.txt`; to sign, use its \
@@ -192,7 +193,7 @@ pub fn load_key(file: &Path) -> Result<Keypair, Error> {
 
 /// Writes the seed of `key` into a new file that only its owner can read. Fails if the file already exists.
 pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
-    crate::system::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
+    taonet_support::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
 }
 
 /// Reads a file with a secret. Refuses a regular file that the group or other users may access.
@@ -203,7 +204,7 @@ pub fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
         .map_or(0, |metadata| metadata.permissions().mode() & 0o777);
     if mode & 0o077 != 0 {
         let sentence = format!("other users can read this secret: its mode is {mode:04o}");
-        let word = taonet_chain::text::quoted(&file.to_string_lossy());
+        let word = taonet_support::text::quoted(&file.to_string_lossy());
         return Err(Error::config(file, sentence, format!("run `chmod 600 {word}`")));
     }
 

@@ -15,7 +15,7 @@
 //!
 //! ```
 //! use taonet_chain::Keypair;
-//! use taonet_node::btauth::{Request, Verifier};
+//! use taonet_neuron::btauth::{Request, Verifier};
 //!
 //! let (alice, bob) = (Keypair::from_seed([1; 32]), Keypair::from_seed([2; 32]));
 //! let request = Request { method: "POST", target: "/forward", body: b"{}" };

@@ -28,7 +28,7 @@
 //! [`Miner::with_state`] gives each miner a state of its own. The crate `taonet-testkit` tests a [`Subnet`]
 //! on a simulated chain and on real nodes.
 
-// `taonet-node` exports these modules.
+// The node and the command line use these modules.
 #[doc(hidden)]
 pub mod btauth;
 #[doc(hidden)]

@@ -44,6 +44,7 @@ use subnets::{
     DynamicInfo, HyperparamEntry, Metagraph, SelectiveMetagraph, Subnet, SubnetHyperparams,
     SubnetHyperparamsV2, SubnetInfo, SubnetInfov2, SubnetState,
 };
+use taonet_api::api_error::{ApiError, quoted};
 use taonet_chain::{
     AccountId, BlockContext, Extrinsic, extrinsic,
     extrinsic::{
@@ -59,7 +60,6 @@ use taonet_chain::{
     ledger::{accounts, baskets as basket, issuance::issuance, params, stakes as stake, subnets as ledger},
     query,
 };
-use taonet_node::api_error::{ApiError, quoted};
 use types::{ExtrinsicBytes, OpaqueMetadata, RuntimeVersion, structure};
 
 /// The version of metadata without runtime APIs, for old tools.

@@ -40,15 +40,13 @@ use crate::storage;
 use futures::future::LocalBoxFuture;
 use source::Source;
 use std::collections::BTreeMap;
+use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{
     Code, Genesis,
     extrinsic::codec::{Decode, Encode},
     genesis::extras::SOURCE_HASH,
 };
-use taonet_node::{
-    api_error::{ApiError, ErrorName},
-    substrate::{Progress, Reader},
-};
+use taonet_node::substrate::{Progress, Reader};
 
 /// The maximum number of values to read: far more than a full subnet needs, even in a network of a thousand subnets.
 const MAX_VALUES: usize = 400_000;

@@ -22,14 +22,12 @@ mod params;
 mod proxies;
 mod storage;
 
+use taonet_api::ApiError;
 use taonet_chain::{
     extrinsic::codec::Encode,
     state::{StateRead, movements::Movement},
 };
-use taonet_node::{
-    ApiError,
-    substrate::{BlockState, Runtime},
-};
+use taonet_node::substrate::{BlockState, Runtime};
 
 pub use fork::{Check, Compared, Difference, Download};
 

@@ -10,7 +10,7 @@
 //!    it votes. This is slower, but safe.
 
 use super::{FILE_NAME, NodeConfig, Settings, TlsSettings, read};
-use crate::{Error, client::Access, store::Syncs};
+use crate::{Error, store::Syncs};
 use std::{
     fs::{self, File},
     io,
@@ -18,8 +18,7 @@ use std::{
     path::Path,
     sync::Arc,
 };
-use taonet_api::secrets::{self, read_secret};
-use taonet_chain::{AccountId, Keypair, SigningKey};
+use taonet_api::{client::Access, secrets::read_secret};
 use tokio_rustls::{
     TlsAcceptor,
     rustls::{
@@ -35,21 +34,6 @@ const SHORTEST_TOKEN: usize = 16;
 const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
 /// The name of a marker file in a node's directory. The file exists only while the node's key has signed nothing.
 pub const NEVER_SIGNED: &str = "never-signed";
-
-/// Reads a secret seed of 64 hex digits from a file that only its owner can read.
-pub fn load_key(file: &Path) -> Result<Keypair, Error> {
-    Ok(secrets::load_key(file)?)
-}
-
-/// Like [`load_key`], but also reads a mnemonic, or an unencrypted wallet file of the official SDK.
-pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
-    Ok(secrets::load_signing_key(file)?)
-}
-
-/// The account of a key file, or of a wallet's public file.
-pub fn load_account(file: &Path) -> Result<AccountId, Error> {
-    Ok(secrets::load_account(file)?)
-}
 
 /// Creates the file `never-signed` in `dir`. Call this only for a key that was just generated.
 pub fn create_never_signed(dir: &Path) -> io::Result<()> {

@@ -1,8 +1,8 @@
 //! Reads what the first release wrote into `node.toml`, and today's release does not.
 
 use super::P2pTable;
-use crate::telemetry::print_note;
 use std::{collections::BTreeSet, path::Path};
+use taonet_support::logging::print_note;
 
 /// Replaces each QUIC address with the TCP address of the same port. The node listens there, and so do its peers.
 pub(super) fn quic_to_tcp(p2p: &mut P2pTable, file: &Path) {

@@ -6,7 +6,6 @@
 use super::{TrustedBlock, read};
 use crate::{
     Error,
-    operations::telemetry::DEFAULT_LOG,
     store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY},
 };
 use serde::{Deserialize, Serialize};
@@ -16,6 +15,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_consensus::snapshot::MAX_CHUNK_BYTES;
+use taonet_support::logging::DEFAULT_LOG;
 
 /// The file `node.toml`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -163,8 +163,7 @@ impl Settings {
     pub fn load(file: &Path) -> Result<Settings, Error> {
         let text = read(file, "create the file; `taonet node --help` shows an example")?;
         taonet_chain::genesis::runtime::read_toml(&text, &[]).map_err(|(message, span)| {
-            let pasted = span.as_ref().and_then(|span| taonet_chain::text::pasted(&text, span.start));
-            let message = pasted.unwrap_or(&message);
+            let message = taonet_support::text::pasted(&text).unwrap_or(&message);
 
             // Lines count from 1.
             let line =
@@ -177,7 +176,7 @@ impl Settings {
     pub fn to_toml(&self) -> io::Result<String> {
         let tls = self.rpc.tls.iter().flat_map(|tls| [&tls.certificate, &tls.key]);
         for path in [&self.genesis, &self.key].into_iter().chain(&self.rpc.token).chain(tls) {
-            crate::system::files::utf8_path(path)?;
+            taonet_support::files::utf8_path(path)?;
         }
 
         toml::to_string(self).map_err(io::Error::other)

@@ -16,15 +16,17 @@
 
 use super::{Driver, Origin};
 use crate::{
-    api_error::ApiError,
     error::Error,
-    proto::{self, mine_request::Until},
     store::{BLOCKS_PER_UNDO, DEFAULT_HISTORY},
 };
 use std::{
     collections::BTreeMap,
     sync::{Arc, LazyLock},
     time::{Duration, Instant},
+};
+use taonet_api::{
+    api_error::ApiError,
+    proto::{self, mine_request::Until},
 };
 use taonet_chain::{
     AccountId, Body, DevOptions, Event, Head, Transaction,

@@ -19,7 +19,6 @@ use super::{
     mining::{DEVELOPMENT_KEYS, development_keys},
 };
 use crate::{
-    api_error::{ApiError, ErrorName},
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     error::Error,
     operations::health::key_check::KeyCheck,
@@ -30,9 +29,11 @@ use std::{
     mem::{self, Discriminant},
     path::{Path, PathBuf},
 };
-use taonet_chain::{Code, keys::DevKey, text::quoted};
+use taonet_api::api_error::{ApiError, ErrorName};
+use taonet_chain::{Code, keys::DevKey};
 use taonet_consensus::{Incoming, NodeId, Rejoining, Surroundings};
 use taonet_p2p::Network;
+use taonet_support::text::quoted;
 use tokio::sync::mpsc;
 
 /// What the driver knows about the node's past and its peers.

@@ -11,10 +11,10 @@
 
 use super::{Clock, Driver, Origin, Timers, open_replica};
 use crate::{
-    api_error::{ApiError, ErrorName},
     error::Error,
     store::{Difference, Revert},
 };
+use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{BlockId, Code, Genesis, Transaction};
 use taonet_consensus::{Incoming, Outgoing, Store, Surroundings};
 use taonet_p2p::{Command, Event};

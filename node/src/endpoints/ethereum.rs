@@ -35,7 +35,6 @@ use crate::{
     endpoints::json_rpc::{Answer, RpcError, hex_text, parse, response},
     rpc::{AddressQueues, Context, MAX_ANSWER_BYTES, Shared, StateReader, state_at},
     store::View,
-    system::connections::CLIENT,
 };
 use arguments::{Block, address, bytes, flag, hash, number, slot, take};
 use axum::{
@@ -47,6 +46,7 @@ use blocks::{Chain, Included, quantity};
 use logs::Query;
 use serde_json::{Value, json};
 use std::{net::IpAddr, sync::Arc};
+use taonet_api::connections::CLIENT;
 use taonet_chain::{
     CallError,
     contracts::{self, Address, wei},

@@ -1,8 +1,10 @@
 //! The messages of JSON-RPC: requests, responses, errors and notifications.
 
-use crate::{Error, api_error::ApiError, system::connections::locked};
+use crate::Error;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, sync::Mutex};
+use taonet_api::api_error::ApiError;
+use taonet_support::locked;
 use tokio_tungstenite::tungstenite::Bytes;
 
 /// The maximum number of requests in a batch.

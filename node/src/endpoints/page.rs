@@ -9,11 +9,7 @@
 //!    strings as HTML, and forbids other pages to embed it in a frame.
 //! 4. The limits on connections, headers and bodies are the same as in the HTTP server of a miner.
 
-use crate::{
-    ApiError, ErrorName,
-    roles::protocol::{self, HttpRequest, protect},
-    rpc::Guard,
-};
+use crate::rpc::Guard;
 use axum::{
     http::{
         StatusCode,
@@ -23,7 +19,9 @@ use axum::{
 };
 use serde_json::json;
 use std::time::Duration;
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Code;
+use taonet_neuron::roles::protocol::{self, HttpRequest, protect};
 use tokio::net::TcpListener;
 
 /// The time limit for a request. A button on the page can start a command. This limit is long enough for the slowest

@@ -2,7 +2,6 @@
 //! its peers. One task carries these out, one by one, so that a client that disconnects cannot interrupt one.
 
 use crate::{
-    api_error::ApiError,
     driver::Request,
     endpoints::ethereum,
     error::Error,
@@ -10,6 +9,7 @@ use crate::{
     store::Revert,
 };
 use std::sync::Arc;
+use taonet_api::api_error::ApiError;
 use tokio::sync::{mpsc, oneshot};
 
 /// The parts of a node that must know when its branch changes.

@@ -1,13 +1,13 @@
 //! The file `known-peers`, with which a node finds its discovered peers again after a restart, even without a bootnode.
 //! It has one address per line. The file is only a cache, so trouble with it is logged and does not stop the node.
 
-use crate::system::files;
 use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
     time::Duration,
 };
 use taonet_p2p::Address;
+use taonet_support::files;
 use tokio::{sync::watch, time::sleep};
 
 const FILE_NAME: &str = "known-peers";

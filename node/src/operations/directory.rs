@@ -7,7 +7,6 @@
 //! 2. A client chooses only a netuid. It neither names nor learns the addresses and files that the scores come from.
 
 use super::team::{Joined, Team};
-use crate::{Client, client::Access, roles::Scores, system::files};
 use axum::{
     Router,
     body::Bytes,
@@ -21,7 +20,10 @@ use std::{
     sync::Arc,
     time::Duration,
 };
+use taonet_api::{Client, client::Access};
 use taonet_chain::AccountId;
+use taonet_neuron::roles::Scores;
+use taonet_support::files;
 use tokio::{sync::Semaphore, time::timeout};
 
 /// The name of the [`Publication`] in a network's folder.

@@ -17,19 +17,21 @@
 //! answer. A move to a later branch is only requested here; `node/branches.rs` carries it out.
 
 use crate::{
-    api_error::ApiError,
-    client::{Access, Client},
     config::{HAS_BLOCKS, LAST_SIGNED, NodeConfig},
     error::Error,
     operations::{
         health::AskFacts,
         team::{Joined, Member, TEAM_FILE, Team},
     },
-    proto,
     rpc::Context,
     store::OldChains,
 };
 use std::{fs, io, path::PathBuf, sync::Arc, time::Duration};
+use taonet_api::{
+    api_error::ApiError,
+    client::{Access, Client},
+    proto,
+};
 use taonet_p2p::{Address, Command};
 use tokio::{
     sync::mpsc,
@@ -83,7 +85,7 @@ impl Follower {
             let mut dials_guests = turn.is_multiple_of(GUEST_RETRY_TURNS);
             let node_urls = urls(&team, &joined);
             let url = &node_urls[turn % node_urls.len()];
-            match self.ask(&access.lazy(url).map_err(Error::Access)?, p2p_port).await {
+            match self.ask(&access.lazy(url).map_err(taonet_api::Error::Access)?, p2p_port).await {
                 Ok(Some((answer, branch))) => {
                     let members = Member::all_of(&answer, url);
                     if answer.instance != team.instance {

@@ -33,8 +33,9 @@ pub use problem::{Kind, Problem, Verdict};
 pub use request::AskFacts;
 pub use snapshot::{HealthSnapshot, Member, Process, Recorded};
 
-use crate::{Error, config::DATABASE_NAME, system::files};
+use crate::{Error, config::DATABASE_NAME};
 use std::{fs, io::ErrorKind, path::Path};
+use taonet_support::files;
 
 /// The paths at which a node's API serves an encoded [`HealthSnapshot`]. The first has only the node's own facts, and
 /// the second also those of its peers.
@@ -68,7 +69,7 @@ pub(crate) fn note_end(dir: &Path, end: Option<&Error>) {
     let noted = match end {
         Some(error) if error.end_of_own_history().is_some() => files::replace(&file, OTHER_HISTORY),
         Some(Error::Corrupt { .. } | Error::Halted { .. }) => files::replace(&file, b""),
-        Some(Error::Config { file: cause, .. }) if *cause == dir.join(DATABASE_NAME) => {
+        Some(Error::Process(taonet_api::Error::Config(cause))) if cause.file == dir.join(DATABASE_NAME) => {
             files::replace(&file, b"")
         }
         Some(_) => Ok(()),

@@ -17,15 +17,14 @@
 //!    only when it starts. While the node runs, clients change the faults through the API (`links.proto`).
 //! 2. Only development networks have link faults. On any other network, a node refuses to start if the file exists.
 
-use crate::{Error, system::files};
+use crate::Error;
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path};
 use taonet_api::links::{LinkEntry, entries, link_faults};
 use taonet_chain::{genesis::runtime::read_toml, text::places::line_at};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_p2p::{FaultControl, NodeFaults};
-
-pub use taonet_api::links::{from_proto, to_proto};
+use taonet_support::files;
 
 /// The name of the file in a node's directory.
 pub const LINKS_FILE: &str = "links.toml";
@@ -89,6 +88,7 @@ pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use taonet_api::links::{from_proto, to_proto};
     use taonet_chain::Keypair;
     use taonet_consensus::{Link, LinkStatus};
 

@@ -2,7 +2,7 @@
 //!
 //! | subject | modules |
 //! |---|---|
-//! | whether a network is healthy, logs and metrics | [`health`], [`telemetry`] |
+//! | whether a network is healthy, and its metrics | [`health`], [`telemetry`] |
 //! | what an account has sent, and what was refused | [`calls`], [`refusals`] |
 //! | simulated faults, between nodes and for single neurons | [`links`], [`neuron_links`] |
 //! | which controls each kind of network allows | [`permissions`] |

@@ -18,13 +18,7 @@
 mod counts;
 pub(crate) mod shaped;
 
-use crate::{
-    Error,
-    api_error::{ApiError, ErrorName, quoted},
-    operations::telemetry::Progress,
-    proto::{self, FaultHits, LinkStatus, NeuronFaults, NeuronLinkList},
-    system::{connections::locked, files},
-};
+use crate::{Error, operations::telemetry::Progress};
 use counts::Counts;
 use prost::Message;
 use std::{
@@ -35,8 +29,13 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use taonet_api::{
+    api_error::{ApiError, ErrorName, quoted},
+    proto::{self, FaultHits, LinkStatus, NeuronFaults, NeuronLinkList},
+};
 use taonet_chain::{Code, Extrinsic, Genesis, Transaction};
 use taonet_p2p::MAX_LOSS_PPM;
+use taonet_support::{files, locked};
 use tokio::{sync::watch, time::Instant};
 
 /// The name of the file in a node's directory. It has a [`NeuronLinkList`].

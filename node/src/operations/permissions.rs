@@ -3,7 +3,7 @@
 //! A node checks each request against this table. The page uses it to choose its controls, and a command uses it before
 //! it stores a change in the nodes' folders. Guests are turned away earlier, by `rpc/visitors.rs`.
 
-use crate::api_error::{ApiError, ErrorName};
+use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{CallError, Code, NetworkKind};
 
 /// What a request wants to do. Requests are not signed, so a node cannot tell governance from anybody else.

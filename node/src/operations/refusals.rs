@@ -11,17 +11,19 @@
 //! step, `log_block` for each block, and `restart` after a revert. `rpc/calls.rs` reads the entries with `list`, to
 //! show them among the calls of an account.
 
-use crate::{ApiError, ErrorName, rpc::convert::arguments, system::connections::locked};
+use crate::rpc::convert::arguments;
 use std::{
     collections::VecDeque,
     fmt::Display,
     sync::{Arc, Mutex, OnceLock},
 };
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{AccountId, Body, Call, Code, Genesis, Hash, Transaction};
 use taonet_consensus::{
     Committed,
     mempool::{Cause, MAX_DROPPED},
 };
+use taonet_support::locked;
 
 /// The words before the signer's address in a line of the log.
 pub const MARK: &str = "refused transaction of ";

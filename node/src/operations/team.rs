@@ -9,7 +9,7 @@
 //! 3. Every node tells others the addresses of the owner's nodes, and of the guests that are connected to it. It saves
 //!    the guests' addresses in [`GUESTS_FILE`], because they may still have the chain after it has lost its own.
 
-use crate::{error::Error, proto, system::files};
+use crate::error::Error;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
@@ -18,8 +18,10 @@ use std::{
     path::{Path, PathBuf},
     sync::Mutex,
 };
+use taonet_api::proto;
 use taonet_chain::AccountId;
 use taonet_p2p::Address;
+use taonet_support::files;
 
 /// The name of the file in a node's directory.
 pub const TEAM_FILE: &str = "team.toml";

@@ -1,15 +1,9 @@
-//! The metrics of a node. Its logs are written like those of a neuron.
+//! The metrics of a node.
 //!
 //! Rules:
 //! 1. Metrics are served at `/metrics` as OpenMetrics, or in Prometheus' text format if the client asks for it. They
 //!    include the metrics of the peer-to-peer network.
 //! 2. A bug in code that only reports on the chain never stops a node (`contained`).
-
-pub(crate) use taonet_api::logging::{DEFAULT_LOG, print_note};
-pub use taonet_api::logging::{
-    LOG_FILE_VARIABLE, LOG_VARIABLE, LogFormat, init_logging, keep_short, last_lines, log_file, wants_color,
-    wrap_lines_with,
-};
 
 use prometheus_client::{
     encoding::text::encode,
@@ -163,7 +157,6 @@ pub(crate) struct Progress {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::io::Write;
 
     #[test]
     fn the_page_shows_the_metrics() {
@@ -182,14 +175,5 @@ mod tests {
     #[test]
     fn a_process_has_memory() {
         assert!(resident_bytes() > 100_000);
-    }
-
-    #[test]
-    fn a_line_longer_than_the_first_read_is_read_whole() {
-        let mut log = tempfile::tempfile().expect("a file");
-        let long = "x".repeat(100_000);
-        write!(log, "first\n{long}\nlast\n").expect("written");
-        assert_eq!(last_lines(&mut log, 2).expect("readable"), [long.as_str(), "last"]);
-        assert_eq!(last_lines(&mut log, 9).expect("readable").len(), 3);
     }
 }

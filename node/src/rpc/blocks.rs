@@ -12,14 +12,16 @@ use super::{
     history::future_block,
 };
 use crate::{
-    api_error::ApiError,
     operations::telemetry::Progress,
-    proto::{self, get_block_request::Block},
     store::{NOT_RECORDED, ROUTINE_EVENTS, Results, View, number_of},
 };
 use futures::{Stream, stream};
 use serde_json::Value;
 use std::{collections::BTreeSet, pin::Pin, sync::Arc, time::Duration};
+use taonet_api::{
+    api_error::ApiError,
+    proto::{self, get_block_request::Block},
+};
 use taonet_chain::{CommittedBlock, Event, Hash};
 use tokio::sync::watch;
 use tonic::Status;

@@ -18,7 +18,6 @@ use super::{
     convert::{self, arguments},
 };
 use crate::{
-    api_error::ApiError,
     operations::{
         calls::{
             index::{Commit, CommitStatus},
@@ -26,12 +25,14 @@ use crate::{
         },
         refusals::Refusal,
     },
-    proto::{self, AccountCall, CallOutcome, calls_server::Calls},
     store::View,
-    system::connections::locked,
 };
 use serde_json::json;
 use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
+use taonet_api::{
+    api_error::ApiError,
+    proto::{self, AccountCall, CallOutcome, calls_server::Calls},
+};
 use taonet_chain::{
     AccountId, Call, Hash, Transaction,
     beacon::{LocalBeacon, Opened},
@@ -39,6 +40,7 @@ use taonet_chain::{
 };
 use taonet_consensus::mempool::MAX_QUEUE_LENGTH;
 use taonet_subnets::yuma::submission::WeightsPayload;
+use taonet_support::locked;
 
 /// The maximum number of calls in an answer.
 const MAX_CALLS: usize = 1_000;

@@ -17,13 +17,15 @@ use super::{
     history, state, visitors,
 };
 use crate::{
-    api_error::{ApiError, ErrorName},
     driver::Request,
     operations::{neuron_links, telemetry},
-    proto::{self, chain_server::Chain},
     store::View,
 };
 use std::sync::Arc;
+use taonet_api::{
+    api_error::{ApiError, ErrorName},
+    proto::{self, chain_server::Chain},
+};
 use taonet_chain::{
     Code, Hash,
     ledger::{authorities, params},

@@ -7,7 +7,7 @@
 //! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read per address.
 //! 3. If a read takes at least [`LONG_READ`], the next slow read from the same address is delayed by the duration of
 //!    that read. This gives other clients their turn.
-//! 4. Loopback addresses are exempt from the limits per address, as in [`crate::system::connections`].
+//! 4. Loopback addresses are exempt from the limits per address, as in [`taonet_api::connections`].
 //!
 //! The *driver* is the loop that runs consensus. All kinds of reads share one path: `read_slow` waits for its turn and
 //! calls `read`, which refuses if the node is overloaded and calls `read_for_stream`, which waits for a permit of
@@ -16,7 +16,6 @@
 
 use super::server;
 use crate::{
-    api_error::{ApiError, ErrorName},
     driver,
     operations::{
         calls::index::Index,
@@ -26,10 +25,6 @@ use crate::{
         telemetry::{Metrics, Progress, contained},
     },
     store::{Checkpoints, Reader, Revert, RocksStore, View},
-    system::{
-        connections::{CLIENT, ConnectionLimiter, locked},
-        network_id::NetworkId,
-    },
 };
 use std::{
     collections::BTreeMap,
@@ -37,11 +32,17 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use taonet_api::{
+    api_error::{ApiError, ErrorName},
+    connections::{CLIENT, ConnectionLimiter},
+    network_id::NetworkId,
+};
 use taonet_chain::{
     AccountId, Call, Code, Genesis, Hash, Network, Transaction, calls::can_have_many_entries,
 };
 use taonet_consensus::{NodeId, Replica};
 use taonet_p2p::FaultControl;
+use taonet_support::locked;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, mpsc, oneshot, watch},
     time::Instant,

@@ -8,12 +8,12 @@
 //! alone, so a rule applies to the fields of that name in all calls. To treat one call differently, add a rule to
 //! `object!`; it gets the fields in the order of their declaration.
 
-use crate::{
+use serde_json::{Map, Value, json};
+use std::net::Ipv6Addr;
+use taonet_api::{
     api_error::{ApiError, ErrorName, quoted},
     client::HEIGHT_HEADER,
 };
-use serde_json::{Map, Value, json};
-use std::net::Ipv6Addr;
 use taonet_chain::{
     AccountId, Authority, AxonInfo, Call, Code, ConsensusMode, Hash, Inner, InvalidTransaction,
     MAX_TRANSACTION_BYTES, PrometheusInfo, Transaction,

@@ -18,20 +18,20 @@ use super::{
     convert,
 };
 use crate::{
-    api_error::{ApiError, ErrorName, quoted},
     driver::{ControlStatus, Request},
-    operations::{
-        links::{self, from_proto, to_proto},
-        permissions::Permission,
-    },
+    operations::{links, permissions::Permission},
+    store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
+};
+use taonet_api::{
+    api_error::{ApiError, ErrorName, quoted},
+    connections::CLIENT,
+    links::{from_proto, to_proto},
+    network_id::NetworkId,
     proto::{
         self, development_server::Development, links_server::Links, mine_request::Until,
         neuron_links_server::NeuronLinks,
     },
-    store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
-    system::connections::CLIENT,
 };
-use taonet_api::system::network_id::NetworkId;
 use taonet_chain::{Code, NetworkKind, ledger::subnets};
 use taonet_consensus::{Error, Production};
 use tokio::{

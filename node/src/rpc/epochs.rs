@@ -8,19 +8,19 @@ use super::{
     convert::{self, encoded},
     state,
 };
-use crate::{
+use crate::store::{PastCache, StateAt, View};
+use prost::Message;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use taonet_api::{
     api_error::ApiError,
     client::history::MAX_EPOCHS,
     proto::{
         self, EncodedEpoch, ListEpochsReply, ListEpochsRequest, ReadEpochsReply, ReadEpochsRequest,
         history_server::History,
     },
-    store::{PastCache, StateAt, View},
-};
-use prost::Message;
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
 };
 use taonet_chain::{ledger::subnets, query::payout::Payout};
 

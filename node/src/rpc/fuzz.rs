@@ -6,7 +6,7 @@
 //! 2. Every request gets an answer or an error. The error has a name and a remedy, and does not report a failure of the
 //!    node itself. Nothing panics, and in the end the node makes blocks as before.
 
-use crate::{ApiError, Client, Handle, NodeConfig, Settings, proto::Production, spawn};
+use crate::{Handle, NodeConfig, Settings, spawn};
 use fuzzing::{Random, damaged, damaged_text, fuzz};
 use prost::{
     Message,
@@ -24,7 +24,7 @@ use std::{
         atomic::{AtomicUsize, Ordering},
     },
 };
-use taonet_api::DESCRIPTOR;
+use taonet_api::{ApiError, Client, DESCRIPTOR, proto::Production};
 use taonet_chain::{Call, DevOptions, Genesis, Keypair};
 use taonet_subnets::amount::Tao;
 use tokio::runtime::Builder;

@@ -7,11 +7,8 @@
 //! 3. A proof for an earlier block rolls the whole state tree back, so it reaches at most [`MAX_BACK`] blocks.
 
 use super::convert::encoded;
-use crate::{
-    api_error::ApiError,
-    proto,
-    store::{DEFAULT_HISTORY, RocksStore, StateAt, View},
-};
+use crate::store::{DEFAULT_HISTORY, RocksStore, StateAt, View};
+use taonet_api::{api_error::ApiError, proto};
 use taonet_chain::{
     AuthoritySetChange, CertifiedHeader,
     state::{Changes, StateRead, tree::Tree},

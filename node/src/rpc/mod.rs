@@ -7,7 +7,7 @@
 //!    only the driver can access the mempool.
 //! 2. A stream keeps neither a snapshot nor a queue of blocks. The stream only remembers the next height, and reads
 //!    that block once the block exists. So a slow client uses no extra memory and misses no blocks.
-//! 3. Every resource that clients can use is limited. [`server`] and [`crate::system::connections`] limit connections
+//! 3. Every resource that clients can use is limited. [`server`] and [`taonet_api::connections`] limit connections
 //!    and traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests that lack the token or that
 //!    come from web pages.
 //!
@@ -31,14 +31,16 @@ mod server;
 mod state;
 mod visitors;
 
-pub(crate) use crate::client::MAX_ANSWER_BYTES;
 pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Branch, BranchRequest, Context, Resume, Shared, StateReader};
 pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
 pub(crate) use history::state_at;
 pub(crate) use server::{neurons, serve as serve_router};
-pub(crate) use taonet_api::guard::{self, Guard, is_json};
+pub(crate) use taonet_api::{
+    client::MAX_ANSWER_BYTES,
+    guard::{self, Guard, is_json},
+};
 
 #[cfg(test)]
 mod fuzz;
@@ -46,13 +48,7 @@ mod fuzz;
 #[cfg(test)]
 pub(crate) use context::without_driver;
 
-use crate::{
-    api_error::{ApiError, ErrorName},
-    config::ApiCredentials,
-    driver,
-    operations::neuron_links::Port,
-    proto,
-};
+use crate::{config::ApiCredentials, driver, operations::neuron_links::Port};
 use axum::{
     Router,
     body::Body,
@@ -65,7 +61,11 @@ use axum::{
 use context::Service;
 use futures::future::OptionFuture;
 use std::sync::Arc;
-use taonet_api::DESCRIPTOR;
+use taonet_api::{
+    DESCRIPTOR,
+    api_error::{ApiError, ErrorName},
+    proto,
+};
 use taonet_chain::Code as Kind;
 use tokio::{net::TcpListener, sync::Semaphore};
 use tonic::{Code, Status};

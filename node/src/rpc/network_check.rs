@@ -3,13 +3,13 @@
 //! Each request names its network, so the check also covers a client that reconnects by itself.
 
 use super::guard::Protocol;
-use crate::{ApiError, ErrorName, system::network_id::NetworkId};
 use axum::{
     extract::{Request, State},
     http::StatusCode,
     middleware::Next,
     response::Response,
 };
+use taonet_api::{ApiError, ErrorName, network_id::NetworkId};
 use taonet_chain::Code;
 
 pub(super) async fn check(State(own): State<Option<NetworkId>>, request: Request, next: Next) -> Response {

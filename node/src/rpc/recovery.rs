@@ -6,7 +6,7 @@ use super::{
     context::{BranchRequest, Resume, Service, grpc_service},
     convert,
 };
-use crate::{
+use taonet_api::{
     api_error::ApiError,
     proto::{self, recovery_server::Recovery},
 };

@@ -3,25 +3,19 @@
 //! Rules:
 //! 1. A connection is *idle* while it has no request in progress, even if the client sends other data. The server
 //!    closes an idle connection after [`IDLE_TIME`], or earlier if room is needed for a new connection
-//!    ([`crate::system::connections`]). Clients reconnect with their next request.
+//!    ([`taonet_api::connections`]). Clients reconnect with their next request.
 //! 2. A connection whose client does not read its answers is closed.
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
 //! 4. A server with TLS answers every plain HTTP request with an error that asks for TLS.
 //!
 //! `serve` accepts connections, `Server::handle` does the TLS handshake, `serve_http` runs one connection, and
-//! `handle_request` one request. The counting is done by `system/connections.rs`. A request is in progress for as long
+//! `handle_request` one request. The counting is done by the API's `connections.rs`. A request is in progress for as long
 //! as its `RequestPermit` exists, so the permit moves into the body of the answer, and a stream keeps its connection
 //! from being idle.
 
 pub(crate) mod neurons;
 
 use super::guard::Protocol;
-use crate::{
-    api_error::{ApiError, ErrorName},
-    system::connections::{
-        CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, ipv6_listener,
-    },
-};
 use axum::{
     Router,
     body::{Body, Bytes},
@@ -45,6 +39,10 @@ use std::{
     sync::Arc,
     task::{Context, Poll, ready},
     time::Duration,
+};
+use taonet_api::{
+    api_error::{ApiError, ErrorName},
+    connections::{CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, ipv6_listener},
 };
 use taonet_chain::Code;
 use tokio::{

@@ -8,15 +8,12 @@
 //! become base units, and accounts and hashes become text (`convert.rs`).
 
 use super::convert::{self, ToProto, arguments, message, to_proto};
-use crate::{
-    api_error::ApiError,
-    proto,
-    store::{StateAt, View},
-};
+use crate::store::{StateAt, View};
 use std::{
     cmp::Reverse,
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
 };
+use taonet_api::{api_error::ApiError, proto};
 use taonet_chain::{
     AccountId, AxonInfo, BlockContext, Call, CallError, Inner, RootClaimType, Transaction,
     admit::admit,

@@ -1,15 +1,16 @@
 //! The API of a shared network (see [`crate::team`]): where its nodes listen, and what only its owner may ask.
 
 use super::{context::Context, convert, guard::Protocol};
-use crate::{
-    api_error::{ApiError, ErrorName},
-    operations::team::Team,
-    proto,
-    system::connections::{CLIENT, locked},
-};
+use crate::operations::team::Team;
 use axum::{extract::Request, http::StatusCode, middleware::Next, response::Response};
 use std::net::Ipv4Addr;
+use taonet_api::{
+    api_error::{ApiError, ErrorName},
+    connections::CLIENT,
+    proto,
+};
 use taonet_chain::Code;
+use taonet_support::locked;
 
 /// The services and methods of the package `taonet.v1` that every client may use. All others are for the owner only.
 const FOR_ALL: [&str; 6] = [

@@ -7,8 +7,9 @@ use super::{
     lock::Lock,
     open::open_to_read,
 };
-use crate::{Error, client::history::Bounds};
+use crate::Error;
 use std::{iter, path::Path};
+use taonet_api::client::history::Bounds;
 use taonet_chain::Head;
 
 impl View<'_> {

@@ -288,7 +288,7 @@ pub(super) fn require_space(dir: &Path, needed_mib: u64) -> Result<(), Error> {
     Err(Error::NoSpace { dir: dir.into(), free_mib, needed_mib })
 }
 
-/// Classifies a RocksDB error as [`Error::Corrupt`] (damaged or missing data), [`Error::Config`] (files of a newer
+/// Classifies a RocksDB error as [`Error::Corrupt`] (damaged or missing data), [`Error::Process`] (files of a newer
 /// RocksDB) or [`Error::Storage`] (any other failure).
 pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
     let detail = error.to_string();

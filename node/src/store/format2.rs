@@ -31,7 +31,7 @@ use super::{
     open::{self, open_files, open_to_read, remove, stored_format, with_suffix},
     progress::Progress,
 };
-use crate::{Error, system::files};
+use crate::Error;
 use rocksdb::{IteratorMode, WriteBatch};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::{
@@ -45,6 +45,7 @@ use taonet_chain::{
     state::{Changes, Overlay, StateRead, tree::Tree},
 };
 use taonet_consensus::WalEntry;
+use taonet_support::files;
 
 /// The format that this module reads.
 pub(super) const FORMAT: u32 = 2;

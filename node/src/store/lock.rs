@@ -1,7 +1,7 @@
 //! The lock that keeps a second process from opening a database.
 
 use super::open::with_suffix;
-use crate::{Error, system::pid_note};
+use crate::Error;
 use std::{
     fs::{File, TryLockError},
     io,
@@ -9,6 +9,7 @@ use std::{
     path::Path,
     sync::Arc,
 };
+use taonet_support::pid_note;
 
 /// Holds the lock of the file `<dir>.lock` until it is dropped.
 pub(super) struct Lock(File);

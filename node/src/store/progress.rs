@@ -4,7 +4,6 @@
 //! which the command that waits for the node reads it.
 
 use super::open::with_suffix;
-use crate::system::files;
 use serde::{Deserialize, Serialize};
 use std::{
     fmt, fs,
@@ -12,6 +11,7 @@ use std::{
     process,
     time::{Duration, Instant},
 };
+use taonet_support::files;
 
 /// The time before the first report, and between two reports.
 const INTERVAL: Duration = Duration::from_secs(2);

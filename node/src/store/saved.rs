@@ -33,7 +33,7 @@ use super::{
     open::{open_files, open_to_read, open_upgraded},
     snapshot::END,
 };
-use crate::{Error, system::files};
+use crate::Error;
 use borsh::BorshDeserialize;
 use compression::Invalid;
 use rocksdb::{IteratorMode, WriteBatch};
@@ -46,6 +46,7 @@ use std::{
 };
 use taonet_chain::Head;
 use taonet_consensus::{Control, WalEntry};
+use taonet_support::files;
 
 /// The size limit for a state file, and for its entries before compression. The default network stays below it, however
 /// long it runs. Unit tests have a limit that they can afford to reach.

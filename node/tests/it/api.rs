@@ -9,11 +9,9 @@ use std::{
     os::unix::fs::PermissionsExt,
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Code, Genesis, Inner, params::Param};
-use taonet_node::{
-    ApiError, Client, Error, Handle, NodeConfig,
+use taonet_api::{
+    ApiError, Client,
     client::Access,
-    config::TlsSettings,
     proto::{
         Account, Epochs, GetAccountRequest, GetBlockRequest, LinkCondition, LinkConditions,
         MakeCheckpointRequest, Production, ReadStateRequest, RevertRequest, SetProductionRequest,
@@ -21,8 +19,9 @@ use taonet_node::{
         development_client::DevelopmentClient, get_block_request, links_client::LinksClient,
         mine_request::Until,
     },
-    spawn,
 };
+use taonet_chain::{AccountId, Call, Code, Genesis, Inner, params::Param};
+use taonet_node::{Error, Handle, NodeConfig, config::TlsSettings, spawn};
 use taonet_subnets::amount::Tao;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tonic::transport::Endpoint;
@@ -499,7 +498,10 @@ async fn a_token_that_others_can_read_or_guess_is_refused() {
         ("short", 0o600, "the token is shorter than 16 characters"),
     ] {
         match spawn(with_token(&fixture, token, mode)).await.err() {
-            Some(Error::Config { sentence: found, .. }) => assert_eq!(found, sentence),
+            Some(Error::Process(taonet_api::Error::Config(taonet_support::files::FileError {
+                sentence: found,
+                ..
+            }))) => assert_eq!(found, sentence),
             other => panic!("{other:?}"),
         }
     }
@@ -511,7 +513,9 @@ async fn an_unencrypted_address_beyond_loopback_needs_permission() {
     let mut config = fixture.config();
     config.settings.rpc.address = ([0, 0, 0, 0], 0).into();
     match spawn(config.clone()).await.err() {
-        Some(Error::Config { remedy, .. }) => {
+        Some(Error::Process(taonet_api::Error::Config(taonet_support::files::FileError {
+            remedy, ..
+        }))) => {
             assert!(remedy.contains("insecure = true") && remedy.contains("tls"), "{remedy}");
         }
         other => panic!("{other:?}"),
@@ -601,7 +605,11 @@ async fn plain_http_and_tls_do_not_mix() {
 async fn a_certificate_needs_its_key_and_then_replaces_the_permission() {
     let fixture = Fixture::new("weak-tls");
     let refused = async |config: NodeConfig, sentence: &str| match spawn(config).await.err() {
-        Some(Error::Config { sentence: found, remedy, .. }) => {
+        Some(Error::Process(taonet_api::Error::Config(taonet_support::files::FileError {
+            sentence: found,
+            remedy,
+            ..
+        }))) => {
             assert!(found.contains(sentence) && !remedy.is_empty(), "{found}");
         }
         other => panic!("{other:?}"),

@@ -8,12 +8,13 @@ use std::{
     io::{Read, Write},
     net::TcpStream,
 };
+use taonet_api::proto::Production;
 use taonet_chain::{
     Call, Hash,
     contracts::{self, Message, TransactionType},
     ethereum::{Address, DEV_CHAIN_ID, DEV_KEYS},
 };
-use taonet_node::{Handle, proto::Production};
+use taonet_node::Handle;
 use taonet_subnets::amount::Tao;
 
 const ALICE: &str = DEV_KEYS[0].0;

@@ -2,7 +2,7 @@
 
 use crate::{Fixture, key, transfer};
 use std::{collections::BTreeSet, future::poll_fn, pin::pin, task::Poll};
-use taonet_node::{
+use taonet_api::{
     Client,
     client::VALIDITY_BLOCKS,
     proto::{Production, RevertRequest, mine_request::Until},

@@ -1,13 +1,13 @@
 //! Tests of the light client, against a real node and against every kind of forged answer.
 
 use crate::{Fixture, account, balance, key, transfer};
+use taonet_api::{ApiError, Client, client::LightClient, proto, trusted_block::TrustedBlock};
 use taonet_chain::{
     Authority, Call, Certificate, CertifiedHeader, Code, DevOptions, Error, Genesis, Hash, Network, Vote,
     VoteKind,
     ledger::accounts::{balance_key, balance_of_value},
     state::tree::Proof,
 };
-use taonet_node::{ApiError, Client, client::LightClient, config::TrustedBlock, proto};
 use taonet_subnets::amount::Tao;
 
 const NETWORK: &str = "light-client";

@@ -11,8 +11,9 @@ mod starting;
 mod transactions;
 
 use std::path::Path;
+use taonet_api::{Client, proto, secrets};
 use taonet_chain::{AccountId, Call, DevOptions, Genesis, Keypair};
-use taonet_node::{Client, Error, Handle, NodeConfig, Settings, config, proto, spawn};
+use taonet_node::{Error, Handle, NodeConfig, Settings, config, spawn};
 use taonet_subnets::amount::Tao;
 
 /// A folder with everything a node needs.
@@ -25,7 +26,7 @@ impl Fixture {
     fn new(network: &str) -> Fixture {
         let folder = tempfile::tempdir().expect("a folder");
         write_genesis(folder.path(), network);
-        config::save_key(&folder.path().join("key"), &key("//Bob")).expect("a key file");
+        secrets::save_key(&folder.path().join("key"), &key("//Bob")).expect("a key file");
         let mut settings = Settings { name: "n0".into(), ..Settings::default() };
         settings.p2p.listen = vec!["127.0.0.1:0".into()];
         settings.rpc.address = ([127, 0, 0, 1], 0).into();

@@ -1,9 +1,9 @@
 //! What a node's API refuses once `restrict_dev` is set.
 
 use crate::{Fixture, account, key, transfer};
+use taonet_api::proto::{NeuronLink, NeuronLinkList, Production, mine_request::Until};
 use taonet_chain::Call;
 use taonet_consensus::Link;
-use taonet_node::proto::{NeuronLink, NeuronLinkList, Production, mine_request::Until};
 use taonet_p2p::NodeFaults;
 use taonet_subnets::amount::Tao;
 

@@ -2,18 +2,13 @@
 
 use clap::{CommandFactory, Parser};
 use std::{net::SocketAddr, path::Path};
+use taonet_api::{client::Access, secrets::save_key};
 use taonet_chain::{DevOptions, Genesis, Keypair};
-use taonet_node::{
-    Handle, NodeConfig, Settings,
-    cli::Global,
-    client::Access,
-    config::{TlsSettings, save_key},
-    roles::{
-        MinerArgs, RoleArgs, ValidatorArgs,
-        chain::{Chain, GrpcChain, Head, HeadFollower, open},
-    },
-    spawn,
+use taonet_neuron::roles::{
+    MinerArgs, RoleArgs, ValidatorArgs,
+    chain::{Chain, GrpcChain, Head, HeadFollower, open},
 };
+use taonet_node::{Handle, NodeConfig, Settings, cli::Global, config::TlsSettings, spawn};
 
 const TOKEN: &str = "0123456789abcdef";
 

@@ -2,6 +2,7 @@
 
 use crate::{Fixture, balance, key, status, transfer, write_genesis};
 use std::{fs, path::Path, time::Duration};
+use taonet_api::secrets;
 use taonet_chain::{DevOptions, Genesis, Keypair};
 use taonet_node::{Error, Handle, NodeConfig, Settings, config, spawn};
 use taonet_subnets::amount::RAO_PER_TAO;
@@ -199,7 +200,7 @@ fn authority_key(index: u16) -> Keypair {
 /// The folder of a new authority in a network of four.
 fn folder(genesis: &Genesis, index: u16, peers: Vec<String>) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
-    config::save_key(&folder.path().join("key"), &authority_key(index)).expect("a key file");
+    secrets::save_key(&folder.path().join("key"), &authority_key(index)).expect("a key file");
     config::create_never_signed(folder.path()).expect("a new key");
     let mut settings = Settings { name: format!("n{index}"), ..Settings::default() };
     settings.p2p.listen = vec!["127.0.0.1:0".into()];

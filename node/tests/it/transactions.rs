@@ -1,15 +1,15 @@
 //! Tests that follow a transaction from signing to execution, and tests of every reason for refusing a transaction.
 
 use crate::{Fixture, account, balance, key, status, transfer};
+use taonet_api::{
+    ApiError, Client,
+    api_error::Paid,
+    proto::{ListRawEventsRequest, Production, chain_client::ChainClient},
+};
 use taonet_chain::{
     Body, Call, CallError, Code, Hash, Proof, Signature, Transaction,
     contracts::{self, Message},
     ethereum::DEV_CHAIN_ID,
-};
-use taonet_node::{
-    ApiError, Client,
-    api_error::Paid,
-    proto::{ListRawEventsRequest, Production, chain_client::ChainClient},
 };
 use taonet_subnets::amount::{RAO_PER_TAO, Tao};
 

@@ -42,7 +42,7 @@ use std::{
     thread,
     time::Duration,
 };
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use tokio::sync::{Semaphore, watch};
 use trial::{Stop, Trial};
 

@@ -12,9 +12,12 @@ use std::{
     path::PathBuf,
     time::{Duration, Instant},
 };
-use taonet_chain::text::{printable, printable_lines, quoted};
-use taonet_node::{streams::stderr, telemetry::wants_color};
-use taonet_simulator::layout;
+use taonet_support::{
+    layout,
+    logging::wants_color,
+    streams::stderr,
+    text::{printable, printable_lines, quoted},
+};
 use tokio::time::timeout;
 use wrapping::{fit_stderr, progress_width, stderr_width};
 

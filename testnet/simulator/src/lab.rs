@@ -17,7 +17,7 @@
 //! The same seed gives the same numbers on every machine and with any number of threads. This is because each trial has
 //! its own random generator, seeded from the trial's index.
 
-use crate::{layout, sim::Random};
+use crate::sim::Random;
 use serde::{Deserialize, Serialize};
 use std::{
     fmt::Write,
@@ -26,6 +26,7 @@ use std::{
     thread,
 };
 use taonet_subnets::yuma::{Ballot, Neuron, Params, Subnet, epoch};
+use taonet_support::layout;
 
 /// The number of blocks between two epochs.
 const TEMPO: u16 = 100;

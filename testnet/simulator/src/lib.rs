@@ -18,7 +18,6 @@ pub mod explain;
 pub mod figures;
 pub mod harness;
 pub mod lab;
-pub mod layout;
 mod old_files;
 pub mod scenario;
 

@@ -26,7 +26,8 @@ use clap_complete::Shell;
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode};
 use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
-use taonet_simulator::{layout, scenario::file::nearest};
+use taonet_simulator::scenario::file::nearest;
+use taonet_support::layout;
 
 const FIRST: &str = "\
 Start here:

@@ -33,15 +33,13 @@ use std::{
     process::ExitCode,
     sync::{LazyLock, atomic::Ordering},
 };
-use taonet_node::{
-    cli::{Global, NodeCommand},
-    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_hints, use_names},
-};
+use taonet_neuron::roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_hints, use_names};
+use taonet_node::cli::{Global, NodeCommand};
 use taonet_orchestrator::{
     network::{process::open_files, wrap},
     screen::wrapping::{fit_log, stderr_width, stdout_width},
 };
-use taonet_simulator::layout;
+use taonet_support::layout;
 
 /// A lightweight reference network for Bittensor subnets, in one binary
 #[derive(Debug, Parser)]
@@ -171,7 +169,7 @@ pub fn run() -> ExitCode {
         layout::use_terminal(stdout_width);
     }
     layout::complete_commands_with(|command| same_network::complete(command, is_command));
-    taonet_node::telemetry::wrap_lines_with(|line| fit_log(line, stderr_width()));
+    taonet_support::logging::wrap_lines_with(|line| fit_log(line, stderr_width()));
     use_hints(|hint| layout::pastable(hint));
 
     if let Some(code) = explain::terms::instead_of_topic(&words) {

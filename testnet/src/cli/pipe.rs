@@ -53,12 +53,12 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
+use taonet_api::ApiError;
 use taonet_chain::{
     Hash,
     keys::DEV_ACCOUNTS,
     params::{self, Param, Scope},
 };
-use taonet_node::ApiError;
 use taonet_orchestrator::network::{blocks::block_driver::Follower, stored::record_cache};
 use taonet_simulator::{
     HarnessError,

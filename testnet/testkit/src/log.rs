@@ -8,9 +8,9 @@ use std::{
     path::PathBuf,
     sync::{Arc, Mutex},
 };
-use taonet_api::system::connections::locked;
 use taonet_chain::AccountId;
 use taonet_neuron::roles::use_names;
+use taonet_support::locked;
 use tracing::{Dispatch, Event, Level};
 use tracing_subscriber::{
     Registry,

@@ -12,7 +12,7 @@ use std::{
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
-use taonet_api::{api_error::ApiError, system::connections::locked};
+use taonet_api::api_error::ApiError;
 use taonet_neuron::roles::{
     Activity,
     chain::Chain,
@@ -20,6 +20,7 @@ use taonet_neuron::roles::{
 };
 use taonet_simulator::HarnessError;
 use taonet_subnets::neurons::Policy;
+use taonet_support::locked;
 use tokio::{
     runtime::Handle,
     sync::{oneshot, watch},

@@ -4,7 +4,7 @@
 
 use super::{files, is_test, nothing, root};
 use std::fs;
-use taonet_node::ErrorName;
+use taonet_api::ErrorName;
 
 /// The folders of the code that handles errors of the API, each with the extension of its files.
 const FOLDERS: [(&str, &str); 10] = [

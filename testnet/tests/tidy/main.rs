@@ -180,7 +180,7 @@ fn links_in_documents_lead_somewhere() {
 const PAGE: &str = "docs/constants.md";
 
 /// The source folders that are scanned for limits.
-const WITH_LIMITS: [&str; 7] = [
+const WITH_LIMITS: [&str; 8] = [
     "chain/src",
     "consensus/src",
     "p2p/src",
@@ -188,6 +188,7 @@ const WITH_LIMITS: [&str; 7] = [
     "node/api/src",
     "node/neuron/src",
     "node/runtime/src",
+    "node/support/src",
 ];
 
 /// Constants that are limits although their names do not begin with `MAX_`.

@@ -10,8 +10,8 @@
 use super::{Access, Client, RawBlock};
 use crate::{
     api_error::{ApiError, ErrorName},
+    network_id::NetworkId,
     proto,
-    system::network_id::NetworkId,
 };
 use futures::future::LocalBoxFuture;
 use std::{cell::RefCell, collections::BTreeMap, ops::Bound};

@@ -9,7 +9,6 @@
 //! 4. A caller goes on without the lock if `/tmp` cannot be written, or if the holder seems to be suspended. The node
 //!    then refuses a nonce that is taken, and the signer chooses another.
 
-use crate::system::files;
 use rustix::process::geteuid;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -20,6 +19,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{AccountId, Hash};
+use taonet_support::files;
 use tokio::time::{sleep, timeout};
 
 /// How long a caller waits for the lock. A holder needs it for two requests.

@@ -20,8 +20,8 @@ use std::{
         atomic::{AtomicU64, Ordering},
     },
 };
-use taonet_api::system::connections::locked;
 use taonet_chain::AccountId;
+use taonet_support::locked;
 use tokio::{
     net::TcpListener,
     runtime::Handle,

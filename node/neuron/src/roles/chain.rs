@@ -21,9 +21,9 @@ use taonet_api::{
     ApiError, Client, Signer,
     client::Access,
     error::Error,
+    network_id::NetworkId,
     proto,
     secrets::{is_secret, load_key, parse_secret},
-    system::network_id::NetworkId,
 };
 use taonet_chain::ledger::identities::{self, Commitment};
 pub use taonet_chain::roles::{Neuron, RevealTiming, Rules, Subnet};

@@ -22,7 +22,7 @@ use axum::{
 };
 use serde_json::{Value, json};
 use std::{cmp::Reverse, net::SocketAddr, time::Duration};
-use taonet_api::{ApiError, ErrorName, guard::Guard, system::connections::listen};
+use taonet_api::{ApiError, ErrorName, connections::listen, guard::Guard};
 use taonet_chain::Code;
 use taonet_subnets::neurons::beliefs::{Belief, Question, WHOLE};
 use tokio::{net::TcpListener, sync::Mutex};

@@ -34,14 +34,10 @@ use std::{
     env,
     net::SocketAddr,
 };
-use taonet_api::{
-    ApiError,
-    client::Access,
-    error::Error,
-    system::connections::{listen, locked},
-};
+use taonet_api::{ApiError, client::Access, connections::listen, error::Error};
 use taonet_chain::{AccountId, Call, Keypair, keys::DEV_ACCOUNTS, roles::axon_info};
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
+use taonet_support::locked;
 use tokio::{net::TcpListener, sync::mpsc};
 
 /// The arguments of a miner.

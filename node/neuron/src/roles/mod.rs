@@ -55,10 +55,12 @@ use std::process::ExitCode;
 use taonet_api::{
     client::Access,
     error::{Error, exit_code},
-    logging::{DEFAULT_LOG, LogFormat, init_logging},
-    system::signals::stop_signal,
 };
 use taonet_subnets::neurons::registry::AnyTask;
+use taonet_support::{
+    logging::{DEFAULT_LOG, LogFormat, init_logging},
+    signals::stop_signal,
+};
 use work::Work;
 
 /// Runs a miner until it is stopped. `access` holds the credentials for all nodes. If `task` is `None`, the miner works
@@ -167,7 +169,7 @@ fn run_until_stopped(role: Role, access: &Access, work: &Work) -> Result<(), Err
         Role::Validator(args) => validator::run(args, access, work.clone()).boxed_local(),
     };
     let result = runtime.block_on(async {
-        let stop = stop_signal()?;
+        let stop = stop_signal().map_err(|source| Error::System { doing: "watch for signals", source })?;
         tokio::select! {
             result = &mut role => result,
             () = stop => Ok(()),

@@ -33,7 +33,7 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use taonet_api::system::connections::{
+use taonet_api::connections::{
     Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, ipv6_listener,
 };
 use taonet_chain::{

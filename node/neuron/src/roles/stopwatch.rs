@@ -7,7 +7,7 @@ use std::{
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
-use taonet_api::system::connections::locked;
+use taonet_support::locked;
 
 /// A time limit is counted in this many steps. A step that ends late counts for two at most.
 const STEPS: u32 = 8;

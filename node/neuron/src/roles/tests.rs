@@ -17,12 +17,7 @@ use std::{
     pin::Pin,
     sync::{Arc, Mutex},
 };
-use taonet_api::{
-    ApiError,
-    client::Access,
-    error::{EXIT_CONFIG, EXIT_IN_USE, Error},
-    secrets::save_key,
-};
+use taonet_api::{ApiError, client::Access, error::Error, secrets::save_key};
 use taonet_chain::{
     AccountId, Call, Hash, Keypair, beacon, ledger::channels::Channel, roles::payments::ChannelView,
 };
@@ -30,6 +25,7 @@ use taonet_subnets::{
     amount::Tao,
     neurons::{MinerPolicy, Policy, PublishedWeights},
 };
+use taonet_support::report::{EXIT_CONFIG, EXIT_IN_USE};
 use tokio::{
     net::TcpListener,
     sync::{mpsc, watch},

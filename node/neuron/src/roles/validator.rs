@@ -52,16 +52,17 @@ use std::{
 use taonet_api::{
     api_error::{ApiError, ErrorName, escaped},
     client::Access,
+    connections::listen,
     error::Error,
-    system::{
-        connections::{listen, locked},
-        files::{MAX_DATA_BYTES, read_text},
-    },
 };
 use taonet_chain::{AccountId, Call, Code, Domain, Hash, roles::Ballot};
 use taonet_subnets::neurons::{
     Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
     registry::{AnyJudge, AnyTask, Json},
+};
+use taonet_support::{
+    files::{MAX_DATA_BYTES, read_text},
+    locked,
 };
 use tokio::{net::TcpListener, sync::watch};
 

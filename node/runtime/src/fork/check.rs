@@ -21,16 +21,14 @@ mod compare;
 
 use super::{Download, effect::Effect, fetch, go_to, go_to_named, naming_block, source::Source};
 use futures::future::LocalBoxFuture;
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     Code,
     conformance::{Commits, record_commits},
     memory::MemoryChain,
     state::{MemoryState, Overlay, tree::Tree},
 };
-use taonet_node::{
-    ApiError, ErrorName,
-    substrate::{Progress, Reader},
-};
+use taonet_node::substrate::{Progress, Reader};
 
 /// The result of a check.
 #[derive(Debug, Default)]

@@ -30,12 +30,12 @@ use std::{
     fmt::Display,
     ops::RangeInclusive,
 };
+use taonet_api::ErrorName;
 use taonet_chain::{
     Code, Genesis, Timing,
     extrinsic::codec::{Decode, DecodeAll, Encode},
     params::{ROOT, runtimes::Runtime},
 };
-use taonet_node::ErrorName;
 
 /// Mainnet's first runtime with the emission gate.
 const FIRST_WITH_GATE: u32 = 440;

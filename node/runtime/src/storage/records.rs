@@ -5,6 +5,7 @@
 
 use super::{PREFIX_BYTES, raw_prefix, readers::positive, types::block_number};
 use crate::BlockState;
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId,
     call::Field,
@@ -15,7 +16,6 @@ use taonet_chain::{
         swaps,
     },
 };
-use taonet_node::ApiError;
 use taonet_subnets::{emission::FlowAverages, fixed::I64F64};
 
 /// The items of `SubtensorModule` that cannot be approximated without records.

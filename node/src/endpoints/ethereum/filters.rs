@@ -19,10 +19,7 @@ use super::{
     submission::Accepted,
     watch::{Topic, Watch},
 };
-use crate::{
-    endpoints::json_rpc::{Answer, RpcError},
-    system::connections::locked,
-};
+use crate::endpoints::json_rpc::{Answer, RpcError};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -30,6 +27,7 @@ use std::{
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
+use taonet_support::locked;
 
 /// The maximum number of Ethereum filters of a node.
 const MAX_FILTERS: usize = 1_024;

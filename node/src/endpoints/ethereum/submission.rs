@@ -18,7 +18,6 @@ use super::{
 use crate::{
     driver::Request,
     endpoints::json_rpc::{Answer, RpcError, hex_text, note},
-    system::connections::locked,
 };
 use serde_json::Value;
 use std::{collections::VecDeque, sync::Arc};
@@ -28,6 +27,7 @@ use taonet_chain::{
     ledger::accounts,
 };
 use taonet_consensus::{Error, VerifiedTransaction};
+use taonet_support::locked;
 
 /// The number of accepted Ethereum transactions that a node remembers, to show them before they are in a block.
 const MAX_ACCEPTED: usize = 512;

@@ -16,11 +16,11 @@ use super::{
 use crate::{
     endpoints::json_rpc::{Answer, RpcError, hex_text},
     store::View,
-    system::connections::locked,
 };
 use serde_json::Value;
 use std::sync::{Arc, Mutex};
 use taonet_chain::Hash;
+use taonet_support::locked;
 
 /// The maximum number of blocks in one report of a filter or an Ethereum subscription. The next report continues there.
 const MAX_BLOCKS_REPORTED: u64 = 1_024;

@@ -17,15 +17,10 @@ use super::{
     errors::{self, refused},
     hex_text, shield,
 };
-use crate::{
-    api_error::{ApiError, ErrorName},
-    driver::Request,
-    endpoints::json_rpc::Answer,
-    operations::refusals,
-    store::View,
-};
+use crate::{driver::Request, endpoints::json_rpc::Answer, operations::refusals, store::View};
 use serde_json::{Value, json};
 use std::sync::Arc;
+use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{
     AccountId, Extrinsic, Hash, Transaction,
     admit::admit,

@@ -9,7 +9,6 @@
 
 use super::{BlockState, Runtime, hex_text};
 use crate::{
-    api_error::ApiError,
     rpc::{Context, StoredBlock, state_at},
     store::View,
 };
@@ -19,6 +18,7 @@ use std::{
     collections::{BTreeMap, btree_map::Entry},
     ops::Deref,
 };
+use taonet_api::api_error::ApiError;
 use taonet_chain::{
     Block, Code, Hash, Network,
     execute::movements,

@@ -6,16 +6,16 @@
 //! 3. The client sends each request once. It classifies failures, so that a [`Reader`](super::Reader) can retry.
 
 use super::hex_text;
-use crate::{
-    api_error::{ApiError, ErrorName, escaped},
-    system::connections::{Stream, connect},
-};
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     fmt::Display,
     time::{Duration, UNIX_EPOCH},
+};
+use taonet_api::{
+    api_error::{ApiError, ErrorName, escaped},
+    connections::{Stream, connect},
 };
 use taonet_chain::Code;
 use tokio::time::timeout;

@@ -4,10 +4,8 @@
 //! `refused` builds the error for a submitted extrinsic, and `encoded_refusal` the answer of the runtime API that
 //! validates one.
 
-use crate::{
-    api_error::{ApiError, ErrorName, quoted},
-    endpoints::json_rpc::{REFUSED, RpcError, describe, hex_text},
-};
+use crate::endpoints::json_rpc::{REFUSED, RpcError, describe, hex_text};
+use taonet_api::api_error::{ApiError, ErrorName, quoted};
 use taonet_chain::{CallError, Code, Hash};
 
 /// The code of all errors that come from reading a block, its state or a runtime API.

@@ -3,9 +3,10 @@
 //! Keys are listed in the order of their hashes, so finding any page means hashing the whole map. Doing that for each
 //! page would take quadratic time. A block's state never changes, so a listing cannot become wrong.
 
-use crate::{endpoints::json_rpc::Answer, system::connections::locked};
+use crate::endpoints::json_rpc::Answer;
 use std::{collections::VecDeque, sync::Mutex};
 use taonet_chain::Hash;
+use taonet_support::locked;
 
 /// The maximum number of keys that are read ahead. They take about 10 MB.
 const MAX_AHEAD: usize = 65_536;

@@ -12,13 +12,13 @@ use super::{
     params::{self, Params, as_list, as_number},
 };
 use crate::{
-    api_error::ApiError,
     endpoints::{ethereum, json_rpc::Answer},
     store::View,
 };
 use futures::{TryFutureExt, future::BoxFuture};
 use serde_json::{Value, json};
 use std::sync::Arc;
+use taonet_api::api_error::ApiError;
 use taonet_chain::{
     AccountId,
     extrinsic::{Form, blake2_256},

@@ -38,14 +38,16 @@ mod subtensor;
 mod tests;
 
 use crate::{
-    api_error::ApiError,
     endpoints::{ethereum, json_rpc::hex_text},
     operations::neuron_links::NeuronLink,
     rpc::{Context, Shared, StateReader},
     store::Results,
-    system::connections::{ConnectionLimiter, Limits},
 };
 use std::{net::SocketAddr, sync::Arc};
+use taonet_api::{
+    api_error::ApiError,
+    connections::{ConnectionLimiter, Limits},
+};
 use taonet_chain::{
     Hash, Transaction,
     state::{StateRead, movements::Movement},

@@ -7,12 +7,10 @@
 //!    the method's block, because the answer would be for another block than the client meant.
 
 use super::{errors, subtensor};
-use crate::{
-    api_error::quoted,
-    endpoints::json_rpc::{Answer, RpcError, note},
-};
+use crate::endpoints::json_rpc::{Answer, RpcError, note};
 use serde_json::{Map, Value};
 use std::fmt;
+use taonet_api::api_error::quoted;
 use taonet_chain::{AccountId, Hash};
 
 /// The signature of a JSON-RPC method.

@@ -3,9 +3,11 @@
 //! Before the SDKs read a block, they take the hash of its parent from its header, and ask for the parent's runtime.
 //! The parent of an old epoch is usually deleted as empty. The store keeps its state, but no longer knows its hash.
 
-use crate::{ApiError, store::View, system::connections::locked};
+use crate::store::View;
 use std::{collections::VecDeque, sync::Mutex};
+use taonet_api::ApiError;
 use taonet_chain::Hash;
+use taonet_support::locked;
 
 /// How many parents are remembered.
 const MAX_PARENTS: usize = 32_768;

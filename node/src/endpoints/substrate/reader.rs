@@ -16,12 +16,12 @@ use super::{
     client::{self, Cause, Client, Failure, Values, quoted, unreachable},
     pace::{PUBLIC_PAUSE, Pace},
 };
-use crate::api_error::{ApiError, ErrorName};
 use serde_json::{Value, json};
 use std::{
     net::IpAddr,
     time::{Duration, Instant},
 };
+use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::Code;
 use tokio::time::sleep;
 use tokio_tungstenite::tungstenite::http::Uri;

@@ -16,11 +16,9 @@
 
 use super::{Endpoint, finality, session::Session};
 use crate::{
-    api_error::ErrorName,
     endpoints::json_rpc::{self, RpcError},
     operations::neuron_links::Port,
     rpc::{self, MAX_ANSWER_BYTES, neurons},
-    system::connections::{CLIENT, Connection, Limits, Stream},
 };
 use axum::{
     Extension, Router,
@@ -33,6 +31,10 @@ use futures::future::{OptionFuture, join_all};
 use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use std::sync::Arc;
+use taonet_api::{
+    api_error::ErrorName,
+    connections::{CLIENT, Connection, Limits, Stream},
+};
 use tokio::net::TcpListener;
 use tokio_tungstenite::{
     WebSocketStream,

@@ -20,17 +20,19 @@ use super::{
     subscriptions::{Subscriptions, is_subscription},
 };
 use crate::{
-    api_error::ApiError,
     endpoints::{
         ethereum,
         json_rpc::{Answer, RpcError, parse, response, too_large},
     },
     rpc::MAX_ANSWER_BYTES,
-    system::connections::{Connection, Stream},
 };
 use futures::{SinkExt, StreamExt, future::OptionFuture};
 use serde_json::Value;
 use std::{sync::Arc, time::Duration};
+use taonet_api::{
+    api_error::ApiError,
+    connections::{Connection, Stream},
+};
 use tokio::{
     io::{self, AsyncWriteExt},
     time::{sleep_until, timeout},

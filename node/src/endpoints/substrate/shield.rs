@@ -11,13 +11,13 @@
 //! Deviation: on mainnet the author of the block decrypts, so that an extrinsic is hidden until it is in a block. Here
 //! it is hidden only on its way to the node.
 
-use crate::api_error::{ApiError, ErrorName};
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, aead::Aead};
 use fips203::{
     ml_kem_768::{CT_LEN, CipherText, DecapsKey, KG},
     traits::{Decaps, KeyGen, SerDes},
 };
 use std::sync::LazyLock;
+use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::extrinsic::Era;
 
 /// The longest era of `MevShield.submit_encrypted`, in blocks.

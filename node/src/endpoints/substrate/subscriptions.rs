@@ -26,7 +26,6 @@ use super::{
     state::WatchedKeys,
 };
 use crate::{
-    api_error::ApiError,
     endpoints::{
         ethereum::Filter,
         json_rpc::{Answer, RpcError, notification},
@@ -36,6 +35,7 @@ use crate::{
 use axum::body::Bytes;
 use serde_json::{Value, json};
 use std::{ops::Range, sync::Arc, time::Duration};
+use taonet_api::api_error::ApiError;
 use taonet_chain::Hash;
 use tokio::time::Instant;
 

@@ -7,7 +7,7 @@ use super::{
     state::changes,
 };
 use crate::{
-    ApiError, Handle, NodeConfig, Settings,
+    Handle, NodeConfig, Settings,
     endpoints::ethereum,
     node::start,
     rpc::{Guard, MAX_ANSWER_BYTES, without_driver},
@@ -17,6 +17,7 @@ use futures::{SinkExt, StreamExt};
 use fuzzing::{Random, damaged, damaged_text, fuzz};
 use serde_json::{Value, json};
 use std::{fs, net::SocketAddr, os::unix::fs::PermissionsExt, sync::Arc};
+use taonet_api::ApiError;
 use taonet_chain::{DevOptions, Genesis, Keypair, extrinsic::codec::Encode, memory::MemoryChain};
 use tempfile::TempDir;
 use tokio::{

@@ -13,7 +13,7 @@ use super::{
     problem::{Kind, Problem},
     snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, duration, power_of},
 };
-use crate::ErrorName;
+use taonet_api::ErrorName;
 use taonet_chain::AccountId;
 
 /// Returns `2 of 4 authorities reachable, 3 needed`, with percentages if the authorities have different powers. Both

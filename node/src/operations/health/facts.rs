@@ -5,9 +5,10 @@
 //! decode them. A peer is then known only by its connection, and a client can fall back on `Facts::of_status`.
 
 use super::key_check::KeyCheck;
-use crate::{proto, rpc::convert};
+use crate::rpc::convert;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::time::UNIX_EPOCH;
+use taonet_api::proto;
 use taonet_chain::{
     AccountId, Authority, AuthoritySet, Hash, genesis::Timing, ledger::authorities::JailTerm,
 };

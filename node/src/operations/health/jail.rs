@@ -1,7 +1,7 @@
 //! Tells an operator why a node is jailed, and how it gets its seat back.
 
 use super::{facts::Facts, snapshot::HealthSnapshot};
-use crate::{Client, proto};
+use taonet_api::{Client, proto};
 use taonet_chain::{
     AccountId,
     ledger::authorities::{JailCause, JailTerm},

@@ -11,8 +11,8 @@ use super::{
     problem::Problem,
     snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, power_of},
 };
-use crate::ErrorName;
 use std::collections::{BTreeMap, BTreeSet};
+use taonet_api::ErrorName;
 use taonet_chain::AccountId;
 
 /// Which node has the longest copy of the chain, and which nodes could have a longer one.

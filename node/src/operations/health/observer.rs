@@ -9,7 +9,6 @@ use super::{
     facts::{Facts, Waiting, patience_ms},
     key_check::KeyCheck,
 };
-use crate::system::connections::locked;
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
@@ -21,6 +20,7 @@ use taonet_chain::{
     ledger::{accounts, authorities::jail_term},
 };
 use taonet_consensus::{Config, Production, Replica, Step, Store, Time};
+use taonet_support::locked;
 
 /// The facts are renewed after this time, and at once after a block or a change of mode.
 const RENEWAL: Duration = Duration::from_millis(100);

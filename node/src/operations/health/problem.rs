@@ -1,7 +1,7 @@
 //! The result of a health check: a verdict with its problems and notes.
 
-use crate::{ApiError, ErrorName};
 use serde::Serialize;
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{AccountId, Code};
 
 /// Whether a problem can go away without the operator.

@@ -14,7 +14,7 @@ use super::{
     problem::{Problem, Verdict},
     snapshot::{HealthSnapshot, duration},
 };
-use crate::ErrorName;
+use taonet_api::ErrorName;
 use taonet_consensus::Production;
 
 /// A block must be this late to get a note.

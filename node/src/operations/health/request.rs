@@ -6,7 +6,7 @@ use super::{
     jail,
     snapshot::HealthSnapshot,
 };
-use crate::{ApiError, Client, client::other_version, proto::Control};
+use taonet_api::{ApiError, Client, client::other_version, proto::Control};
 
 /// Lets a [`Client`] ask for a node's facts.
 pub trait AskFacts {

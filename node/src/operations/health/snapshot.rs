@@ -11,18 +11,17 @@
 //! `HealthSnapshot`, in `verdict.rs` (start there), `absences.rs`, `progress.rs` and `lost_quorum.rs`.
 
 use super::{distant::Distant, facts::Facts, problem::Problem, tail::Tail};
-use crate::{
-    ErrorName,
-    config::{DATABASE_NAME, NEVER_SIGNED},
-};
+use crate::config::{DATABASE_NAME, NEVER_SIGNED};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
 };
-use taonet_chain::{AccountId, text::quoted};
+use taonet_api::ErrorName;
+use taonet_chain::AccountId;
 use taonet_p2p::Version;
+use taonet_support::text::quoted;
 
 /// A node whose name is longer, or has other characters than letters, digits and these, is shown by its account.
 const NAME_LENGTH: usize = 64;

@@ -2,7 +2,7 @@
 //! `testnet/tests/it/faults/diagnosis.rs` does the same with real nodes.
 
 use super::{Facts, HealthSnapshot, Member, Problem, Process, facts::Waiting};
-use crate::ErrorName;
+use taonet_api::ErrorName;
 use taonet_chain::{AccountId, AuthoritySet, Hash};
 use taonet_consensus::Production;
 use taonet_p2p::DialFailure;

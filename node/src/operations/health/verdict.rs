@@ -19,8 +19,8 @@ use super::{
     progress::{NOTE_AFTER_BLOCKS, NOTE_AFTER_MS},
     snapshot::{HealthSnapshot, power_of},
 };
-use crate::ErrorName;
 use std::collections::BTreeMap;
+use taonet_api::ErrorName;
 use taonet_chain::{AccountId, Hash};
 use taonet_consensus::Production;
 

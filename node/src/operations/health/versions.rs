@@ -1,8 +1,8 @@
 //! The note about nodes that run different releases. That is normal during an upgrade, but can explain a problem.
 
 use super::snapshot::HealthSnapshot;
-use crate::proto::Status;
 use std::collections::BTreeMap;
+use taonet_api::proto::Status;
 use taonet_p2p::Version;
 
 impl HealthSnapshot {

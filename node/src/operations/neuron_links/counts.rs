@@ -3,8 +3,8 @@
 //! A rate limit works with fixed windows, called periods. A period begins with the first request after the end of the
 //! previous one.
 
-use crate::proto::NeuronTraffic;
 use std::time::Duration;
+use taonet_api::proto::NeuronTraffic;
 use tokio::time::Instant;
 
 const MINUTE: u64 = 60;

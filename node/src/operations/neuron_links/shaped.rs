@@ -8,11 +8,12 @@
 //! 4. **Latency**, **jitter** and **loss** delay the bytes of each direction, as on a link between nodes.
 
 use super::{NeuronLink, Settings};
-use crate::{proto::LinkStatus, system::connections::locked};
 use futures::future::OptionFuture;
 use std::{collections::VecDeque, io, sync::Arc};
+use taonet_api::proto::LinkStatus;
 use taonet_consensus::Link;
 use taonet_p2p::{Delays, PIECE_BYTES, PIPE_BYTES};
+use taonet_support::locked;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split},
     net::TcpStream,

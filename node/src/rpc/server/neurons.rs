@@ -4,7 +4,6 @@ use super::{Server, TIMEOUTS};
 use crate::{
     operations::neuron_links::{Limited, NEURON, NeuronLink, NeuronLinks, Port, shaped},
     rpc::guard::Protocol,
-    system::connections::{Connection, ConnectionLimiter, accept},
 };
 use axum::{
     Router,
@@ -15,6 +14,7 @@ use axum::{
 };
 use futures::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use std::{pin::pin, sync::Arc};
+use taonet_api::connections::{Connection, ConnectionLimiter, accept};
 use tokio::{net::TcpListener, sync::watch, task::JoinSet};
 
 /// Serves the ports of one kind until `stop` resolves, each with the router for its neuron.

@@ -14,8 +14,8 @@ use super::{
 };
 use crate::network::{calls::Row as Sent, faults::neuron_links::NeuronChange, neurons};
 use std::time::Duration;
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{CallError, params::ParamId};
-use taonet_node::{ApiError, ErrorName};
 use tokio::time::Instant;
 
 /// For how long calls are refused after the first one. Libraries repeat a call some times before the program hears of

@@ -14,7 +14,7 @@ use super::{
 use crate::network::plan::Options;
 use clap::ValueEnum;
 use std::fmt;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 
 /// A fault of the drill.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]

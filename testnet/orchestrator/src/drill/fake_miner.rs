@@ -12,8 +12,8 @@ use std::{
         atomic::{AtomicUsize, Ordering},
     },
 };
+use taonet_api::ApiError;
 use taonet_chain::AxonInfo;
-use taonet_node::ApiError;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, copy, sink},
     net::{TcpListener, TcpStream},

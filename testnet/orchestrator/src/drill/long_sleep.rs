@@ -4,7 +4,7 @@
 use crate::network::stored::record::NeuronRecord;
 use serde::{Deserialize, Serialize};
 use std::fmt;
-use taonet_node::files;
+use taonet_support::files;
 
 /// `shim/taonet_sleeps.py` writes these fields.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -23,8 +23,8 @@ use crate::network::{
     calls::Row as Sent, faults::neuron_links::position, neurons, node::failure, plan::Options,
     stored::names::hotkey_uri,
 };
+use taonet_api::{ApiError, secrets::parse_secret};
 use taonet_chain::Call;
-use taonet_node::{ApiError, config::parse_secret};
 use taonet_simulator::harness::MinerSpec;
 
 const CONTROL: &str = "drill-control";

@@ -6,8 +6,8 @@
 
 use super::{fake_miner::FakeMiner, scoring::Miner, trial::Trial};
 use crate::network::node::failure;
+use taonet_api::{ApiError, secrets::parse_secret};
 use taonet_chain::{Call, SigningKey, params::ParamId};
-use taonet_node::{ApiError, config::parse_secret};
 use taonet_subnets::amount::Tao;
 
 /// Each newcomer uses one key as both coldkey and hotkey, so that its nonces put the registration before the axon.

@@ -12,8 +12,8 @@
 use super::trial::{Stop, Trial};
 use crate::network::{neurons, programs::sleeps, stored::folders::unwritable, waits::state::State};
 use std::{env, time::Duration};
+use taonet_api::ApiError;
 use taonet_chain::params::ParamId;
-use taonet_node::ApiError;
 
 /// Mainnet's block time.
 pub(super) const MAINNET_SLOT_MS: u64 = 12_000;

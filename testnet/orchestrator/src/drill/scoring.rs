@@ -21,7 +21,7 @@ use crate::network::{
 };
 use serde_json::Value;
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
-use taonet_node::{ApiError, proto::Metagraph};
+use taonet_api::{ApiError, proto::Metagraph};
 
 /// A miner whose share is this much above another's has a score of its own.
 pub(super) const CLEAR_LEAD: f64 = 0.01;
@@ -277,7 +277,7 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
 mod tests {
     use super::*;
     use serde_json::json;
-    use taonet_node::proto::AccountCall;
+    use taonet_api::proto::AccountCall;
 
     #[test]
     fn weights_are_ruined_only_if_a_bad_uid_has_caught_up() {

@@ -13,8 +13,8 @@ use crate::network::{
     waits::neuron_facts::has_submitted,
 };
 use std::time::Duration;
+use taonet_api::ApiError;
 use taonet_chain::params::ParamId;
-use taonet_node::ApiError;
 use tokio::time::{Instant, sleep};
 
 /// The delay in each direction.

@@ -45,13 +45,13 @@ use std::{
     sync::OnceLock,
     time::{Duration, SystemTime},
 };
-use taonet_chain::{Call, SigningKey, keys::DEV_ACCOUNTS, params::ParamId};
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
-    config::parse_secret,
     proto::{Production, mine_request::Until},
-    store::Syncs,
+    secrets::parse_secret,
 };
+use taonet_chain::{Call, SigningKey, keys::DEV_ACCOUNTS, params::ParamId};
+use taonet_node::store::Syncs;
 use tokio::time::{Instant, sleep_until};
 
 /// How often a wait looks at the validator. That is also the time of a block while blocks need not hurry.

@@ -15,7 +15,7 @@ use crate::network::{
 };
 use serde::Serialize;
 use std::time::Duration;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 
 /// How many of a program's last lines are shown if it has printed no traceback.
 const LAST_LINES: usize = 5;

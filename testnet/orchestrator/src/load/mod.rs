@@ -39,8 +39,8 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
+use taonet_api::client::{Access, Client, RawBlock, Signer, Submitted};
 use taonet_chain::{AccountId, Call, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS};
-use taonet_node::client::{Access, Client, RawBlock, Signer, Submitted};
 use taonet_subnets::amount::Tao;
 use tokio::{
     sync::{Notify, Semaphore},
@@ -65,12 +65,12 @@ const DRAIN: usize = 40;
 const MAX_TRANSACTIONS: usize = 4_000_000;
 
 /// Checks the number of transactions in a round.
-pub fn check_count(count: usize) -> Result<(), taonet_node::ApiError> {
+pub fn check_count(count: usize) -> Result<(), taonet_api::ApiError> {
     if count <= MAX_TRANSACTIONS {
         return Ok(());
     }
     let sentence = format!("this load needs {count} transactions, but the limit is {MAX_TRANSACTIONS}");
-    Err(taonet_node::ApiError::invalid(sentence, "Lower --flood, --seconds, --tps or --accounts."))
+    Err(taonet_api::ApiError::invalid(sentence, "Lower --flood, --seconds, --tps or --accounts."))
 }
 
 /// A callback that gets each new block and the number of transactions in flight.

@@ -8,8 +8,8 @@
 //! 3. An account gets the same refusals as if it had sent its own request.
 
 use super::MAX_PER_REQUEST;
+use taonet_api::client::Client;
 use taonet_chain::Transaction;
-use taonet_node::client::Client;
 use tokio::sync::{mpsc, oneshot};
 
 /// For each transaction, the name of the error if it was refused.

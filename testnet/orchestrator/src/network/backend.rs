@@ -34,13 +34,13 @@ use super::{
     waits::{self, Goal, Pending, block_barrier},
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
+use taonet_api::{
+    ApiError, Client,
+    proto::{Production, ReadStateRequest},
+};
 use taonet_chain::{
     AccountId, Call, Event, Hash, Keypair,
     state::{Changes, MemoryState, tree::Tree},
-};
-use taonet_node::{
-    ApiError, Client,
-    proto::{Production, ReadStateRequest},
 };
 use taonet_p2p::check_link;
 use taonet_simulator::{

@@ -16,14 +16,14 @@ use super::{
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use std::{collections::BTreeMap, fmt, path::Path};
-use taonet_chain::{AccountId, Call, CallError};
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
     proto::{AccountCall, AccountCalls, ErrorDetail, ListCallsRequest},
-    refusals,
 };
+use taonet_chain::{AccountId, Call, CallError};
+use taonet_node::refusals;
 
-pub use taonet_node::proto::CallOutcome;
+pub use taonet_api::proto::CallOutcome;
 
 /// The most calls that one request lists.
 pub const MAX_CALLS: usize = 1_000;

@@ -18,7 +18,7 @@ use std::{
     pin::Pin,
     time::{Duration, Instant},
 };
-use taonet_node::{ApiError, Client};
+use taonet_api::{ApiError, Client};
 use tokio::runtime::{self, Builder, Handle, Runtime};
 
 /// For how long a connection is handed out. A node closes none in its first ten seconds.

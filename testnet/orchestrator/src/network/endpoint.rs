@@ -4,9 +4,10 @@
 //! network, and a node of another network refuses it.
 
 use std::thread;
-use taonet_node::{
-    ApiError, Client, NetworkId,
+use taonet_api::{
+    ApiError, Client,
     client::{Access, BlockingClient},
+    network_id::NetworkId,
 };
 
 /// Where a node is expected, and how to talk to it.

@@ -41,13 +41,13 @@ use super::{
 };
 use node_requests::in_time;
 use std::{path::Path, time::Duration};
-use taonet_chain::{AccountId, Code};
-use taonet_node::{
+use taonet_api::{
     ApiError, Client, ErrorName,
-    health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
     proto::{Control, Production, Status},
 };
-use taonet_simulator::layout::pastable;
+use taonet_chain::{AccountId, Code};
+use taonet_node::health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict};
+use taonet_support::layout::pastable;
 use tokio::time::sleep;
 
 /// How many checks in a row must find a problem before a wait fails. A node restarts in less time than they take.

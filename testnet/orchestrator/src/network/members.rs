@@ -43,12 +43,12 @@ use std::{
     sync::{Arc, Weak},
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Code, SigningKey, keys::DEV_ACCOUNTS};
-use taonet_node::{
+use taonet_api::{
     ApiError, Client, ErrorName,
-    config::parse_secret,
     proto::{Production, mine_request::Until},
+    secrets::parse_secret,
 };
+use taonet_chain::{AccountId, Call, Code, SigningKey, keys::DEV_ACCOUNTS};
 use taonet_simulator::scenario::read::lints::other_meaning;
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;

@@ -35,7 +35,7 @@
 //! ```no_run
 //! use taonet_orchestrator::network::{Options, Running, record::Home};
 //!
-//! # async fn example() -> Result<(), taonet_node::ApiError> {
+//! # async fn example() -> Result<(), taonet_api::ApiError> {
 //! let options = Options::default()
 //!     .binary("target/release/taonet")
 //!     .program("m1", "python3 neurons/miner.py")
@@ -92,12 +92,12 @@ use record::{Home, NetworkRecord, NeuronRecord, NodeRecord};
 use remote::sharing::Opening;
 use std::{io, time::Duration};
 use stored::{folders::unwritable, named_networks::Named, ownership, syncs, trash};
-use taonet_chain::params::runtimes::Runtime;
-use taonet_node::{
+use taonet_api::{
     ApiError, ErrorName,
     proto::{Block, Production},
-    store::Syncs,
 };
+use taonet_chain::params::runtimes::Runtime;
+use taonet_node::store::Syncs;
 use waits::{readiness, start_order, wait_report, weight_rules};
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
@@ -477,7 +477,7 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     }
 
     let what = format!("failed to create the network's folder in {}", home.path().display());
-    let remedy = taonet_node::error::remedy_for_open_files(&error.to_string())
+    let remedy = taonet_support::report::remedy_for_open_files(&error.to_string())
         .unwrap_or("set TAONET_HOME to another folder, or check this one's permissions and free space");
     ApiError { remedy: remedy.into(), ..system_failure(&what, error) }
 }

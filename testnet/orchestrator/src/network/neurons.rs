@@ -46,6 +46,7 @@ use std::{
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
 };
+use taonet_api::{ApiError, Client, client::Access, network_id::NetworkId};
 use taonet_chain::{
     Genesis, Keypair,
     genesis::{
@@ -54,7 +55,6 @@ use taonet_chain::{
     },
     roles::payments::customer_key,
 };
-use taonet_node::{ApiError, Client, NetworkId, client::Access};
 use taonet_simulator::{
     explain::roles::NeuronRole,
     harness::{
@@ -391,9 +391,9 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
             it is not trusted";
         let rpc = network.nodes.first().map_or("", |node| &node.rpc);
         let key = neuron.folder().key();
-        let key = taonet_chain::text::quoted(&key.to_string_lossy());
+        let key = taonet_support::text::quoted(&key.to_string_lossy());
         let variables = format!("TAONET_RPC={rpc} TAONET_KEY_FILE={key} TAONET_NETUID={}", neuron.netuid);
-        let remedy = format!("run it yourself: {variables} {}", taonet_chain::text::printable(program));
+        let remedy = format!("run it yourself: {variables} {}", taonet_support::text::printable(program));
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
 

@@ -32,15 +32,13 @@ use std::{
     path::Path,
     time::Duration,
 };
+use taonet_api::{ApiError, ErrorName, client::Client, network_id::NetworkId, proto::Block};
 use taonet_chain::Code;
-use taonet_node::{
-    ApiError, ErrorName, NetworkId,
-    client::Client,
-    error::{EXIT_CONFIG, EXIT_IN_USE, FREE_THE_DISK, remedy_for_full_disk, remedy_for_open_files},
+use taonet_node::store::Syncs;
+use taonet_support::{
     files,
-    proto::Block,
-    store::Syncs,
-    telemetry::last_lines,
+    logging::last_lines,
+    report::{EXIT_CONFIG, EXIT_IN_USE, FREE_THE_DISK, remedy_for_full_disk, remedy_for_open_files},
 };
 use tokio::time::{Instant, sleep, timeout};
 

@@ -1,8 +1,9 @@
 //! Finds out whether the nodes would refuse a change, before a command stores any part of it.
 
 use super::{node::system_failure, stored::record::NetworkRecord};
+use taonet_api::ApiError;
 use taonet_chain::NetworkKind;
-use taonet_node::{ApiError, Permission};
+use taonet_node::Permission;
 
 impl NetworkRecord {
     /// Fails with the nodes' reason unless the network allows this now.

@@ -49,7 +49,6 @@ use taonet_chain::{
 };
 use taonet_node::{
     config::{P2pTable, RpcTable, Settings, StorageTable, create_never_signed},
-    files,
     store::Syncs,
 };
 use taonet_p2p::Address;
@@ -59,6 +58,7 @@ use taonet_simulator::harness::{
     spec::SDK_TEMPO,
 };
 use taonet_subnets::amount::Tao;
+use taonet_support::files;
 
 /// The value of `NetworkRecord::preset` for a fork.
 pub(super) const FORK: &str = "fork";

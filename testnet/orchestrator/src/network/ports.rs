@@ -18,7 +18,7 @@ use std::{
     ops::Range,
     os::unix::fs::OpenOptionsExt,
 };
-use taonet_node::ports::check_unanswered;
+use taonet_support::ports::check_unanswered;
 
 /// The range of new ports. It lies below the ports that the kernel assigns to outgoing connections.
 const NEW_PORTS: Range<u16> = 11_000..30_000;

@@ -44,9 +44,10 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_node::{
-    files, pid_note,
-    telemetry::{LOG_FILE_VARIABLE, log_file},
+use taonet_support::{
+    files,
+    logging::{LOG_FILE_VARIABLE, log_file},
+    pid_note,
 };
 
 /// The environment variable that makes a process end with its supervisor. Its value is the path of the owner lock.

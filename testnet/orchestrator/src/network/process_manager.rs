@@ -18,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 
 /// Keeps the processes in a record up to date.
 pub(crate) struct ProcessManager<'r> {

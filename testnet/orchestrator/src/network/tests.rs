@@ -18,9 +18,10 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
+use taonet_api::proto::Production;
 use taonet_chain::{AccountId, Genesis, Sr25519Keypair};
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{proto::Production, store::Syncs};
+use taonet_node::store::Syncs;
 use taonet_simulator::harness::{
     AccountSpec, MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec,
     keys::{KeyName, account},

@@ -43,8 +43,8 @@ use super::{
 use neuron_facts::{Hindrance, Look, has_submitted};
 use state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State};
 use std::{env, time::Duration};
+use taonet_api::{ApiError, Client, ErrorName};
 use taonet_chain::CallError;
-use taonet_node::{ApiError, Client, ErrorName};
 use taonet_subnets::values;
 use tokio::time::{Instant, sleep};
 

@@ -2,9 +2,11 @@
 
 use super::WIDTH;
 use std::{io::Write, os::fd::AsFd};
-use taonet_chain::text::printable_lines;
-use taonet_node::streams::{stderr, stdout};
-use taonet_simulator::layout;
+use taonet_support::{
+    layout,
+    streams::{stderr, stdout},
+    text::printable_lines,
+};
 
 /// The width of the narrowest common terminal. The screen of `taonet up` fits it.
 pub const NARROW: usize = 80;

@@ -4,7 +4,6 @@
 //! whether the chain would allow the trade.
 
 use super::{long_decimal, ratio};
-use crate::layout::pastable;
 use serde::Serialize;
 use taonet_chain::{
     CallError,
@@ -18,6 +17,7 @@ use taonet_subnets::{
         DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, Mechanism, Pool, PoolError, WEIGHT_SCALE,
     },
 };
+use taonet_support::layout::pastable;
 
 /// The trade to explain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -204,7 +204,7 @@ fn an_explained_epoch_names_the_clipped_validators() {
 
 fn fits(text: &str) {
     for line in text.lines() {
-        assert!(line.chars().count() <= crate::layout::WIDTH, "too wide: {line}");
+        assert!(line.chars().count() <= taonet_support::layout::WIDTH, "too wide: {line}");
     }
 }
 

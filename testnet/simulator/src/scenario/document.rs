@@ -7,8 +7,9 @@
 use crate::{
     harness::spec::Defaults,
     old_files::{self, Renamed},
+    scenario::pasted,
 };
-use taonet_chain::{genesis::dumps, params::runtimes::Runtime, text::places};
+use taonet_chain::{params::runtimes::Runtime, text::places};
 use toml::Table;
 
 /// A network file or a scenario, with today's keys. Every line has the number that it has in the user's file.
@@ -38,7 +39,7 @@ impl Document {
     /// Parses a file, in which pasted hyperparameters need not be TOML. Reading its network or its scenario reports
     /// any error.
     pub fn new(text: &str) -> Document {
-        let mut file = Document::parse(dumps::as_toml(text));
+        let mut file = Document::parse(pasted::as_toml(text));
         if let Some((text, renamed)) = old_files::renew(&file.text, &file.values) {
             file = Document { renamed, ..Document::parse(text) };
         }

@@ -9,6 +9,7 @@ mod document;
 pub mod expr;
 mod facts;
 pub mod file;
+pub mod pasted;
 pub mod read;
 pub mod record;
 pub mod report;

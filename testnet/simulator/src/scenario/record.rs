@@ -369,7 +369,7 @@ impl Recording {
 }
 
 fn serialize_texts<S: Serializer>(epochs: &[Epoch], serializer: S) -> Result<S::Ok, S::Error> {
-    crate::layout::without_terminal(|| texts(epochs)).serialize(serializer)
+    taonet_support::layout::without_terminal(|| texts(epochs)).serialize(serializer)
 }
 
 /// The output of `taonet explain` for the latest epochs, by block and topic. The texts about the last epoch and its

@@ -17,7 +17,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
 };
-use taonet_chain::text::{is_control, printable_lines};
+use taonet_support::text::{is_control, printable_lines};
 
 /// The markup of the page, for running networks and for reports.
 pub const HTML: &str = include_str!("../../page/index.html");

@@ -23,22 +23,19 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{cmp::Reverse, collections::BTreeSet, net::SocketAddr, process::ExitCode};
+use taonet_api::{ApiError, Client, proto::Production};
 use taonet_chain::{AccountId, ledger::channels::Channel};
-use taonet_node::{
-    ApiError, Client,
-    proto::Production,
-    roles::{self, BuyerArgs, Market, Purchase},
-};
+use taonet_neuron::roles::{self, BuyerArgs, Market, Purchase};
 use taonet_orchestrator::network::neurons::TOUR;
 use taonet_simulator::explain;
 use taonet_simulator::harness::keys::KeyName;
-use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
     registry::AnyTask,
     task::{Order, Task},
     tour::{Challenge, Point, Tour},
 };
+use taonet_support::layout::pastable;
 
 /// The number of places in a random challenge for the subnet `tour`. Its miners search for the shortest round trip
 /// through the places. With `taonet ask see+hear+tour`, each place is given as four digits: two for x, and two for y.

@@ -11,21 +11,21 @@ use crate::cli::{
     output::for_stderr,
 };
 use std::collections::BTreeSet;
+use taonet_api::{
+    ApiError,
+    proto::{GetTeamRequest, Status},
+};
 use taonet_chain::{
     AccountId, AuthoritySet, BlockContext, Call, ConsensusMode, Hash, dispatch,
     ledger::{authorities, subnets::ROOT},
     params::ParamId,
     state::{Overlay, StateRead},
 };
-use taonet_node::{
-    ApiError,
-    health::AskFacts,
-    proto::{GetTeamRequest, Status},
-};
+use taonet_node::health::AskFacts;
 use taonet_orchestrator::network::{
     faults::links::Quorum, health::node_requests::in_time, stored::seats::dependence,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The authorities that the chain will have once all pending elections are over.
 struct FutureAuthorities {

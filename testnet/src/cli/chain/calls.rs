@@ -18,13 +18,14 @@ use crate::cli::{
 use clap::Args;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use taonet_api::{ApiError, Client, proto::Production};
 use taonet_chain::{AccountId, CallError, Code, stricter};
-use taonet_node::{ApiError, Client, find_call, proto::Production};
+use taonet_node::find_call;
 use taonet_orchestrator::network::{
     calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
     faults::neuron_links::{Traffic, traffic},
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// How many of the newest failed calls get advice of their own. Each costs a few requests to the node.
 const MAX_ADVISED: usize = 20;

@@ -29,10 +29,10 @@ use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 use serde_json::Value;
 use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc, sync::Arc};
+use taonet_api::{ApiError, Client, proto::SubmitTransactionReply};
 use taonet_chain::{AccountId, Call, state::StateRead};
-use taonet_node::{ApiError, Client, proto::SubmitTransactionReply};
 use taonet_simulator::harness::keys::KeyName;
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 20] = [

@@ -21,6 +21,7 @@ use crate::cli::{
     input::names::Names,
     output::{counted, for_stderr, grouped},
 };
+use taonet_api::proto::ExecutedTransaction;
 use taonet_chain::{
     AccountId, BlockContext, Call, ConsensusMode, Hash,
     call::stake_flow::Kind,
@@ -31,7 +32,6 @@ use taonet_chain::{
     query,
     state::{Overlay, StateRead},
 };
-use taonet_node::proto::ExecutedTransaction;
 
 /// A call that succeeded, and the account for which it was made.
 struct ExecutedCall {

@@ -1,8 +1,8 @@
 //! Checks the name by which a user filters events. A misspelled one matches nothing, which could let a test pass.
 
 use crate::cli::output::printable;
+use taonet_api::ApiError;
 use taonet_chain::{event::EventKind, params::Param};
-use taonet_node::ApiError;
 use taonet_simulator::scenario::file::nearest;
 
 /// The kind of the events that may have this name. Only `ParamSet` appears under other names than its own.

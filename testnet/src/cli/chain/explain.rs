@@ -30,16 +30,14 @@ use clap::{Args, Subcommand, builder::PossibleValuesParser};
 use market::TradeOptions;
 use serde_json::json;
 use std::{fmt::Display, process::ExitCode};
-use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
-use taonet_node::{
+use taonet_api::{
     Client,
-    cli::Global,
     client::{BlockingClient, PastState},
-    directory::ScoreReport,
     proto,
-    roles::MinerScore,
 };
-use taonet_simulator::layout::pastable;
+use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
+use taonet_neuron::roles::MinerScore;
+use taonet_node::{cli::Global, directory::ScoreReport};
 use taonet_simulator::{
     HarnessError,
     explain::{
@@ -52,6 +50,7 @@ use taonet_simulator::{
         screen, stake,
     },
 };
+use taonet_support::layout::pastable;
 
 #[derive(Debug, Args)]
 #[command(arg_required_else_help = true)]
@@ -214,7 +213,7 @@ impl Explain {
             Topic::Emission { formulas } => node()?.emission(formulas)?,
             Topic::Transaction { hash } => node()?.client.ask(async |client| {
                 print_executed(client, names, client.transaction(&hash).await?).await;
-                Ok::<_, taonet_node::ApiError>(())
+                Ok::<_, taonet_api::ApiError>(())
             })?,
             Topic::Halving => node()?.halving()?,
             Topic::Price(trade) => node()?.price(&trade)?,

@@ -10,11 +10,11 @@ use crate::cli::input::{
     names::Names,
 };
 use std::env;
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     AccountId, Call, CallError, Code, Keypair, NetworkKind, keys::DEV_ACCOUNTS, ledger::accounts::balance,
-    params::Param, state::StateRead, text::quoted,
+    params::Param, state::StateRead,
 };
-use taonet_node::{ApiError, ErrorName};
 use taonet_simulator::explain::error::{
     fix::{Attempt, Change, Step},
     hint::{self, Hint},
@@ -23,6 +23,7 @@ use taonet_subnets::{
     amount::{RAO_PER_TAO, Tao},
     values::{show_amount, show_percent},
 };
+use taonet_support::text::quoted;
 
 impl Session {
     /// Replaces the general hint of a call's error with one for this call, its signer and the current state. If the

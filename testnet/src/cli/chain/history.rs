@@ -15,18 +15,18 @@ use super::{market_note::MarketNote, screens, session::Session};
 use crate::cli::output::{figures, legend, rounded, share, table::Table};
 use clap::Args;
 use serde_json::{Map, Value, json};
-use taonet_chain::{AccountId, ledger::subnets::ROOT, step::Payment};
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
     client::{BlockingClient, history::PastEpoch},
     proto,
 };
+use taonet_chain::{AccountId, ledger::subnets::ROOT, step::Payment};
 use taonet_simulator::explain::{
     numbered,
     payout::{is_received, is_withheld},
 };
-use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::Tao;
+use taonet_support::layout::pastable;
 
 /// How many epochs are shown by default, if the node has that many.
 const USUAL_EPOCHS: u32 = 20;

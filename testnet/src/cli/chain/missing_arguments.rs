@@ -5,8 +5,8 @@
 
 use super::session::Session;
 use clap::{ArgMatches, Command};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{AccountId, Call, CallError, ledger::stakes};
-use taonet_node::{ApiError, ErrorName};
 
 /// The ids of the arguments that name a hotkey and default to the signer, each with its flag.
 const HOTKEY_ARGUMENTS: [(&str, &str); 2] = [("hotkey", "-H"), ("origin_hotkey", "--origin-hotkey")];

@@ -4,8 +4,8 @@
 //! a misspelled field does not compile. An event that lacks a field is an error, and never counts as 0.
 
 use serde::{Deserialize, de::DeserializeOwned};
+use taonet_api::{ApiError, client::other_version, proto};
 use taonet_chain::{AccountId, Event, event::EventKind};
-use taonet_node::{ApiError, client::other_version, proto};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// Some fields of one kind of event.
@@ -61,7 +61,7 @@ pub(crate) fn sum<E: MoneyEvent>(events: &[proto::Event], units: fn(E) -> u64) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use taonet_node::ErrorName;
+    use taonet_api::ErrorName;
 
     fn sent(event: &Event) -> proto::Event {
         let tagged = serde_json::to_value(event).expect("JSON");

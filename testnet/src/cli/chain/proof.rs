@@ -5,12 +5,9 @@ use crate::cli::output::exact;
 use clap::Args;
 use serde::Serialize;
 use std::path::PathBuf;
+use taonet_api::{ApiError, client::LightClient, trusted_block::TrustedBlock};
 use taonet_chain::{Genesis, ledger::accounts};
-use taonet_node::{
-    ApiError,
-    client::LightClient,
-    config::{TrustedBlock, load_genesis},
-};
+use taonet_node::config::load_genesis;
 
 /// The keyword in `query proof balance ACCOUNT`. It takes the place of a raw state key.
 const BALANCE: &str = "balance";

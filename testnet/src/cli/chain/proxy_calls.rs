@@ -9,12 +9,12 @@ use super::{
     screens,
     session::{Plan, PlannedCall, Session},
 };
+use taonet_api::{ApiError, proto};
 use taonet_chain::{
     AccountId, Call, CallError, Inner, ProxyType,
     event::EventKind,
     ledger::proxies::{self, Grant},
 };
-use taonet_node::{ApiError, proto};
 
 /// Turns a call of `real` into a call of its proxy `delegate`.
 pub(crate) async fn through(

@@ -33,13 +33,13 @@ use crate::cli::{
 use clap::{ArgMatches, Args};
 use serde::Serialize;
 use serde_json::{Value, json};
+use taonet_api::{ApiError, Client, proto};
 use taonet_chain::{
     AccountId, Hash,
     ledger::{added_params::runtime, channels::Channel},
     params::{ParamId, unused},
     state::StateRead,
 };
-use taonet_node::{ApiError, Client, proto};
 use taonet_simulator::explain;
 
 /// Returns all query commands.

@@ -5,10 +5,10 @@ use crate::cli::{
     output::{Output, system},
 };
 use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc, time::Duration};
+use taonet_api::{ApiError, Client, client::BlockingClient, proto::Production};
 use taonet_chain::{AccountId, Call, Hash, state::StateRead};
-use taonet_node::{ApiError, Client, client::BlockingClient, proto::Production};
-use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::Tao;
+use taonet_support::layout::pastable;
 
 /// A connection to a node, together with the command's settings for output and signing.
 pub(crate) struct Session {
@@ -66,7 +66,7 @@ impl SecretFile {
     /// same hash.
     pub(crate) fn store(self) -> Result<Option<PathBuf>, ApiError> {
         let written = fs::create_dir_all(self.path.with_file_name(""))
-            .and_then(|()| taonet_node::files::create(&self.path, self.text.as_bytes(), 0o600));
+            .and_then(|()| taonet_support::files::create(&self.path, self.text.as_bytes(), 0o600));
         match written {
             Ok(()) => Ok(Some(self.path)),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),

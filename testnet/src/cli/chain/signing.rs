@@ -32,19 +32,19 @@ use crate::cli::{
 };
 use clap::Args;
 use std::fs;
+use taonet_api::{
+    ApiError, Client, ErrorName, Signer,
+    client::Submitted,
+    proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
+};
 use taonet_chain::{
     AccountId, Call, Code, NetworkKind,
     call::stake_flow::{Kind, MoveKind},
     ledger::subnets::{self, ROOT},
     params::{ParamId, rules::Payout},
 };
-use taonet_node::{
-    ApiError, Client, ErrorName, Signer,
-    client::Submitted,
-    proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
-};
-use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::{Alpha, Tao};
+use taonet_support::layout::pastable;
 
 /// The account that signs on development networks if no key is given.
 const DEFAULT_KEY: &str = "//Alice";

@@ -24,8 +24,9 @@ use crate::cli::{
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use std::{env, future::pending, pin::pin, process::ExitCode, time::Duration};
+use taonet_api::{ApiError, Client, ErrorName, proto::Production};
 use taonet_chain::{AccountId, Code};
-use taonet_node::{ApiError, Client, ErrorName, cli::Global, proto::Production};
+use taonet_node::cli::Global;
 use taonet_orchestrator::{
     network::{
         blocks::time::next_epoch,

@@ -14,9 +14,9 @@ use crate::cli::{
 };
 use clap::{Arg, Command};
 use std::{collections::BTreeMap, env, fs, path::Path};
-use taonet_node::error::{EXIT_CONFIG, EXIT_FAILED, EXIT_IN_USE, EXIT_STORAGE};
 use taonet_simulator::harness::AnyTask;
 use taonet_subnets::neurons::beliefs::subnets::BUILT_IN;
+use taonet_support::report::{EXIT_CONFIG, EXIT_FAILED, EXIT_IN_USE, EXIT_STORAGE};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 

@@ -6,7 +6,7 @@
 //!    terminal histories and CI logs.
 
 use std::ops::Range;
-use taonet_chain::text::quoted;
+use taonet_support::text::quoted;
 
 /// The spellings of an option that takes a value. Suggestions use the first.
 pub(crate) type Flag = &'static [&'static str];

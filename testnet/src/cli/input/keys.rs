@@ -6,8 +6,8 @@ use std::{
     env, fs, io,
     path::{Path, PathBuf},
 };
+use taonet_api::{ApiError, ErrorName, secrets};
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_node::{ApiError, ErrorName, config};
 use taonet_orchestrator::network::record::Home;
 
 /// The environment variable that holds the path of a neuron's key file. The variable is set when `taonet` starts a
@@ -67,7 +67,7 @@ pub(crate) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
     let mut unreadable = Vec::new();
     for file in &files {
         if let Some(name) = file.file_name().and_then(|name| name.to_str()).filter(|name| is_name(name)) {
-            match config::load_account(file) {
+            match secrets::load_account(file) {
                 Ok(account) => keys.push(NamedKey::new(name, account, Some(file))),
                 Err(error) => unreadable.push(bad_file(error)),
             }
@@ -79,8 +79,8 @@ pub(crate) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
     Ok((keys, unreadable))
 }
 
-pub(crate) fn bad_file(error: taonet_node::Error) -> ApiError {
-    ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, &error, &error.remedy())
+pub(crate) fn bad_file(error: taonet_api::Error) -> ApiError {
+    ApiError::named(Code::InvalidArgument, ErrorName::BadKeyFile, &error, error.remedy())
 }
 
 /// Whether the user has a key with this name.

@@ -8,8 +8,8 @@
 
 use crate::cli::output::remark;
 use std::{env, fs, io};
-use taonet_node::files;
 use taonet_orchestrator::network::record::NetworkRecord;
+use taonet_support::files;
 
 fn working_folder() -> Option<String> {
     env::current_dir().ok().map(|folder| folder.to_string_lossy().into_owned())

@@ -17,8 +17,9 @@ use std::{
     sync::Once,
     time::Duration,
 };
+use taonet_api::{ApiError, ErrorName, client::BlockingClient, network_id::NetworkId};
 use taonet_chain::{Code, params::runtimes::Runtime};
-use taonet_node::{ApiError, ErrorName, NetworkId, cli::Global, client::BlockingClient, files};
+use taonet_node::cli::Global;
 use taonet_orchestrator::{
     network::{
         Options, connections,
@@ -37,6 +38,7 @@ use taonet_simulator::{
     harness::NetworkSpec,
     scenario::{Document, read::lints},
 };
+use taonet_support::files;
 
 /// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);

@@ -58,6 +58,7 @@ use std::{
     },
     thread,
 };
+use taonet_api::{ApiError, Client, ErrorName, client::BlockingClient, proto::Status, secrets};
 use taonet_chain::{
     AccountId, CallError, Code, Genesis, Keypair, SigningKey,
     ethereum::Address,
@@ -65,9 +66,8 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
-use taonet_node::{
-    ApiError, Client, ErrorName, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
-};
+use taonet_neuron::roles::RoleArgs;
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::stored::{
     accounts::{Named, numbered_node_lines},
     names,
@@ -75,9 +75,9 @@ use taonet_orchestrator::network::stored::{
 use taonet_simulator::{
     explain,
     harness::keys::{KeyName, address, is_like_address},
-    layout::pastable,
     scenario::file::nearest,
 };
+use taonet_support::layout::pastable;
 
 /// The names that one command knows. Its parsers and threads share them through clones.
 #[derive(Clone)]
@@ -231,14 +231,14 @@ impl Names {
     /// Remarks on a URI that differs from a known one only in case, because it is quite another key.
     fn check_case(&self, uri: &str) {
         fn root(uri: &str) -> Option<&str> {
-            uri.strip_prefix(config::OF_SDK).unwrap_or(uri).strip_prefix("//")?.split('/').next()
+            uri.strip_prefix(secrets::OF_SDK).unwrap_or(uri).strip_prefix("//")?.split('/').next()
         }
         let Some(own) = root(uri) else { return };
 
         // If the user has typed this URI, find the first known one that differs at most in case. The network's own
         // names come first, so that is the spelling from before this command.
         let of_network = || {
-            let path = uri.trim_start_matches(config::OF_SDK);
+            let path = uri.trim_start_matches(secrets::OF_SDK);
             if !self.0.words.iter().any(|word| word.contains(path)) {
                 return None;
             }
@@ -321,16 +321,16 @@ impl Names {
         // A name leads to a URI or to a key file.
         if !is_secret(text) {
             let place = self.locate(text)?;
-            let of_file = || config::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
+            let of_file = || secrets::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
             return if is_secret(&place) { self.read_key(&place) } else { of_file() };
         }
 
-        let key = config::parse_secret(text).map_err(|error| {
+        let key = secrets::parse_secret(text).map_err(|error| {
             let sentence = format!("invalid key {}: {error}", quoted(text));
             ApiError::invalid(sentence, "Use a URI such as //Alice, 64 hex digits, or a mnemonic.")
         })?;
         self.check_case(text.trim());
-        if let Some(seed) = config::hex_bytes(text.trim()) {
+        if let Some(seed) = secrets::hex_bytes(text.trim()) {
             self.check_seed(seed)?;
         }
 
@@ -474,7 +474,7 @@ impl Names {
             self.read_key(&place).map(|key| key.account())
         } else {
             self.check_file(Path::new(&place))?;
-            config::load_account(Path::new(&place)).map_err(keys::bad_file)
+            secrets::load_account(Path::new(&place)).map_err(keys::bad_file)
         }
     }
 
@@ -497,7 +497,7 @@ impl Names {
         } else {
             format!(
                 "Register it, or check whether it was deregistered: `taonet explain deregistration {} -u {netuid}`",
-                taonet_chain::text::quoted(name)
+                taonet_support::text::quoted(name)
             )
         };
         let remedy = format!("{cause}. `taonet subnets show -u {netuid}` lists the subnet's neurons.");
@@ -540,7 +540,7 @@ impl Names {
             return error;
         }
 
-        let subnet = taonet_chain::text::quoted(text);
+        let subnet = taonet_support::text::quoted(text);
         let remedy = format!("This argument expects a neuron. To choose the subnet, pass `-u {subnet}`.");
         ApiError { remedy, ..error }
     }
@@ -666,7 +666,7 @@ fn development_uri(name: &str) -> Option<&'static str> {
 
 /// Whether `text` is a secret, and not the name of a file that only looks like one.
 pub(crate) fn is_secret(text: &str) -> bool {
-    config::is_secret(text) && (!Path::new(text).is_file() || config::parse_secret(text).is_ok())
+    secrets::is_secret(text) && (!Path::new(text).is_file() || secrets::parse_secret(text).is_ok())
 }
 
 /// Quotes a text for an error message. Hides the text if it may be a mistyped secret, because error messages end up in

@@ -5,8 +5,8 @@ use super::{
     names::{Names, parameter_hint},
 };
 use std::env;
+use taonet_api::ApiError;
 use taonet_chain::params::{Param, Scope, names};
-use taonet_node::ApiError;
 
 /// Looks a parameter up by any of its names.
 pub(crate) fn named(name: &str) -> Option<&'static Param> {

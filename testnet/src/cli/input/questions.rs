@@ -9,12 +9,10 @@ use super::toml_strings::{self, Found};
 use crate::cli::output::{CliError, remark};
 use std::{fmt::Display, path::Path};
 use taonet_chain::text::{places::line_at, shortened};
-use taonet_node::{
-    files,
-    roles::questions::{Questions, Refusal},
-};
+use taonet_neuron::roles::questions::{Questions, Refusal};
 use taonet_simulator::{harness::spec::is_like_path, scenario::Document};
 use taonet_subnets::neurons::registry::AnyTask;
+use taonet_support::files;
 
 /// The file `name`, with its questions in it. Paths are relative to `folder`.
 pub(crate) fn included(name: &str, document: Document, folder: &Path) -> Result<Document, CliError> {
@@ -66,7 +64,7 @@ fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, Refusal> 
     let text = files::read_text(&file, files::MAX_FILE_BYTES).map_err(|error| {
         let missing = "Specify a path relative to this file. If the text is a question and not a path, end it \
             with \\n.";
-        let remedy = if file.exists() { error.remedy() } else { missing.to_owned() };
+        let remedy = if file.exists() { error.remedy.clone() } else { missing.to_owned() };
         Refusal { sentence: error.to_string(), remedy }
     })?;
 

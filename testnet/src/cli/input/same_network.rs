@@ -11,8 +11,8 @@
 use super::{command_line::CommandLine, globals};
 use clap::ArgMatches;
 use std::sync::{Mutex, PoisonError};
-use taonet_chain::text::quoted;
 use taonet_node::cli::Global;
+use taonet_support::text::quoted;
 
 /// The options with which the running command has chosen its network, each behind a space.
 static OPTIONS: Mutex<String> = Mutex::new(String::new());

@@ -10,11 +10,12 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_chain::{AccountId, text};
+use taonet_chain::AccountId;
 use taonet_node::{
     cli::Global,
     directory::{Directory, Unavailable},
 };
+use taonet_support::text;
 use tokio::{runtime, time::timeout};
 
 /// How long a command waits for the names of a shared network, before it shows addresses instead.

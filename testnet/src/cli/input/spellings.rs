@@ -30,11 +30,11 @@ use std::{
     path::PathBuf,
     time::Duration,
 };
+use taonet_api::ApiError;
 use taonet_chain::{
     genesis::spellings,
     params::{Param, Unit, names, unused},
 };
-use taonet_node::ApiError;
 use taonet_simulator::scenario::{Document, read::unused::unused_parameters};
 use taonet_subnets::{
     Error,

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use std::{convert::Infallible, ops::Range};
-use taonet_chain::text::{is_control, printable_json};
+use taonet_support::text::{is_control, printable_json};
 use toml::{
     Spanned,
     de::{DeTable, DeValue},

@@ -12,9 +12,9 @@ use std::{
     io,
     path::{self, Path},
 };
-use taonet_chain::{Domain, Hash, text::quoted};
-use taonet_node::files;
+use taonet_chain::{Domain, Hash};
 use taonet_orchestrator::network::record::NetworkRecord;
+use taonet_support::{files, text::quoted};
 
 /// The options with which `up` last applied a network file.
 #[derive(Serialize, Deserialize)]

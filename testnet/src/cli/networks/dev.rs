@@ -32,13 +32,12 @@ use std::{
     sync::Arc,
     time::Instant,
 };
-use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
-use taonet_node::{
+use taonet_api::{
     ApiError,
-    cli::Global,
     proto::{Epochs, Mined, Production, Subnet, mine_request::Until},
-    store::Saved,
 };
+use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
+use taonet_node::{cli::Global, store::Saved};
 use taonet_orchestrator::{
     network::{
         blocks::expired_weights,
@@ -53,11 +52,11 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
-use taonet_simulator::layout::pastable;
 use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
     halving::halvings,
 };
+use taonet_support::layout::pastable;
 
 /// The subcommands of `taonet dev` that control time. The subcommands that send transactions are in
 /// `transactions/governance.rs`.

@@ -19,8 +19,9 @@ use crate::cli::{
 use clap::{ArgMatches, Args, parser::ValueSource};
 use serde_json::json;
 use std::{fs, process::ExitCode, sync::Arc, time::Duration};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, cli::Global, store::Syncs};
+use taonet_node::{cli::Global, store::Syncs};
 use taonet_orchestrator::{
     network::{
         process::stop_all,

@@ -16,10 +16,7 @@ use clap::{Args, ValueEnum};
 use monitor::Monitor;
 use serde_json::json;
 use std::{num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread, time::Duration};
-use taonet_chain::{
-    params::{ParamId, names},
-    text::quoted,
-};
+use taonet_chain::params::{ParamId, names};
 use taonet_orchestrator::{
     drill::{Check, Drill, Subject, Verdict},
     network::plan::Options,
@@ -27,6 +24,7 @@ use taonet_orchestrator::{
 };
 use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
 use taonet_subnets::{amount::Alpha, values};
+use taonet_support::text::quoted;
 use tokio::sync::{mpsc, watch};
 
 /// The longest sleep of a program, unless its subnet has a `max_sleep`.

@@ -12,8 +12,8 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::{ConsensusMode, text::quoted};
-use taonet_node::{config::load_genesis, files};
+use taonet_chain::ConsensusMode;
+use taonet_node::config::load_genesis;
 use taonet_orchestrator::network::{
     plan::{Options, limits::MAX_NODES},
     remote::{
@@ -24,6 +24,7 @@ use taonet_orchestrator::network::{
 use taonet_p2p::Address;
 use taonet_simulator::harness::{NetworkSpec, Preset};
 use taonet_subnets::values;
+use taonet_support::{files, text::quoted};
 
 /// The network file of a user who names none.
 const DEFAULT_NETWORK: &str = r#"

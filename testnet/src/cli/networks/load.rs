@@ -21,12 +21,12 @@ use crate::cli::{
 };
 use clap::Args;
 use serde_json::json;
-use taonet_node::{ApiError, Client, proto::Production};
+use taonet_api::{ApiError, Client, proto::Production};
 use taonet_orchestrator::{
     load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
     screen::Screen,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
 const WARM_UP: usize = 8;

@@ -17,15 +17,15 @@ use std::{
     net::{IpAddr, Ipv4Addr, SocketAddr},
     process::ExitCode,
 };
+use taonet_api::ApiError;
 use taonet_chain::params::runtimes::Runtime;
-use taonet_node::ApiError;
 use taonet_orchestrator::network::{
     Options,
     node::{self, Node},
     record::Home,
     remote::localnet::{self, Choices, Started},
 };
-use taonet_simulator::layout;
+use taonet_support::layout;
 
 #[derive(Debug, Args)]
 pub(crate) struct Localnet {

@@ -25,7 +25,6 @@ use std::{
     process::ExitCode,
     time::{Duration, Instant},
 };
-use taonet_chain::text::printable_json;
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
     network::{record::NetworkRecord, stored::turn::Turn},
@@ -35,6 +34,7 @@ use taonet_orchestrator::{
     },
 };
 use taonet_simulator::scenario::file::nearest;
+use taonet_support::text::printable_json;
 use tokio::time::sleep;
 
 /// How often `taonet logs --follow` reads the files.

@@ -32,8 +32,8 @@ use std::{
     path::PathBuf,
     process::{Command, ExitCode},
 };
-use taonet_chain::text::printable_json;
-use taonet_node::{cli::Global, client::Access, files::MAX_DATA_BYTES};
+use taonet_api::client::Access;
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::{
     hosts,
     kubernetes::{Manifests, yaml},
@@ -43,6 +43,7 @@ use taonet_orchestrator::network::{
     stored::folders::check_name,
 };
 use taonet_simulator::lab;
+use taonet_support::{files::MAX_DATA_BYTES, text::printable_json};
 
 /// The name of a node that joins, unless the user chooses one.
 const GUEST: &str = "guest";

@@ -27,8 +27,8 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
-use taonet_simulator::layout::pastable;
 use taonet_subnets::amount::Tao;
+use taonet_support::layout::pastable;
 use tokio::time::timeout;
 
 #[derive(Debug, Subcommand)]

@@ -32,8 +32,9 @@ use processes::Action;
 use selection::{Member, Scope, named, select, select_nodes};
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
+use taonet_api::{ApiError, ErrorName, proto::Status};
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{ApiError, ErrorName, cli::Global, proto::Status};
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::{
     faults::{
         links::{Change, Faults, Quorum, describe, status_name},

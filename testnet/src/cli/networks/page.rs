@@ -46,13 +46,15 @@ use std::{
     },
     process::ExitCode,
 };
-use taonet_node::{ApiError, cli::Global, files};
+use taonet_api::ApiError;
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::{
     process::{Writers, pid_files},
     process_manager::taonet,
     record::NetworkRecord,
 };
 use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE};
+use taonet_support::files;
 
 #[derive(Debug, Args)]
 pub(crate) struct Page {

@@ -7,10 +7,12 @@ use crate::cli::{
 use clap::Args;
 use serde_json::json;
 use std::{path::PathBuf, process::ExitCode};
-use taonet_chain::text::{printable, quoted};
 use taonet_node::cli::Global;
 use taonet_orchestrator::network::programs::isolation;
-use taonet_simulator::layout::pastable;
+use taonet_support::{
+    layout::pastable,
+    text::{printable, quoted},
+};
 
 #[derive(Debug, Args)]
 pub(crate) struct Save {

@@ -12,8 +12,9 @@ use crate::cli::{
     output::Output,
 };
 use std::{future::pending, pin::pin, time::Duration};
+use taonet_api::{ApiError, Client, ErrorName, client::Submitted, proto::ExecutedTransaction};
 use taonet_chain::{Code, Hash};
-use taonet_node::{ApiError, Client, ErrorName, cli::Global, client::Submitted, proto::ExecutedTransaction};
+use taonet_node::cli::Global;
 use taonet_orchestrator::{
     network::{
         health::{self, Health},
@@ -22,7 +23,7 @@ use taonet_orchestrator::{
     },
     screen::Screen,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 use tokio::time::{sleep, timeout};
 
 /// How often a command checks whether a node has been paused.

@@ -24,8 +24,9 @@ use std::{
     io::{self, Write},
     process::ExitCode,
 };
+use taonet_api::proto;
 use taonet_chain::params::revisions::Revision;
-use taonet_node::{cli::Global, proto};
+use taonet_node::cli::Global;
 use taonet_orchestrator::{
     network::{
         faults::links::Quorum,
@@ -37,7 +38,7 @@ use taonet_orchestrator::{
     },
     screen::{with_colored_states, wrapping::wrap_fields},
 };
-use taonet_simulator::layout::{self, pastable};
+use taonet_support::layout::{self, pastable};
 
 /// Lists every network that has a `network.json`.
 pub(crate) fn list(output: Output) -> CommandResult {

@@ -37,8 +37,9 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
+use taonet_api::{ApiError, proto::Production};
 use taonet_chain::{ConsensusMode, genesis::DEV_NETUID, params::runtimes::Runtime};
-use taonet_node::{ApiError, proto::Production, store::Syncs};
+use taonet_node::store::Syncs;
 use taonet_orchestrator::{
     network::{
         Fork, NewNetwork, Running, epochs,
@@ -55,8 +56,8 @@ use taonet_simulator::harness::{
     Preset,
     spec::{SDK_SLOT_MS, SDK_TEMPO},
 };
-use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
+use taonet_support::layout::pastable;
 
 #[derive(Debug, Args)]
 pub(crate) struct Up {

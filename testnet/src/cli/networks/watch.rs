@@ -17,7 +17,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
-use taonet_node::{
+use taonet_api::{
     ApiError,
     client::Client,
     proto::{Block, Metagraph, Neuron, Subnet},
@@ -29,8 +29,7 @@ use taonet_orchestrator::{
         wrapping::{NARROW, list, progress_width},
     },
 };
-use taonet_simulator::layout::display_width;
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::{display_width, pastable};
 use tokio::time::{sleep, timeout};
 
 /// After this many slots without a block, the status line reports that blocks have stopped.

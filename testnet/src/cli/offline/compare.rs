@@ -16,13 +16,13 @@ use crate::cli::output::{
 use clap::Args;
 use std::{fs, path::PathBuf, process::ExitCode};
 use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
-use taonet_node::files;
 use taonet_orchestrator::screen::Screen;
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html, outcome::Section},
     scenario::{BackendKind, Checked, Report, file::Until, report::Page},
 };
+use taonet_support::files;
 
 /// A table on the screen has this many of the rows that rise most, and as many of those that fall most.
 const SHOWN: usize = 10;

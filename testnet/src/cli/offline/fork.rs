@@ -18,21 +18,24 @@ use crate::cli::{
 use clap::Args;
 use serde_json::json;
 use std::{cell::RefCell, convert::Infallible, path::Path, process::ExitCode};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     Genesis,
     genesis::{
-        GenesisSubnet, dumps,
+        GenesisSubnet,
         extras::{FORK, REVISION},
         fork::check_whole_subnets,
         runtime,
         spellings::check_integers,
     },
     params::{revisions::Revision, runtimes::Runtime},
+    text::places::line_at,
 };
-use taonet_node::{ApiError, ErrorName, config::read_genesis, substrate::Progress};
+use taonet_node::{config::read_genesis, substrate::Progress};
 use taonet_orchestrator::{network::Fork, screen::Screen};
 use taonet_runtime::Download;
-use taonet_simulator::harness::NetworkSpec;
+use taonet_simulator::{harness::NetworkSpec, scenario::pasted};
+use taonet_support::text::toml_error_at;
 
 /// A warning names this many of the items that are not modelled. The file has all.
 const NAMED: usize = 24;
@@ -220,7 +223,10 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         return Err(CliError::new(message, "Pass a file, or a node URL that starts with ws:// or wss://."));
     }
 
-    let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
+    let text = pasted::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
+    if let Some((at, why)) = toml_error_at(&text).zip(pasted::unreadable(&text)) {
+        return Err(CliError::new(format!("{file}, line {}: {why}", line_at(&text, at)), "Fix this line."));
+    }
     check_integers(&text).map_err(|error| {
         CliError::new(format!("{file}, {error}"), "Write one of these two values, with its quotes.")
     })?;

@@ -13,9 +13,9 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::text::quoted;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use taonet_orchestrator::screen::program;
+use taonet_support::text::quoted;
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {
@@ -147,7 +147,7 @@ impl Init {
 
 /// Refuses a path that could not be written into `Cargo.toml` or into the JSON result.
 fn check_utf8(path: &Path) -> Result<(), ApiError> {
-    match taonet_node::files::utf8_path(path) {
+    match taonet_support::files::utf8_path(path) {
         Ok(_) => Ok(()),
         Err(error) => {
             Err(ApiError::invalid(error, "rename that folder, or use another; nothing was written"))

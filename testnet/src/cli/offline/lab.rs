@@ -12,8 +12,8 @@ use std::{
     process::ExitCode,
     sync::Mutex,
 };
-use taonet_node::{files, telemetry::wants_color};
 use taonet_simulator::lab::{self, Question, answer, kappa};
+use taonet_support::{files, logging::wants_color};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lab {

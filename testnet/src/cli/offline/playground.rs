@@ -21,7 +21,8 @@ use std::{
     os::unix::process::CommandExt,
     process::{Command, ExitCode, Stdio},
 };
-use taonet_node::{ApiError, page::Request};
+use taonet_api::ApiError;
+use taonet_node::page::Request;
 use taonet_simulator::scenario::report::{PLOTS, STYLE};
 use tokio::net::TcpListener;
 

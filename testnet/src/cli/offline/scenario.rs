@@ -26,18 +26,13 @@ use std::{
     process::ExitCode,
     time::Instant,
 };
-use taonet_chain::{
-    encoding::expect_serialized,
-    params::runtimes::Runtime,
-    text::{printable_json, quoted},
-};
-use taonet_node::files;
+use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
 use taonet_orchestrator::{
     network::backend,
     screen::{Screen, program},
 };
 use taonet_simulator::{
-    HarnessError, layout,
+    HarnessError,
     scenario::{
         BackendKind, Checked, Document, Report, broken, bundled,
         file::{Change, nearest},
@@ -46,6 +41,10 @@ use taonet_simulator::{
         report::{Case, IndexEntry, Page, csv, html, index, junit, note},
         run::{CheckResult, distinct},
     },
+};
+use taonet_support::{
+    files, layout,
+    text::{printable_json, quoted},
 };
 
 /// The file beside `index.html` that holds its entries, so that a later run can add to them.

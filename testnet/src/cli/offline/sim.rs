@@ -30,7 +30,7 @@ use std::{
 use taonet_chain::ConsensusMode;
 use taonet_orchestrator::screen::Screen;
 use taonet_simulator::{
-    lab, layout,
+    lab,
     sim::{
         Violation,
         scripted::{self, Script},
@@ -39,6 +39,7 @@ use taonet_simulator::{
     },
 };
 use taonet_subnets::values;
+use taonet_support::layout;
 
 /// The allowed numbers of nodes. Fewer than 4 nodes tolerate no Byzantine one. The upper limit exists because the
 /// work of a simulation grows with the square of the number of nodes.

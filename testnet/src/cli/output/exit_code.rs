@@ -4,8 +4,8 @@
 //! Nodes, miners and validators have more codes: see [`taonet_node::Error::exit_code`].
 
 use std::{fmt::Display, io, process::ExitCode};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{CallError, Code};
-use taonet_node::{ApiError, ErrorName};
 
 /// The exit code of a command whose arguments or input files are invalid.
 pub(crate) const EXIT_USAGE: u8 = 2;
@@ -54,8 +54,8 @@ impl From<ApiError> for CliError {
 /// Converts an error of the operating system to an [`ApiError`].
 pub(crate) fn system(what: impl Display, error: &io::Error) -> ApiError {
     let hint = match error.kind() {
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => taonet_node::error::FREE_THE_DISK,
-        _ => taonet_node::error::remedy_for_open_files(&error.to_string())
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => taonet_support::report::FREE_THE_DISK,
+        _ => taonet_support::report::remedy_for_open_files(&error.to_string())
             .unwrap_or("Check the permissions and limits (`ulimit -a`) of this user."),
     };
     ApiError::named(Code::Internal, ErrorName::System, format!("{what}: {error}"), hint)

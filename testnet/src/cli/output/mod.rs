@@ -24,10 +24,8 @@ pub(crate) mod table;
 pub(crate) use exit_code::{
     CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE, failure_if, system,
 };
-pub(crate) use taonet_simulator::{
-    figures::{self, amount, exact, grouped, percent, rounded},
-    layout::{IS_QUIET, legend, shorten},
-};
+pub(crate) use taonet_simulator::figures::{self, amount, exact, grouped, percent, rounded};
+pub(crate) use taonet_support::layout::{IS_QUIET, legend, shorten};
 
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -42,8 +40,8 @@ use std::{
     time::Duration,
 };
 use stdout::print;
-use taonet_chain::text::{self, printable_json, printable_lines};
-use taonet_node::{ApiError, cli::Global, log_marks, streams};
+use taonet_api::ApiError;
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::connections;
 use taonet_orchestrator::{
     network::programs::{terminal, wrapper::received},
@@ -52,7 +50,11 @@ use taonet_orchestrator::{
         wrapping::{fit_stderr, print_stderr, stderr_width},
     },
 };
-use taonet_simulator::layout::{self, pastable};
+use taonet_support::{
+    layout::{self, pastable},
+    log_marks, streams,
+    text::{self, printable_json, printable_lines},
+};
 use tokio::{
     io::Interest,
     net::unix::pipe::Sender,
@@ -353,8 +355,8 @@ fn read_answer() -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use taonet_api::api_error::Paid;
     use taonet_chain::CallError;
-    use taonet_node::api_error::Paid;
 
     #[test]
     fn a_failed_call_is_printed_with_its_hint_and_its_fee() {

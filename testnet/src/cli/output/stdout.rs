@@ -12,15 +12,15 @@ use std::{
     process::ExitCode,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
-use taonet_node::{
-    streams::{catch, stderr, stdout},
-    telemetry::wants_color,
-};
 use taonet_orchestrator::{
     network::programs::wrapper::received,
     screen::wrapping::{fit_stderr, stderr_width, stdout_width},
 };
-use taonet_simulator::layout;
+use taonet_support::{
+    layout,
+    logging::wants_color,
+    streams::{catch, stderr, stdout},
+};
 use tokio::signal::unix::SignalKind;
 
 static HAS_FAILED: AtomicBool = AtomicBool::new(false);

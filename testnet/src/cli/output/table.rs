@@ -4,7 +4,7 @@ use super::{printable, wrap};
 use crate::cli::input::names::Names;
 use serde_json::{Map, Value};
 use std::fmt::{self, Display};
-use taonet_simulator::layout::{self, Column, ColumnKind};
+use taonet_support::layout::{self, Column, ColumnKind};
 
 /// Builds a table with a row for each value. [`layout::Table`] fits it to the terminal.
 pub(crate) struct Table<'r, T> {

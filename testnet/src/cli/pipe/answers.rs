@@ -6,8 +6,8 @@ use super::neuron_details::NeuronDetails;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
+use taonet_api::ApiError;
 use taonet_chain::{AccountId, encoding::expect_serialized, params::Unit};
-use taonet_node::ApiError;
 
 pub(super) type Answer = Result<Json, ApiError>;
 

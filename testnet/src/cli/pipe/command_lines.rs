@@ -19,7 +19,8 @@ use crate::cli::{
 use clap::{ArgMatches, Command, FromArgMatches};
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode, sync::atomic::Ordering};
-use taonet_node::{ApiError, cli::Global};
+use taonet_api::ApiError;
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::{connections, process::list_cache, stored::record_cache};
 use tokio::task::spawn_blocking;
 

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use std::collections::BTreeMap;
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId,
     call::Field,
@@ -10,7 +11,6 @@ use taonet_chain::{
     ledger::{collateral, identities, params, stakes, timelocks},
     state::StateRead,
 };
-use taonet_node::ApiError;
 use taonet_simulator::{
     explain::{collateral::to_earn, whole},
     harness::Sim,

@@ -32,8 +32,9 @@ use crate::cli::{
 };
 use clap::ArgMatches;
 use std::{rc::Rc, time::Duration};
+use taonet_api::{ApiError, Client, client::BlockingClient, proto};
 use taonet_chain::{Code, Event, Hash, event::EventKind};
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, proto};
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::{
     process::Process, record::NetworkRecord, time::working_validators, waits::refused_weights,
 };

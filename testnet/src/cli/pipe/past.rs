@@ -8,8 +8,9 @@ use super::{profit_and_loss::Results, reads::Metagraph};
 use crate::cli::chain::history::reader::{
     KEEP_ALL, Progress, epoch_blocks, epochs_not_kept, for_each_epoch, genesis_height, if_kept,
 };
+use taonet_api::{ApiError, Client, client::BlockingClient};
 use taonet_chain::{Code, Event, event::EventKind};
-use taonet_node::{ApiError, Client, client::BlockingClient, store::ROUTINE_EVENTS};
+use taonet_node::store::ROUTINE_EVENTS;
 use taonet_simulator::explain::{Record, payout::Payout};
 
 /// The number of blocks between two reports of the progress.

@@ -5,7 +5,7 @@ use crate::cli::output::block_on;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::path::Path;
-use taonet_node::{ApiError, config::OF_SDK};
+use taonet_api::{ApiError, secrets::OF_SDK};
 use taonet_orchestrator::network::{
     blocks::block_driver::Follower,
     process::stop_all,

@@ -20,6 +20,7 @@ use std::{
     collections::BTreeMap,
     net::{IpAddr, SocketAddr},
 };
+use taonet_api::{ApiError, proto};
 use taonet_chain::{
     AccountId, CallError, Event, Hash,
     event::EventKind,
@@ -34,7 +35,6 @@ use taonet_chain::{
     state::StateRead,
     step::Payment,
 };
-use taonet_node::{ApiError, proto};
 use taonet_orchestrator::network::waits::program_warnings::dropped_weight;
 use taonet_simulator::explain::{
     self, Record,

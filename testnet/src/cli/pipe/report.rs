@@ -6,12 +6,12 @@ use crate::cli::{
     input::{lookup, names::Names},
 };
 use serde_json::{Value, json};
+use taonet_api::{ApiError, Client, client::BlockingClient};
 use taonet_chain::{
     Code, Hash,
     ledger::{added_params, subnets::ROOT},
     query,
 };
-use taonet_node::{ApiError, Client, client::BlockingClient};
 use taonet_simulator::{
     HarnessError,
     explain::{self, epoch::epoch},

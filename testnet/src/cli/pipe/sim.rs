@@ -43,13 +43,13 @@ use std::{
     sync::Arc,
     time::Instant,
 };
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     AccountId, Body, Call, CallError, Code, Event, Hash, Keypair, check_execution,
     event::EventKind,
     ledger::{accounts, neurons, subnets},
     query, roles,
 };
-use taonet_node::{ApiError, ErrorName};
 use taonet_simulator::{
     HarnessError,
     explain::{

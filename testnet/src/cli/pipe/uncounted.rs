@@ -13,6 +13,7 @@
 use super::{answers::neuron_name, function_neurons::scaled};
 use crate::cli::input::names::Names;
 use serde::{Deserialize, Serialize};
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId, CallError, Event, Reveal,
     calls::check_revealed,
@@ -25,7 +26,6 @@ use taonet_chain::{
     roles::Rules,
     state::StateRead,
 };
-use taonet_node::ApiError;
 use taonet_simulator::harness::{dropped_commits, unscored};
 use taonet_subnets::neurons::Uid;
 

@@ -3,8 +3,8 @@
 use crate::support::home::{Home, nodes, number, run, said, text, until};
 use serde_json::{Value, json};
 use std::fs;
+use taonet_api::{ApiError, Client};
 use taonet_chain::{AccountId, BatchMode, Body, Call, Inner, Keypair, ProxyType, Transaction};
-use taonet_node::{ApiError, Client};
 use taonet_subnets::amount::Tao;
 
 /// A network whose blocks are made on request. Its neurons have no processes.

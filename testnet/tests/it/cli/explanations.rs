@@ -22,6 +22,7 @@ use std::{
     io::{BufRead, BufReader},
     process::{Command, Stdio},
 };
+use taonet_api::secrets;
 use taonet_chain::{DevOptions, Genesis, Keypair};
 use taonet_node::{Handle, NodeConfig, Settings, config};
 
@@ -48,7 +49,7 @@ impl Net {
             ..Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision()
         };
         fs::write(folder.join("genesis.toml"), genesis.to_toml()).expect("a genesis");
-        config::save_key(&folder.join("key"), &Keypair::from_uri("//Bob").expect("a key")).expect("a file");
+        secrets::save_key(&folder.join("key"), &Keypair::from_uri("//Bob").expect("a key")).expect("a file");
         let mut settings = Settings { name: "n0".into(), ..Settings::default() };
         settings.p2p.listen = vec!["127.0.0.1:0".into()];
         settings.rpc.address = ([127, 0, 0, 1], 0).into();

@@ -12,6 +12,10 @@ use std::{
     path::Path,
     sync::atomic::{AtomicUsize, Ordering},
 };
+use taonet_api::{
+    ApiError, Client,
+    proto::{RevertRequest, mine_request::Until},
+};
 use taonet_chain::{
     BatchMode, Body, Call, Event, Hash, Inner, Keypair, MAX_TRANSACTION_BYTES, Outcome, Transaction,
     calls::can_have_many_entries,
@@ -19,11 +23,7 @@ use taonet_chain::{
     params::{Param, Scope},
 };
 use taonet_consensus::Store;
-use taonet_node::{
-    ApiError, Client, NodeConfig,
-    proto::{RevertRequest, mine_request::Until},
-    store::RocksStore,
-};
+use taonet_node::{NodeConfig, store::RocksStore};
 use taonet_subnets::amount::Tao;
 use values::{Cases, IPV6, account, cases};
 

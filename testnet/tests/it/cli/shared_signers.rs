@@ -13,8 +13,8 @@ use std::{
     },
     thread,
 };
+use taonet_api::Client;
 use taonet_chain::{AccountId, Call, Keypair};
-use taonet_node::Client;
 use taonet_subnets::amount::Tao;
 
 const TRANSFER: &str = "wallet transfer -k //Bob --to //Zed --amount 1";

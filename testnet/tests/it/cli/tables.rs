@@ -1,11 +1,11 @@
 //! Tests tools that must follow the chain's tables of calls, events and parameters.
 
 use crate::support::home::{Home, refused, run, said};
+use taonet_api::proto::{Parameter, Parameters};
 use taonet_chain::{
     Call, Event,
     params::{ParamId, rules::Payout},
 };
-use taonet_node::proto::{Parameter, Parameters};
 use taonet_simulator::harness::{MinerSpec, NetworkSpec, Sim, SubnetSpec, ValidatorSpec};
 
 #[test]

@@ -6,15 +6,17 @@ mod sdk_keys;
 use crate::support::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{fs, path::Path, process::Command};
+use taonet_api::secrets;
 use taonet_chain::{AccountId, DevOptions, Genesis, Keypair, genesis::runtime::read_toml};
 use taonet_consensus::Link;
-use taonet_node::{Settings, config, files};
+use taonet_node::Settings;
 use taonet_simulator::{
     explain::{amount, grouped},
     scenario::{expr, read_setup},
     sim::Random,
 };
 use taonet_subnets::{amount::Tao, values};
+use taonet_support::files;
 
 /// A test vector of BIP-39. The addresses below are those that `bittensor-wallet` 4.1.1 derives from it.
 const WORDS: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
@@ -142,7 +144,7 @@ fn no_tao_goes_to_a_guessed_account() {
 fn keys_are_read_as_the_sdk_and_editors_write_them() {
     let home = Home::new();
     let folder = home.0.path();
-    let account = |text: &str| config::parse_secret(text).map(|key| key.account().to_string());
+    let account = |text: &str| secrets::parse_secret(text).map(|key| key.account().to_string());
     for (secret, address) in [
         (format!("{}\n", WORDS.to_uppercase()), OF_WORDS),
         (format!("{WORDS}//hot"), "5FNj33XmajKaZqs8iVSshzekP8aSQMFcnmp7vCLeapRxugZe"),
@@ -168,13 +170,13 @@ fn keys_are_read_as_the_sdk_and_editors_write_them() {
         let created =
             json(&home, &format!("wallet create {name} --seed {}", secret_file(folder, name, bytes)));
         assert_eq!(text(&created, "account"), address);
-        let saved = config::load_signing_key(Path::new(text(&created, "file"))).expect("a key");
+        let saved = secrets::load_signing_key(Path::new(text(&created, "file"))).expect("a key");
         assert_eq!(saved.account().to_string(), address);
     }
 
     let public =
         secret_file(folder, "coldkeypub.txt", format!(r#"{{"ss58Address":"{OF_WORDS}"}}"#).as_bytes());
-    assert_eq!(config::load_account(Path::new(&public)).expect("an address").to_string(), OF_WORDS);
+    assert_eq!(secrets::load_account(Path::new(&public)).expect("an address").to_string(), OF_WORDS);
     says(&home, &format!("wallet create k --seed {public}"), false, &["only the public key"]);
     let encrypted = secret_file(folder, "coldkey", b"$NACL\xea\x24\xbb\x87");
     says(&home, &format!("wallet create k --seed {encrypted}"), false, &["is encrypted", "coldkeypub.txt"]);

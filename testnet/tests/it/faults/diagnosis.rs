@@ -18,13 +18,13 @@ use std::{
     process::{Command, Output, Stdio},
     time::UNIX_EPOCH,
 };
+use taonet_api::{
+    Client,
+    proto::{Production, mine_request::Until},
+};
 use taonet_chain::Network;
 use taonet_consensus::{Incoming, Replica, Timer};
-use taonet_node::{
-    Client, NodeConfig,
-    proto::{Production, mine_request::Until},
-    store::RocksStore,
-};
+use taonet_node::{NodeConfig, store::RocksStore};
 
 const TRANSFER: &str = "wallet transfer -k //Alice -y --to //Zed --amount 1";
 

@@ -15,8 +15,8 @@ mod overload;
 use crate::support::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{collections::BTreeSet, fs, os::unix::fs::PermissionsExt, path::Path, time::Duration};
+use taonet_api::proto::Head;
 use taonet_consensus::LinkStatus;
-use taonet_node::proto::Head;
 use taonet_orchestrator::network::{
     Options, Running,
     links::{Change, Faults},

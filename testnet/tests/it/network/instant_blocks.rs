@@ -8,12 +8,12 @@ use std::{
     io::{Read, Write},
     net::TcpStream,
 };
+use taonet_api::Client;
 use taonet_chain::{
     Call, Hash, Keypair,
     contracts::{self, Message},
     ethereum::{Address, DEV_CHAIN_ID, DEV_KEYS},
 };
-use taonet_node::Client;
 use taonet_orchestrator::network::process::Process;
 use taonet_subnets::amount::Tao;
 

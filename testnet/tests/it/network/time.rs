@@ -9,7 +9,8 @@ use std::{
     path::Path,
     process::{Command, Stdio},
 };
-use taonet_node::{config::Settings, proto::RevertRequest};
+use taonet_api::proto::RevertRequest;
+use taonet_node::config::Settings;
 
 /// The output of `taonet dev blocks` for every node.
 fn standing(home: &Home) -> Vec<Value> {
@@ -122,7 +123,7 @@ fn exhaustive_a_revert_reunites_nodes_that_diverged() {
 pub(crate) fn go_back_alone(address: &str, name: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
-        let client = taonet_node::Client::connect(address).await.expect("it answers");
+        let client = taonet_api::Client::connect(address).await.expect("it answers");
         let request = RevertRequest { name: name.to_owned(), branch: 1, ..RevertRequest::default() };
         client.revert(request).await.expect("the node reverts");
     });

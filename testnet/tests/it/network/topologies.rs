@@ -12,8 +12,9 @@ use std::{
     path::PathBuf,
     process::{Child, Command},
 };
+use taonet_api::secrets::save_key;
 use taonet_chain::{Genesis, Keypair, MainnetOptions, genesis::Timing};
-use taonet_node::config::{create_never_signed, save_key};
+use taonet_node::config::create_never_signed;
 use taonet_subnets::amount::Tao;
 
 fn key(index: u8) -> Keypair {

@@ -18,7 +18,9 @@ use std::{
     net::TcpStream,
     path::{Path, PathBuf},
 };
-use taonet_node::{Settings, config::TlsSettings, files, health::AskFacts, proto::GetTeamRequest};
+use taonet_api::proto::GetTeamRequest;
+use taonet_node::{Settings, config::TlsSettings, health::AskFacts};
+use taonet_support::files;
 
 const UP: &str = "up -d --name a --bare --blocks instant --no-sync --sdk-port 0";
 

@@ -13,12 +13,13 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
 };
-use taonet_chain::Keypair;
-use taonet_node::{
-    ApiError, Client, Settings,
-    config::save_key,
+use taonet_api::{
+    ApiError, Client,
     proto::{Production, RevertRequest, mine_request::Until},
+    secrets::save_key,
 };
+use taonet_chain::Keypair;
+use taonet_node::Settings;
 
 /// A command in the background. It ends with this value.
 pub(crate) struct Background {
@@ -309,7 +310,7 @@ fn a_changed_file_is_rolled_out_host_by_host_and_the_settings_stay() {
         .replace("[rpc]", "[rpc]\ntoken = \"token\" # mine")
         .replace("archive = false", "archive = true");
     fs::write(dir.join("node.toml"), &settings).expect("written");
-    taonet_node::files::create(&dir.join("token"), TOKEN.as_bytes(), 0o600).expect("written");
+    taonet_support::files::create(&dir.join("token"), TOKEN.as_bytes(), 0o600).expect("written");
     let needs_token = || {
         let words = ["--rpc", &rpc[0], "--token", TOKEN, "query", "status"];
         until("n0 answers", || homes[0].taonet(&words).status.success());

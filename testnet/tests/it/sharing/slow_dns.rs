@@ -71,7 +71,7 @@ fn a_chain_begins_and_a_miner_finds_it() {
         let settings = fs::read_to_string(dir.join("node.toml")).expect("settings");
         fs::write(dir.join("node.toml"), settings.replace("[rpc]", "[rpc]\ntoken = \"token\""))
             .expect("written");
-        taonet_node::files::create(&dir.join("token"), TOKEN.as_bytes(), 0o600).expect("written");
+        taonet_support::files::create(&dir.join("token"), TOKEN.as_bytes(), 0o600).expect("written");
     }
 
     let miner = start(&home, "m", [&names[0], &names[1]]);

@@ -393,7 +393,7 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
 fn a_task_in_rust_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
         let task = taonet_simulator::harness::quality();
-        let ended = taonet_node::roles::run_neuron(task, words.split(' ').map(str::to_owned));
+        let ended = taonet_neuron::roles::run_neuron(task, words.split(' ').map(str::to_owned));
         return assert_eq!(ended, std::process::ExitCode::SUCCESS);
     }
     let (home, this) = (Home::new(), env::current_exe().expect("a program"));

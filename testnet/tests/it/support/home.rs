@@ -11,7 +11,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_node::{ApiError, Client};
+use taonet_api::{ApiError, Client};
 use taonet_orchestrator::network::record::{self, NetworkRecord, NodeRecord};
 use tempfile::TempDir;
 

@@ -25,11 +25,12 @@ use axum::{
 use futures::{StreamExt, stream};
 use serde_json::{Map, Value, json};
 use std::{env, sync::Mutex, time::Duration};
-use taonet_api::{api_error::escaped, system::connections::locked};
+use taonet_api::api_error::escaped;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
     task::Task,
 };
+use taonet_support::locked;
 use tokio::time::Instant;
 
 /// The maximum number of requests in progress for one challenge. Local model servers process about this many requests

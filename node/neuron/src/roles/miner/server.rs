@@ -50,7 +50,7 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use taonet_api::{api_error::escaped, system::connections::locked};
+use taonet_api::api_error::escaped;
 use taonet_chain::{
     AccountId, Keypair,
     ledger::channels::Channel,
@@ -65,6 +65,7 @@ use taonet_subnets::{
         task::Task,
     },
 };
+use taonet_support::locked;
 use tokio::{
     sync::{MutexGuard, OwnedSemaphorePermit, Semaphore, watch},
     time::timeout,

@@ -15,9 +15,10 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use taonet_api::{api_error::escaped, system::connections::locked};
+use taonet_api::api_error::escaped;
 use taonet_chain::{call::Field, ledger::identities, roles};
 use taonet_subnets::amount::Alpha;
+use taonet_support::locked;
 
 /// A miner or another member of the subnet, as a validator sees it.
 ///

@@ -9,8 +9,9 @@ use std::{
     path::{Path, PathBuf},
     sync::Arc,
 };
-use taonet_api::{error::Error, system::files};
+use taonet_api::error::Error;
 use taonet_chain::roles::Subnet;
+use taonet_support::files;
 use tokio::sync::Mutex;
 
 /// The size limit for a validator's state, as JSON.

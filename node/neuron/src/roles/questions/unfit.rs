@@ -2,7 +2,7 @@
 
 use super::Refusal;
 use std::{collections::BTreeMap, fs, path::Path};
-use taonet_chain::text::quoted;
+use taonet_support::text::quoted;
 
 /// A message names this many causes, and this many lines for each.
 const LISTED: usize = 4;

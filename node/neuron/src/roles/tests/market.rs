@@ -33,7 +33,7 @@ use taonet_subnets::neurons::{
 };
 
 async fn listener() -> (TcpListener, SocketAddr) {
-    taonet_api::system::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
+    taonet_api::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
 }
 
 /// A custom task, in which the answer repeats the challenge.

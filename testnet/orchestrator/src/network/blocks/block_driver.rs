@@ -6,7 +6,7 @@
 use super::{pace::Pace, sales, time::TimeControl};
 use crate::network::stored::record::NetworkRecord;
 use std::time::Duration;
-use taonet_node::{ApiError, proto::Production};
+use taonet_api::{ApiError, proto::Production};
 use tokio::time::timeout;
 
 /// How long a call waits for a block that the network makes by itself.

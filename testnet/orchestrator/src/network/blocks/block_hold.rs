@@ -15,7 +15,8 @@ use std::{
     io::{ErrorKind, Write},
     path::{Path, PathBuf},
 };
-use taonet_node::{ApiError, files, proto::Production};
+use taonet_api::{ApiError, proto::Production};
+use taonet_support::files;
 
 /// The name of a production mode in `taonet dev blocks`.
 pub fn mode_name(production: Production) -> &'static str {

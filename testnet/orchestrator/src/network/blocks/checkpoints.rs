@@ -18,12 +18,12 @@ use std::{
     path::Path,
     time::{SystemTime, UNIX_EPOCH},
 };
-use taonet_chain::Code;
-use taonet_node::{
-    ApiError, ErrorName, files,
+use taonet_api::{
+    ApiError, ErrorName,
     proto::{Checkpoint, Control, RevertRequest},
 };
-use taonet_simulator::layout::pastable;
+use taonet_chain::Code;
+use taonet_support::{files, layout::pastable};
 use tokio::time::{Instant, timeout};
 
 /// The last branch that a command has begun on the network in this folder.

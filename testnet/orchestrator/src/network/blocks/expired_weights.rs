@@ -1,7 +1,7 @@
 //! Tells the user about weights that a warp has let expire. It repeats only those of validators whose programs run.
 
 use std::collections::BTreeSet;
-use taonet_node::{ApiError, Client};
+use taonet_api::{ApiError, Client};
 
 /// How many validators a warning names.
 const MAX_NAMES: usize = 5;

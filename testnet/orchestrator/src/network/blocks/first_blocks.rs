@@ -7,7 +7,7 @@ use crate::network::{
     stored::{folders::unwritable, record::NeuronRecord},
 };
 use std::time::Duration;
-use taonet_node::{ApiError, proto::Production};
+use taonet_api::{ApiError, proto::Production};
 use tokio::time::{sleep, timeout};
 
 /// Each mined block sets the network's clock ahead by up to a slot. So nothing is mined if a slot has more milliseconds

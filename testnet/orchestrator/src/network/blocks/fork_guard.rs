@@ -33,8 +33,8 @@ use crate::network::{
         record::{NetworkRecord, NodeRecord},
     },
 };
+use taonet_api::{ApiError, ErrorName, proto::Production};
 use taonet_chain::{AccountId, Code};
-use taonet_node::{ApiError, ErrorName, proto::Production};
 
 impl TimeControl {
     /// Checks that mining on this held network cannot fork it, and writes the marker file.

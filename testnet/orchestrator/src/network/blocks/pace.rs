@@ -48,11 +48,11 @@ use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
-use taonet_chain::params::ParamId;
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
     proto::{Mined, Production},
 };
+use taonet_chain::params::ParamId;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// A validator that is due, and makes requests during this many blocks without sending weights, is only polling.

@@ -27,18 +27,14 @@ use crate::network::{
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, fs, io, path::Path, process::ExitCode, thread, time::Duration};
+use taonet_api::{ApiError, Client, client::BlockingClient, proto::Production, secrets::parse_secret};
 use taonet_chain::{AccountId, Call, Code, SigningKey};
-use taonet_node::{
-    ApiError, Client,
-    client::BlockingClient,
-    config::{load_genesis, parse_secret},
-    files,
-    proto::Production,
-};
+use taonet_node::config::load_genesis;
 use taonet_simulator::{
     explain::payout::Payout,
     harness::{NetworkSpec, sellers::Sellers},
 };
+use taonet_support::files;
 
 /// How often the process looks for a new epoch.
 const INTERVAL: Duration = Duration::from_secs(1);

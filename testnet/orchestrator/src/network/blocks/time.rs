@@ -46,14 +46,14 @@ use std::{
     sync::{Arc, Weak},
     time::Duration,
 };
-use taonet_chain::Code;
-use taonet_node::{
+use taonet_api::{
     ApiError, ErrorName,
     client::Client,
     proto::{Control, Mined, Production, Subnet, mine_request::Until},
 };
-use taonet_simulator::layout::pastable;
+use taonet_chain::Code;
 use taonet_subnets::neurons::Policy;
+use taonet_support::layout::pastable;
 
 /// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
 pub(super) const SYNC_TIMEOUT: Duration = Duration::from_secs(60);

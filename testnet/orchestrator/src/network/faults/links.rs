@@ -20,9 +20,10 @@ use crate::network::{
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::AccountId;
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{ApiError, ErrorName, Permission, links};
+use taonet_node::{Permission, links};
 use taonet_p2p::{NodeFaults, check_link};
 
 /// The faults of all links. Nodes are identified by their index.

@@ -12,8 +12,9 @@ use crate::{
     screen::Screen,
 };
 use std::{io, time::Duration};
-use taonet_node::{ApiError, health::Facts};
-use taonet_simulator::layout::pastable;
+use taonet_api::ApiError;
+use taonet_node::health::Facts;
+use taonet_support::layout::pastable;
 use tokio::time::{Instant, sleep};
 
 /// The command stops waiting if the node has got no block for this time.

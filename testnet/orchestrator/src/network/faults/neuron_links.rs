@@ -24,13 +24,14 @@ use crate::network::{
     stored::record::{NetworkRecord, NeuronRecord},
 };
 use ports::OwnLink;
-use taonet_chain::Code;
-use taonet_consensus::LinkStatus;
-use taonet_node::{
-    ApiError, Client, ErrorName, Permission, neuron_links,
+use taonet_api::{
+    ApiError, Client, ErrorName,
     proto::{self, NeuronFaults},
 };
-use taonet_simulator::layout::pastable;
+use taonet_chain::Code;
+use taonet_consensus::LinkStatus;
+use taonet_node::{Permission, neuron_links};
+use taonet_support::layout::pastable;
 use traffic::Reports;
 
 /// A change to the faults of a neuron. What is `None` or `false` stays as it is.

@@ -13,7 +13,8 @@ use crate::network::{
     stored::record::{NetworkRecord, NodeRecord},
 };
 use std::{convert::Infallible, thread, time::Duration};
-use taonet_node::{ApiError, health::Facts};
+use taonet_api::ApiError;
+use taonet_node::health::Facts;
 use tokio::time::timeout;
 
 /// How long a new partition waits for the nodes of the leading side to catch up with each other.

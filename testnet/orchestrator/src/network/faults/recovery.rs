@@ -25,13 +25,13 @@ use crate::{
 };
 use serde::Serialize;
 use std::{collections::VecDeque, fmt, path::Path, time::Duration};
+use taonet_api::{ApiError, Client, ErrorName};
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError, Client, ErrorName,
     health::{AskFacts, Facts, HealthSnapshot, Problem, Process},
     last_signed_in,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 use tokio::time::{Instant, sleep};
 
 /// A command stops waiting if no node has answered or got a block for this long. That is longer than a node waits

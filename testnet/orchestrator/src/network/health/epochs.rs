@@ -37,11 +37,11 @@ use std::{
     ops::RangeInclusive,
     time::Duration,
 };
-use taonet_chain::{event::EventKind, params::ParamId};
-use taonet_node::{
+use taonet_api::{
     ApiError,
     proto::{Neuron, Subnet, WatchEventsRequest},
 };
+use taonet_chain::{event::EventKind, params::ParamId};
 use tokio::time::timeout;
 
 /// How long an epoch may take on a busy computer, in addition to the time of its blocks.

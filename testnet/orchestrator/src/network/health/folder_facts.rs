@@ -19,14 +19,15 @@ use crate::network::{
     waits::state::{self, State},
 };
 use std::{collections::BTreeSet, fs};
-use taonet_chain::{AccountId, text::quoted};
+use taonet_api::{Client, ErrorName};
+use taonet_chain::AccountId;
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    Client, ErrorName, files,
     health::{self, HealthSnapshot, Member, Problem, Process, Recorded},
     store::BLOCKS_PER_UNDO,
 };
 use taonet_p2p::Address;
+use taonet_support::{files, text::quoted};
 
 /// The links that are cut or muted, by sender and receiver.
 pub(crate) fn closed_links(record: &NetworkRecord, faults: &Faults) -> BTreeSet<(AccountId, AccountId)> {

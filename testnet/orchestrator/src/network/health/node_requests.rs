@@ -14,11 +14,9 @@ use std::{
     sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
+use taonet_api::{ApiError, Client, ErrorName};
 use taonet_chain::Code;
-use taonet_node::{
-    ApiError, Client, ErrorName,
-    health::{AskFacts, Facts},
-};
+use taonet_node::health::{AskFacts, Facts};
 use tokio::{task::JoinSet, time::timeout};
 
 /// A running node that does not answer in this time is silent. The time allows for two surveys of the node's peers,

@@ -16,9 +16,10 @@ use crate::network::{
 };
 use serde::{Deserialize, Serialize};
 use std::io;
+use taonet_api::{ApiError, proto::Metagraph};
 use taonet_chain::Call;
-use taonet_node::{ApiError, files, proto::Metagraph};
 use taonet_subnets::amount::Tao;
+use taonet_support::files;
 
 /// A neuron whose UID a newcomer was given.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -13,7 +13,7 @@ use crate::network::{
     stored::{record::NodeRecord, turn::Turn},
 };
 use std::{sync::Arc, time::Duration};
-use taonet_node::{
+use taonet_api::{
     ApiError,
     proto::{Authorities, Production, Standing},
 };

@@ -5,8 +5,8 @@
 
 use super::{Chain, signing_key};
 use crate::network::{plan::Preset, stored::record::NetworkRecord};
+use taonet_api::ApiError;
 use taonet_chain::{Call, keys::DEV_ACCOUNTS, params::ParamId};
-use taonet_node::ApiError;
 
 impl NetworkRecord {
     /// Whether `taonet localnet` has made this network, which it names after its preset.

@@ -27,8 +27,8 @@ use crate::network::{
 };
 use serde::Serialize;
 use std::path::PathBuf;
+use taonet_api::{ApiError, proto::Metagraph};
 use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS, roles::payments::customer_key};
-use taonet_node::{ApiError, proto::Metagraph};
 use taonet_simulator::harness::{
     MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec,
     keys::{self, KeyName},

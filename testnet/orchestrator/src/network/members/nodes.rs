@@ -40,12 +40,12 @@ use crate::network::{
     },
 };
 use std::sync::Arc;
-use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner, params::ParamId};
-use taonet_node::{
+use taonet_api::{
     ApiError,
     proto::{Authorities, Standing},
-    store::Saved,
 };
+use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner, params::ParamId};
+use taonet_node::store::Saved;
 use taonet_subnets::amount::Tao;
 
 impl Members<'_> {

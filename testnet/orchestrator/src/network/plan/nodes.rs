@@ -18,11 +18,9 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Component, Path},
 };
-use taonet_node::{
-    config::{RpcTable, Settings},
-    files,
-};
+use taonet_node::config::{RpcTable, Settings};
 use taonet_p2p::Address;
+use taonet_support::files;
 
 /// Writes the folder of a node that has no peers yet, and whose database the caller restores. With `sdk_port`, the node
 /// gets an endpoint for the SDK.

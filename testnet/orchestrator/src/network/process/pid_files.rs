@@ -16,7 +16,7 @@ use std::{
     io::{self, ErrorKind},
     path::{Path, PathBuf},
 };
-use taonet_node::pid_note;
+use taonet_support::pid_note;
 
 /// What the notes say about the writers of a network's files.
 #[derive(Default)]

@@ -20,8 +20,8 @@ use crate::network::{
     },
 };
 use std::{collections::BTreeMap, env, fs, io, path::Path};
-use taonet_node::ApiError;
-use taonet_simulator::layout::pastable;
+use taonet_api::ApiError;
+use taonet_support::layout::pastable;
 
 /// What the options say about the neurons of a network.
 pub(crate) struct Programs {
@@ -177,7 +177,7 @@ pub(crate) fn replace(
     ports: &mut Ports,
 ) -> io::Result<NeuronRecord> {
     let dir = network.join(&new.name);
-    let logs = taonet_node::telemetry::log_file::all(&NeuronDir::at(&dir).log())
+    let logs = taonet_support::logging::log_file::all(&NeuronDir::at(&dir).log())
         .map(|file| Some((fs::read(&file).ok()?, file)));
 
     if old.program.is_none() {

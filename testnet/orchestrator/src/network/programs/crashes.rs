@@ -10,7 +10,7 @@ use crate::network::{
     waits::state::{Facts, State},
 };
 use std::time::Duration;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use tokio::time::sleep;
 
 /// How often the processes of neurons are checked.

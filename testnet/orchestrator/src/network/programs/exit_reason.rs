@@ -9,7 +9,7 @@ use crate::network::{
     process::{Process, signal_name},
     stored::record::{NeuronRecord, NodeRecord},
 };
-use taonet_node::log_marks;
+use taonet_support::log_marks;
 
 const STOPPED: &str = "asked to stop (SIGTERM or SIGINT)";
 

@@ -7,7 +7,7 @@ use crate::network::stored::record::NeuronRecord;
 use rustix::process::{Pid, test_kill_process};
 use serde::Deserialize;
 use std::fmt;
-use taonet_node::files;
+use taonet_support::files;
 
 /// A task whose exception the program has not retrieved.
 #[derive(Deserialize)]

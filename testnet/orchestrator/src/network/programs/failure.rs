@@ -27,7 +27,7 @@ use crate::network::{
     },
 };
 use std::{env, fmt, fs, io, path::PathBuf};
-use taonet_node::{ApiError, ErrorName};
+use taonet_api::{ApiError, ErrorName};
 
 /// The number of failures whose logs are kept. One drill can have thirteen.
 const KEPT: usize = 20;

@@ -4,7 +4,7 @@ use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
 };
-use taonet_node::files;
+use taonet_support::files;
 
 /// The most files of one program that are read.
 const MAX_FILES: usize = 256;

@@ -11,7 +11,7 @@
 use crate::network::process::Process;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, wait};
 use std::{io, os::unix::process::ExitStatusExt, process::ExitStatus, time::Duration};
-use taonet_node::streams::print_line;
+use taonet_support::streams::print_line;
 use tokio::{
     signal::unix::{self, SignalKind},
     time::{Instant, timeout},

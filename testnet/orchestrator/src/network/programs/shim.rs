@@ -11,7 +11,7 @@ use std::{
     fs, io,
     path::{self, Path, PathBuf},
 };
-use taonet_node::files;
+use taonet_support::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
 const FILES: &[(&str, &str)] = &[

@@ -6,8 +6,9 @@
 
 use crate::network::stored::{folders::unwritable, layout::NetworkDir, record::NetworkRecord};
 use std::{env, ffi::OsString, fs, io, path::Path, time::Duration};
-use taonet_node::{ApiError, files};
+use taonet_api::ApiError;
 use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
+use taonet_support::files;
 
 /// The variable with which a user sets the limit.
 pub(crate) const VARIABLE: &str = "TAONET_MAX_SLEEP";

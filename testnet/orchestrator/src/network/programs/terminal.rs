@@ -17,7 +17,7 @@ use std::{
     os::unix::process::CommandExt,
     process::{Command, Stdio},
 };
-use taonet_node::streams;
+use taonet_support::streams;
 use tokio::signal::unix::{self, SignalKind};
 
 /// Set in the environment of a launcher.

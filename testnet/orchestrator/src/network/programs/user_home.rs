@@ -32,8 +32,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use taonet_chain::text::printable;
-use taonet_node::files::check_own_folder;
+use taonet_support::{files::check_own_folder, text::printable};
 
 /// The folder that the program of the neuron in `dir` gets as its `HOME`.
 pub(crate) fn of(dir: &Path) -> PathBuf {

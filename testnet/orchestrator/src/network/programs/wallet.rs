@@ -33,7 +33,8 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
-use taonet_node::{ApiError, ErrorName, streams::print_line};
+use taonet_api::{ApiError, ErrorName};
+use taonet_support::streams::print_line;
 use tokio::{
     net::unix::pipe::Receiver,
     time::{Instant, sleep},

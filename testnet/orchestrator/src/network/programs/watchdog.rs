@@ -31,7 +31,7 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use taonet_node::{files, streams::print_line};
+use taonet_support::{files, streams::print_line};
 use tokio::time::sleep;
 
 /// The variable that tells the shim where to put its note.

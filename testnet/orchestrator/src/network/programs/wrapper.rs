@@ -30,9 +30,9 @@ use std::{
     process::{ExitCode, ExitStatus},
     time::Duration,
 };
-use taonet_node::{
+use taonet_support::{
+    logging::{self, log_file},
     streams::{self, print_line},
-    telemetry::{self, log_file},
 };
 use tokio::{
     signal::unix::{SignalKind, signal},
@@ -59,7 +59,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
         return cannot_run(folder, command, &error);
     }
 
-    telemetry::keep_short();
+    logging::keep_short();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let dir = env::var_os(DIR_VARIABLE).map(PathBuf::from);
     let ended = open_files::restore()
@@ -68,7 +68,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
 
     // End the program's last line, so that the wrapper's own message starts a new one.
     if let Some(Err(error)) =
-        env::var_os(telemetry::LOG_FILE_VARIABLE).map(|log| log_file::end_line(log.as_ref()))
+        env::var_os(logging::LOG_FILE_VARIABLE).map(|log| log_file::end_line(log.as_ref()))
     {
         print_line(format!("\nfailed to read the log: {error}"));
     }
@@ -133,7 +133,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         .current_dir(folder);
 
     // This file tells other commands that processes of the program may outlive a killed wrapper.
-    let orphan_mark = match env::var_os(telemetry::LOG_FILE_VARIABLE) {
+    let orphan_mark = match env::var_os(logging::LOG_FILE_VARIABLE) {
         Some(log) => OrphanMark::set(log.as_ref())?,
         None => None,
     };

@@ -33,13 +33,12 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
 };
+use taonet_api::secrets::save_key;
 use taonet_chain::{AccountId, ConsensusMode, Genesis, Keypair, Timing};
-use taonet_node::{
-    config::{FILE_NAME, Settings, create_never_signed, save_key},
-    files,
-};
+use taonet_node::config::{FILE_NAME, Settings, create_never_signed};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
+use taonet_support::files;
 
 /// The parameter that reserves development calls for governance.
 const RESTRICT_DEV: &str = "restrict_dev";

@@ -27,17 +27,14 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
+use taonet_api::{ApiError, ErrorName, client::Access, proto::GetTeamRequest, secrets::save_key};
 use taonet_chain::{Code, Genesis, Keypair};
 use taonet_node::{
-    ApiError, ErrorName,
-    client::Access,
-    config::{NodeConfig, P2pTable, RpcTable, Settings, create_never_signed, save_key},
-    files,
-    ports::check_unanswered,
-    proto::GetTeamRequest,
+    config::{NodeConfig, P2pTable, RpcTable, Settings, create_never_signed},
     team::{Joined, Member, Team},
 };
 use taonet_p2p::Address;
+use taonet_support::{files, ports::check_unanswered};
 use tokio::time::timeout;
 
 /// What precedes the hash of the genesis in the name of the folder.

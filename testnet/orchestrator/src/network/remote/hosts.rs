@@ -49,10 +49,12 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
+use taonet_api::client::Access;
 use taonet_chain::{DevOptions, Genesis};
-use taonet_node::{client::Access, config::create_never_signed, files, last_signed_in};
+use taonet_node::{config::create_never_signed, last_signed_in};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
+use taonet_support::files;
 use tokio::{io::AsyncWriteExt, net::TcpListener, time::sleep};
 
 /// The environment variable that holds the path of the network file.

@@ -32,11 +32,12 @@ use std::{
     fs, io,
     net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener},
 };
+use taonet_api::{ApiError, ErrorName, proto::Block};
 use taonet_chain::{
     Code, Genesis, Timing,
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{ApiError, ErrorName, proto::Block, store::Syncs};
+use taonet_node::store::Syncs;
 
 /// The name of the network.
 const ID: &str = "localnet";
@@ -201,7 +202,7 @@ fn create(
 /// The addresses to serve: the first two ports always, and the third if it is free.
 fn addresses(Choices { host, port, .. }: Choices) -> Result<Vec<SocketAddr>, ApiError> {
     let try_to_listen = |address| {
-        taonet_node::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address).map(drop))
+        taonet_support::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address).map(drop))
     };
 
     // The node reports any other failure.

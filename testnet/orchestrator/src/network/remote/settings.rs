@@ -19,10 +19,10 @@ use std::{
 };
 use taonet_node::{
     config::{P2pTable, RpcTable, Settings},
-    files,
     team::{Member, Team},
 };
 use taonet_p2p::Address;
+use taonet_support::files;
 
 /// Whether this computer has the IP address.
 fn is_here(ip: IpAddr) -> bool {

@@ -23,13 +23,14 @@ use std::{
     net::{SocketAddrV4, TcpListener, UdpSocket},
     path::{Path, PathBuf},
 };
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::DevOptions;
 use taonet_node::{
-    ApiError, ErrorName, files,
     health::Problem,
     store::Saved,
     team::{Member, Team},
 };
+use taonet_support::files;
 
 /// To whom a network is open.
 #[derive(Clone, Copy, Default)]

@@ -14,8 +14,9 @@ use std::{
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
     path::Path,
 };
+use taonet_api::secrets;
 use taonet_chain::{AccountId, DevOptions};
-use taonet_node::{config, files};
+use taonet_support::files;
 
 /// An account with a name.
 #[derive(Clone, Copy, PartialEq)]
@@ -39,7 +40,7 @@ impl Named<'_> {
     }
 
     pub fn account(self) -> Option<AccountId> {
-        config::hex_bytes(self.key).map(AccountId)
+        secrets::hex_bytes(self.key).map(AccountId)
     }
 }
 
@@ -77,11 +78,11 @@ pub fn hotkey_lines(neurons: &[NeuronRecord]) -> String {
 
 pub fn account(uri: &str) -> Option<AccountId> {
     if !names::is_development(uri) {
-        return Some(config::parse_secret(uri).ok()?.account());
+        return Some(secrets::parse_secret(uri).ok()?.account());
     }
 
     // A prefix on the URI selects the SDK's sr25519 key.
-    let path = uri.trim_start_matches(config::OF_SDK);
+    let path = uri.trim_start_matches(secrets::OF_SDK);
     Some(key::of_uri(path.trim_end(), path != uri).ok()?.account)
 }
 

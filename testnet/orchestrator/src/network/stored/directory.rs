@@ -6,10 +6,10 @@ use super::{
     record::{NetworkRecord, NeuronRecord, NodeRecord},
 };
 use std::io;
-use taonet_node::{
-    directory::{Directory, ListedAccount, ListedNeuron, ListedNode, Members, Publication, Scorer},
-    files,
+use taonet_node::directory::{
+    Directory, ListedAccount, ListedNeuron, ListedNode, Members, Publication, Scorer,
 };
+use taonet_support::files;
 
 impl NetworkRecord {
     /// The nodes and neurons, without their commands, folders and ports.

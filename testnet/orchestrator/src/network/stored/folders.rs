@@ -9,8 +9,9 @@ use crate::{
     screen::wrapping::print_even_if_quiet,
 };
 use std::{collections::BTreeMap, fs, io, path::Path};
-use taonet_node::{ApiError, files};
+use taonet_api::ApiError;
 use taonet_simulator::harness::keys::{self, KeyName};
+use taonet_support::files;
 
 /// How often the copy of a database that keeps changing is tried.
 const COPY_ATTEMPTS: usize = 200;

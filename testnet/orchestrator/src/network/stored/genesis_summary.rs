@@ -8,7 +8,8 @@ use taonet_chain::{
     Genesis, NetworkKind,
     genesis::{DEV_NETUID, ParamTexts},
 };
-use taonet_node::{config::load_genesis, files};
+use taonet_node::config::load_genesis;
+use taonet_support::files;
 
 #[derive(Serialize, Deserialize)]
 pub struct GenesisSummary {

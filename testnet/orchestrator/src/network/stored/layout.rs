@@ -21,10 +21,10 @@ use taonet_chain::Hash;
 use taonet_node::{
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     directory::DIRECTORY_FILE,
-    files,
     links::LINKS_FILE,
     team::{GUESTS_FILE, TEAM_FILE},
 };
+use taonet_support::files;
 
 /// The name of a folder with the Python shim.
 pub(crate) const SHIM: &str = ".shim";

@@ -7,8 +7,10 @@ use super::{
 };
 use crate::network::node::NodeState;
 use std::{path::Path, time::Duration};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName, files, store::Saved};
+use taonet_node::store::Saved;
+use taonet_support::files;
 use tokio::time::{Instant, sleep};
 
 /// How long a running node may go without a new block before it counts as left behind.

@@ -5,8 +5,9 @@
 use super::record::{NetworkRecord, NodeRecord};
 use crate::network::{health::node_requests::in_order, node::NodeState};
 use std::{fs, time::Duration};
+use taonet_api::client::history::Bounds;
 use taonet_chain::Genesis;
-use taonet_node::{client::history::Bounds, store::bounds_of};
+use taonet_node::store::bounds_of;
 use tokio::time::{Instant, sleep};
 
 /// How long running nodes may take to get a block that another node has already.

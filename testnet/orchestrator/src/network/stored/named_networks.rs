@@ -38,8 +38,9 @@ use crate::{
     screen::Screen,
 };
 use std::{io, path::Path, sync::Arc};
-use taonet_node::{ApiError, files, proto::Block, store::Syncs};
-use taonet_simulator::layout::pastable;
+use taonet_api::{ApiError, proto::Block};
+use taonet_node::store::Syncs;
+use taonet_support::{files, layout::pastable};
 
 /// The name of a new network, and what it is created from.
 #[derive(Clone, Copy)]

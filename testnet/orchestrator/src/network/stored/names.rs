@@ -11,9 +11,10 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io,
 };
+use taonet_api::secrets::OF_SDK;
 use taonet_chain::keys::DEV_ACCOUNTS;
-use taonet_node::{config::OF_SDK, files};
 use taonet_simulator::harness::keys::{self, KeyName};
+use taonet_support::files;
 
 /// Names with their URIs. Output shows the first name of an account.
 pub(crate) type Names = Vec<(String, String)>;

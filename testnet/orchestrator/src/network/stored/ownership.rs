@@ -13,7 +13,7 @@ use std::{
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
 };
-use taonet_node::files;
+use taonet_support::files;
 
 pub(crate) fn is_ours(dir: &Path) -> bool {
     files::check_own_folder(dir).is_ok() && Marker::of_ownership(dir).is_set()

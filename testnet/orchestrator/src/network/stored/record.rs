@@ -34,13 +34,15 @@ use std::{
     os::unix::fs::DirBuilderExt,
     path::{Component, Path, PathBuf},
 };
+use taonet_api::{ApiError, Client, client::Access, network_id::NetworkId};
 use taonet_chain::{
     AccountId,
     genesis::{DEV_NETUID, extras::REVISION},
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{ApiError, Client, NetworkId, client::Access, config::Settings, files, pid_note};
+use taonet_node::config::Settings;
 use taonet_simulator::explain::roles::NeuronRole;
+use taonet_support::{files, pid_note};
 
 /// The version of the file format.
 pub const SCHEMA: u32 = 1;

@@ -19,7 +19,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, OnceLock, PoisonError},
 };
-use taonet_node::files;
+use taonet_support::files;
 
 /// It is set by [`enable`].
 static CACHE: OnceLock<Mutex<Option<Cached>>> = OnceLock::new();

@@ -7,8 +7,7 @@ use super::record::{NetworkRecord, NodeRecord};
 use crate::network::faults::links::Quorum;
 use std::io::{self, Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
-use taonet_node::files;
-use taonet_simulator::layout::pastable;
+use taonet_support::{files, layout::pastable};
 
 /// Nodes have the development keys with numbers below this.
 pub(crate) const KEYS: u16 = 128;

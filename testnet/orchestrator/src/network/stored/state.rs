@@ -48,14 +48,10 @@ use std::{
     path::Path,
     time::{SystemTime, UNIX_EPOCH},
 };
+use taonet_api::{ApiError, proto, secrets::load_key};
 use taonet_chain::Genesis;
 use taonet_consensus::Production;
-use taonet_node::{
-    ApiError,
-    config::load_key,
-    proto,
-    store::{Saved, Syncs},
-};
+use taonet_node::store::{Saved, Syncs};
 use taonet_simulator::explain::roles::NeuronRole;
 
 /// The largest number of neurons in a state file, with those that have no program.

@@ -12,8 +12,9 @@ use std::{
     os::unix::fs::OpenOptionsExt,
     path::Path,
 };
+use taonet_api::secrets;
 use taonet_chain::Keypair;
-use taonet_node::{config, store::Syncs};
+use taonet_node::store::Syncs;
 
 /// Whether the network in this folder syncs.
 pub(crate) fn of(network: &Path) -> Syncs {
@@ -76,7 +77,7 @@ fn unless_forbidden(result: io::Result<()>) -> io::Result<()> {
 /// Writes the key of one of a network's nodes or neurons.
 pub(crate) fn save_key(network: &Path, file: &Path, key: &Keypair) -> io::Result<()> {
     match of(network) {
-        Syncs::On => config::save_key(file, key),
+        Syncs::On => secrets::save_key(file, key),
         Syncs::Off => File::options()
             .write(true)
             .create_new(true)

@@ -22,8 +22,7 @@ use std::{
     os::unix::fs::{DirBuilderExt, MetadataExt},
     path::{Path, PathBuf},
 };
-use taonet_chain::text::quoted;
-use taonet_node::files;
+use taonet_support::{files, text::quoted};
 
 /// How many networks the trash keeps.
 const MAX_NETWORKS: usize = 10;

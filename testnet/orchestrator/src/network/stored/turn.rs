@@ -18,7 +18,8 @@ use std::{
     path::Path,
     time::{Duration, Instant},
 };
-use taonet_node::{ApiError, files};
+use taonet_api::ApiError;
+use taonet_support::files;
 
 /// Most turns are shorter than this, and a wait for them is not worth a line.
 const SILENT_WAIT: Duration = Duration::from_secs(1);

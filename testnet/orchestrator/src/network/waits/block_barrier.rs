@@ -20,8 +20,9 @@ use crate::network::{
     waits,
 };
 use std::time::Duration;
+use taonet_api::{ApiError, Client};
 use taonet_chain::{Keypair, roles::payments::customer_key};
-use taonet_node::{ApiError, Client, roles::Activity};
+use taonet_neuron::roles::Activity;
 use tokio::time::{Instant, sleep};
 
 /// How long a block waits. A round that takes longer goes on during the next blocks.

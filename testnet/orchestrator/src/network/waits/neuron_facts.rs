@@ -21,11 +21,11 @@ use std::{
     collections::{BTreeMap, btree_map::Entry},
     env,
 };
-use taonet_chain::AccountId;
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
     proto::{Metagraph, Neuron, Subnet},
 };
+use taonet_chain::AccountId;
 use taonet_subnets::values;
 
 /// The environment variable with the names of the neurons that may crash, separated by commas.
@@ -201,7 +201,7 @@ mod tests {
     async fn a_failed_request_is_no_dissolved_subnet() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address").to_string();
-        let client = taonet_node::client::Access::default().lazy(&address).expect("a client");
+        let client = taonet_api::client::Access::default().lazy(&address).expect("a client");
         tokio::spawn(async move { while listener.accept().await.is_ok() {} });
         metagraph(&client, 1).await.expect_err("the connection closes");
     }

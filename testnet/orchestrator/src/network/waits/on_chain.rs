@@ -1,14 +1,14 @@
 //! What the chain says about a neuron and its subnet.
 
 use std::{net::SocketAddr, time::Duration};
+use taonet_api::{
+    ApiError, Client,
+    proto::{Metagraph, Neuron},
+};
 use taonet_chain::{
     Code,
     ledger::epochs::{self, Mechanism},
     state::MemoryState,
-};
-use taonet_node::{
-    ApiError, Client,
-    proto::{Metagraph, Neuron},
 };
 use tokio::{net::TcpStream, time::timeout};
 

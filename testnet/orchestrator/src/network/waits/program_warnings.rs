@@ -12,7 +12,7 @@ use std::{
     collections::BTreeSet,
     sync::{Mutex, PoisonError},
 };
-use taonet_node::{ApiError, Client};
+use taonet_api::{ApiError, Client};
 
 /// The warnings about what the programs have done so far. What no node answers is left out.
 pub async fn of(record: &NetworkRecord) -> Vec<String> {

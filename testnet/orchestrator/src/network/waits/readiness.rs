@@ -14,7 +14,7 @@ use crate::{
     screen::Screen,
 };
 use std::collections::BTreeMap;
-use taonet_node::{ApiError, Client, proto::Production};
+use taonet_api::{ApiError, Client, proto::Production};
 use taonet_subnets::neurons::MinerPolicy;
 use tokio::time::{Instant, timeout};
 

@@ -13,7 +13,7 @@ use crate::{
     screen::Screen,
 };
 use std::{collections::BTreeSet, time::Duration};
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use tokio::time::{sleep, timeout};
 
 /// How often a wait asks the nodes for refusals.
@@ -120,8 +120,8 @@ pub async fn warn_during<T>(record: &NetworkRecord, work: impl Future<Output = T
 mod tests {
     use super::*;
     use CallOutcome::{Committed, Executed, Failed, FailedAtReveal, Refused, Revealed};
+    use taonet_api::proto::AccountCall;
     use taonet_chain::CallError;
-    use taonet_node::proto::AccountCall;
 
     fn call(block: u64, result: CallOutcome) -> Row {
         let has_error = matches!(result, Refused | Failed | FailedAtReveal);

@@ -12,7 +12,7 @@
 
 use crate::network::{node::system_failure, stored::record::NeuronRecord};
 use std::{fs::File, io, time::Duration};
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 
 /// A validator whose program starts when this value is dropped.
 pub struct HeldBack {

@@ -13,8 +13,9 @@ use crate::network::{
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use taonet_api::{ApiError, Client, proto::Neuron};
 use taonet_chain::{CallError, Code, params::ParamId};
-use taonet_node::{ApiError, Client, files, proto::Neuron};
+use taonet_support::files;
 
 /// When a program was started.
 #[derive(Default, Serialize, Deserialize)]

@@ -25,7 +25,7 @@ use crate::{
     screen::Screen,
 };
 use std::time::Duration;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use tokio::time::{sleep, timeout};
 
 /// How many of the missing things are named, and for how many programs the logs are quoted.

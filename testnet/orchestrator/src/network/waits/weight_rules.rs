@@ -15,8 +15,8 @@ use crate::network::stored::{
     names::spelled,
     record::{NetworkRecord, NeuronRecord},
 };
+use taonet_api::{ApiError, Client, ErrorName, secrets::parse_secret};
 use taonet_chain::{Call, CallError, Code, Hash, calls::COMMIT_REVEAL_VERSION, params::ParamId};
-use taonet_node::{ApiError, Client, ErrorName, config::parse_secret};
 
 /// Why the chain would refuse the weights of a validator in the next block; `None` if it would take them.
 pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Option<ApiError>, ApiError> {

@@ -1,7 +1,6 @@
 //! The halvings of each subnet's alpha. They follow the rule of TAO, but each subnet counts its own alpha.
 
 use crate::explain::amount;
-use crate::layout::pastable;
 use serde::Serialize;
 use taonet_chain::{
     BlockContext, Hash,
@@ -17,6 +16,7 @@ use taonet_subnets::{
     amount::MAX_SUPPLY,
     halving::{alpha_emission, halvings},
 };
+use taonet_support::layout::pastable;
 
 /// The next halving of a subnet's alpha. Amounts are in base units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

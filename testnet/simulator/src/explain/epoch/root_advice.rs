@@ -5,7 +5,6 @@ use super::{Epoch, Neuron};
 use crate::{
     explain::{Names, percent, whole},
     figures::rounded,
-    layout::pastable,
 };
 use taonet_chain::{
     AccountId, BlockContext, Call, Hash, dispatch,
@@ -15,8 +14,8 @@ use taonet_chain::{
         subnets::{self, ROOT},
     },
     state::{Overlay, StateRead},
-    text::quoted,
 };
+use taonet_support::{layout::pastable, text::quoted};
 
 /// The least TAO that a command proposes to stake on root.
 const ROOT_STAKE: f64 = 1_000.0;

@@ -1,8 +1,8 @@
 //! The participants that can earn on a subnet, and the sentences that say why their rewards are missing or low.
 
-use crate::layout::pastable;
 use serde::Serialize;
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
+use taonet_support::layout::pastable;
 
 /// The ways of earning on a subnet.
 #[allow(missing_docs)]
@@ -149,7 +149,7 @@ pub fn why_no_alpha(
             "registration is off: sudo can run `taonet hparams set registration_allowed true --netuid {netuid}`"
         ))
     } else {
-        let key = owner_key().map_or_else(|| "COLDKEY".to_owned(), |key| taonet_chain::text::quoted(&key));
+        let key = owner_key().map_or_else(|| "COLDKEY".to_owned(), |key| taonet_support::text::quoted(&key));
         pastable(format!("it has not started: its owner can run `taonet subnets start -u {netuid} -k {key}`"))
     })
 }

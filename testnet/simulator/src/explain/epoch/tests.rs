@@ -311,7 +311,9 @@ fn check_changes(earlier: &Ran, later: &Ran, names: &Names) -> Vec<Kind> {
                 later.facts.block
             );
         }
-        assert!(screen::change(&found).lines().all(|line| line.chars().count() <= crate::layout::WIDTH));
+        assert!(
+            screen::change(&found).lines().all(|line| line.chars().count() <= taonet_support::layout::WIDTH)
+        );
         kinds.extend(found.causes.iter().map(|cause| cause.kind));
     }
     kinds

@@ -2,7 +2,7 @@
 
 use super::{Page, rounded};
 use crate::explain::collateral::Locked;
-use crate::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The text about collateral; empty if there is none.
 pub fn collateral(all: &[Locked]) -> String {

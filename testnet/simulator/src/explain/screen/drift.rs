@@ -2,8 +2,8 @@
 
 use super::{Page, amount, grouped, percent, price_of_whole};
 use crate::explain::drift::Drift;
-use crate::layout::pastable;
 use taonet_chain::ledger::subnets::ROOT;
+use taonet_support::layout::pastable;
 
 /// The text about the movement of a price.
 pub fn drift(drift: &Drift) -> String {

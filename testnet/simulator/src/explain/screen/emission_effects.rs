@@ -2,7 +2,7 @@
 
 use super::{Page, grouped, percent, title};
 use crate::explain::emission::{Emission, GateEffect, Gated, SplitEffect, Waiting};
-use crate::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// Adds the emission gate's threshold (the *bar*), and what each subnet gains or loses at the gate.
 pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {

@@ -13,12 +13,9 @@ use super::{
     grouped, percent,
     price::{Price, Trade},
 };
-use crate::layout::pastable;
-use crate::{
-    figures::{self, price_of_whole, rounded, share},
-    layout::{self, Column, ColumnKind, Table},
-};
+use crate::figures::{self, price_of_whole, rounded, share};
 use taonet_chain::params::rules::Share;
+use taonet_support::layout::{self, Column, ColumnKind, Table, pastable};
 
 /// Adds a step to a page. Takes the page, a label, and the arguments of `format!`.
 macro_rules! step {

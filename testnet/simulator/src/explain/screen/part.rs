@@ -22,8 +22,8 @@ use crate::explain::{
     },
     ratio,
 };
-use crate::layout::pastable;
 use std::cmp::Reverse;
+use taonet_support::layout::pastable;
 
 /// One kind of payment.
 #[derive(Clone, Copy, Debug)]

@@ -8,8 +8,8 @@ use crate::explain::{
     removal::{Candidate, Ranking, Removal, Removed},
     stake::{Kind, Position, Stake, StakeChange},
 };
-use crate::layout::pastable;
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
+use taonet_support::layout::pastable;
 
 /// The maximum number of past trades, or past removals, that a text lists.
 const MAX_PAST: usize = 8;

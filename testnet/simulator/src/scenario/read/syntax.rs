@@ -1,8 +1,9 @@
 //! Deserializes a file, and adds hints to the parser's errors.
 
 use super::{Document, HarnessError, Value, lints, nearest};
+use crate::scenario::pasted;
 use serde::de::DeserializeOwned;
-use taonet_chain::genesis::{dumps, runtime::read_toml};
+use taonet_chain::genesis::runtime::read_toml;
 
 /// Fails if the file is not TOML.
 pub(super) fn check_syntax(file: &Document) -> Result<(), HarnessError> {
@@ -19,7 +20,7 @@ pub(super) fn deserialize<T: DeserializeOwned>(file: &Document) -> Result<T, Har
 fn unreadable(file: &Document, span: Option<std::ops::Range<usize>>, message: &str) -> HarnessError {
     let text = file.text();
     let at = span.map_or(0, |span| span.start);
-    if let Some(sentence) = dumps::unreadable(text, at) {
+    if let Some(sentence) = pasted::unreadable(text) {
         return HarnessError::at(text, at, sentence);
     }
 

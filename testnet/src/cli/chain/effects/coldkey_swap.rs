@@ -17,12 +17,12 @@ use crate::cli::{
     output::{Output, for_stderr},
 };
 use clap::ArgMatches;
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Hash, dispatch,
     ledger::{accounts, params, swaps},
     state::{Overlay, StateRead},
 };
-use taonet_node::ApiError;
 
 /// A swap that is about to be announced.
 #[derive(Clone, Copy)]

@@ -1,7 +1,7 @@
 //! Notices when TAO that was minted by hand causes a halving.
 
 use crate::cli::output::amount;
-use taonet_node::Client;
+use taonet_api::Client;
 use taonet_subnets::{amount::Tao, halving::block_emission};
 
 /// A note if the block emission has changed with the block at `height`. `None` also if the node does not answer.

@@ -11,6 +11,7 @@ use crate::cli::{
     chain::money_events::{BasketClaimed, CollateralLocked, RootClaimed, StakeAdded, StakeRemoved, sum},
     output::{figures, rounded},
 };
+use taonet_api::ApiError;
 use taonet_chain::{
     Call,
     call::stake_flow::{Kind, StakeFlow},
@@ -18,7 +19,6 @@ use taonet_chain::{
     ledger::{authorities, neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
-use taonet_node::ApiError;
 use taonet_simulator::explain::{
     epoch::pay::{Pay, Role, of_stakers},
     roles::largest_validator,

@@ -10,8 +10,8 @@
 use super::{NeuronOptions, Node, disagreement, execute, next_epoch_hint};
 use crate::cli::output::{CliError, wrap};
 use serde_json::{Value, json};
+use taonet_api::proto;
 use taonet_chain::{AccountId, Event, event::EventKind};
-use taonet_node::proto;
 use taonet_simulator::explain::{
     epoch::{
         Epoch,
@@ -20,7 +20,7 @@ use taonet_simulator::explain::{
     },
     grouped, removal, screen,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The numbers of the events of hotkey swaps.
 const SWAPS: [u8; 2] = [EventKind::HotkeySwapped.number(), EventKind::HotkeySwappedOnSubnet.number()];

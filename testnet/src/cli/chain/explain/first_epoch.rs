@@ -4,7 +4,7 @@
 use super::Node;
 use crate::cli::{networks::stall_reports, output::CliError};
 use std::time::Duration;
-use taonet_node::{ApiError, Client, proto::Production};
+use taonet_api::{ApiError, Client, proto::Production};
 use tokio::time::sleep;
 
 /// The first epoch is near if the blocks until then are due within this time.

@@ -1,7 +1,8 @@
 //! Finds the validators of a metagraph for the live page, the explorer and `taonet top`.
 
 use std::collections::BTreeSet;
-use taonet_node::{directory::Members, proto};
+use taonet_api::proto;
+use taonet_node::directory::Members;
 use taonet_simulator::explain::roles::{NeuronRole, RoleFacts};
 
 /// The hotkeys of the neurons that are called validators. `neurons` is the whole metagraph of the subnet.

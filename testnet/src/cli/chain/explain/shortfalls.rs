@@ -8,7 +8,7 @@ use taonet_simulator::explain::{
     epoch::pay::{Participant, Pay, Shortfall},
     screen,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The most subnets whose epochs run again for one screen.
 const MAX_SUBNETS: usize = 8;

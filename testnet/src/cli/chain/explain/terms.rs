@@ -22,11 +22,11 @@ use std::{ffi::OsString, process::ExitCode};
 use taonet_chain::params::{Param, Scope, names};
 use taonet_node::cli::Global;
 use taonet_orchestrator::network::record::{Home, NetworkRecord};
-use taonet_simulator::layout::pastable;
 use taonet_simulator::{
     explain::error,
     scenario::{facts, file::nearest},
 };
+use taonet_support::layout::pastable;
 
 /// Two tables: the book's glossary, and the rarer words.
 const GLOSSARY: &str = concat!(include_str!("glossary.txt"), include_str!("terms.txt"));

@@ -2,12 +2,12 @@
 //!
 //! A node of an earlier release cannot send them in bulk. It is asked for the state of each epoch instead.
 
-use taonet_chain::{Code, Genesis};
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
     client::{BlockingClient, history::PastEpoch},
     proto,
 };
+use taonet_chain::{Code, Genesis};
 use taonet_orchestrator::screen::Screen;
 use taonet_simulator::explain::{grouped, payout::Payout};
 

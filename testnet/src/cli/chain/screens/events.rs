@@ -14,12 +14,12 @@ use crate::cli::{
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
+use taonet_api::{Client, proto};
 use taonet_chain::{
     Call,
     ethereum::{Address, keccak},
     event::EventKind,
 };
-use taonet_node::{Client, proto};
 
 const MINERS_PAID: &str = EventKind::IncentiveAlphaEmittedToMiners.name();
 

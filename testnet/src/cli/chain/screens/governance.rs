@@ -14,7 +14,7 @@ use crate::cli::{
     },
 };
 use serde_json::Value;
-use taonet_node::proto;
+use taonet_api::proto;
 
 /// Formats a future block and its distance from the current `height`: `block 1,240 (in 6)`.
 fn later(block: u64, height: u64) -> String {

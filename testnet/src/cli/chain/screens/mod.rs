@@ -32,9 +32,9 @@ use std::{
     fmt::Write,
     time::{Duration, UNIX_EPOCH},
 };
+use taonet_api::proto;
 use taonet_chain::event::EventKind;
-use taonet_node::proto;
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
     let proto::Status { network, era, consensus_mode, .. } = status;

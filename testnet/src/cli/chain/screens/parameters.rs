@@ -4,9 +4,9 @@ use crate::cli::{
     input::names::Names,
     output::table::{Fields, Table},
 };
+use taonet_api::proto;
 use taonet_chain::params::{Param, ParamId, Unit};
-use taonet_node::proto;
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// What the parameters with [`Unit::Count`] count. The others, such as a version, are plain numbers.
 const COUNTED: &[(&str, &[ParamId])] = &[

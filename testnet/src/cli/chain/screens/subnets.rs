@@ -15,11 +15,12 @@ use crate::cli::{
         wrap,
     },
 };
+use taonet_api::{ApiError, Client, proto};
 use taonet_chain::{AccountId, params::ParamId};
-use taonet_node::{ApiError, Client, proto, roles::MinerScore};
+use taonet_neuron::roles::MinerScore;
 use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
-use taonet_simulator::layout::pastable;
 use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
+use taonet_support::layout::pastable;
 
 /// The network's rules about root. A subnet's figures depend on them, but a node does not send them along.
 #[derive(Clone, Copy)]

@@ -146,7 +146,7 @@ fn the_list_of_subnets() {
 
 #[test]
 fn a_failed_transaction_shows_why_and_what_to_try() {
-    let error = taonet_node::ApiError::from(taonet_chain::CallError::NotEnoughBalanceToStake).to_detail();
+    let error = taonet_api::ApiError::from(taonet_chain::CallError::NotEnoughBalanceToStake).to_detail();
     let text = executed(
         &proto::ExecutedTransaction {
             id: "ab".repeat(32),
@@ -483,7 +483,7 @@ fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
     ]
     .map(|(uid, score, last_score, why)| {
         let (method, why) = (String::new(), why.to_owned());
-        let miner = taonet_node::roles::MinerScore {
+        let miner = taonet_neuron::roles::MinerScore {
             uid,
             hotkey: None,
             method,

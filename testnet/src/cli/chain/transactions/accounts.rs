@@ -9,6 +9,7 @@ use super::arguments::Subnet;
 use crate::cli::chain::commands::{ChainCommand, tx};
 use clap::Args;
 use std::net::IpAddr;
+use taonet_api::ApiError;
 use taonet_chain::{
     AxonInfo, Call, Hash, PrometheusInfo,
     call::{Field, Identity, Voucher},
@@ -16,7 +17,6 @@ use taonet_chain::{
     extrinsic::codec::Encode,
     ledger::swaps::coldkey_hash,
 };
-use taonet_node::ApiError;
 use taonet_subnets::amount::Tao;
 
 /// The commands for axons, commitments, identities and hotkey ownership.

@@ -3,8 +3,8 @@
 use crate::cli::input::names::Names;
 use clap::{Args, ValueEnum};
 use std::str::FromStr;
+use taonet_api::ApiError;
 use taonet_chain::{AccountId, params::ROOT};
-use taonet_node::ApiError;
 use taonet_subnets::{
     Error,
     amount::{Alpha, RAO_PER_TAO, Tao},

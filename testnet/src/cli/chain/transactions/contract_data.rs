@@ -3,8 +3,8 @@
 use super::arguments::Subnet;
 use crate::cli::chain::commands::{ChainCommand, tx};
 use clap::Args;
+use taonet_api::ApiError;
 use taonet_chain::{Call, ethereum::Address};
-use taonet_node::ApiError;
 use taonet_subnets::amount::Tao;
 
 pub(super) fn commands() -> Vec<ChainCommand> {

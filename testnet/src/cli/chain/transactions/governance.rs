@@ -16,12 +16,12 @@ use crate::cli::{
     input::{names::Names, parameters, spellings},
 };
 use clap::{Args, ValueEnum, parser::ValueSource};
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId, Authority, Call, ConsensusMode, Inner,
     ledger::governance::HOLDERS,
     params::{Param, ParamId},
 };
-use taonet_node::ApiError;
 use taonet_subnets::{amount::Tao, values};
 
 /// The argument that selects the whole network instead of a subnet.

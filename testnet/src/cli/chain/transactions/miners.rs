@@ -14,12 +14,12 @@ use crate::cli::{
 };
 use clap::Args;
 use std::num::NonZeroUsize;
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId, Call, CallError, Hash,
     ledger::{added_params, governance::governance, neurons, params, subnets, work},
     state::StateRead,
 };
-use taonet_node::ApiError;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     collateral::limit_price,

@@ -15,8 +15,8 @@ use std::{
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
+use taonet_api::ApiError;
 use taonet_chain::{AccountId, Hash};
-use taonet_node::ApiError;
 use taonet_subnets::registration::{historic::Work, work::Challenge};
 use tokio::sync::mpsc;
 

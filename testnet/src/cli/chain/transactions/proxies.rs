@@ -25,6 +25,7 @@ use crate::cli::{
 };
 use clap::Args;
 use serde::Serialize;
+use taonet_api::ApiError;
 use taonet_chain::{
     AccountId, Call, CallError, Hash, ProxyType,
     call::SMALL_TRANSFER,
@@ -35,7 +36,6 @@ use taonet_chain::{
     params::ParamId,
     state::StateRead,
 };
-use taonet_node::ApiError;
 
 /// Returns the commands of the group `proxy`.
 pub(super) fn commands() -> Vec<ChainCommand> {

@@ -13,13 +13,13 @@ use crate::cli::{
 };
 use clap::Args;
 use serde::Serialize;
+use taonet_api::{ApiError, Client};
 use taonet_chain::{
     AccountId, Call, CallError,
     ledger::{emission, subnets},
     params::{Param, ParamId},
     state::StateRead,
 };
-use taonet_node::{ApiError, Client};
 use taonet_subnets::emission::split::{Split, WHOLE};
 
 pub(super) fn commands() -> Vec<ChainCommand> {

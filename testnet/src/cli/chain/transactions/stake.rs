@@ -14,8 +14,8 @@ use crate::cli::{
     input::names::Names,
 };
 use clap::{Args, ValueEnum};
+use taonet_api::ApiError;
 use taonet_chain::{AccountId, Call, RootClaimType, ledger::stakes, state::StateRead};
-use taonet_node::ApiError;
 use taonet_subnets::{
     Error,
     amount::{Alpha, RAO_PER_TAO, Tao},

@@ -27,13 +27,13 @@ use crate::cli::{
 };
 use clap::Args;
 use std::num::NonZeroUsize;
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     AccountId, Call, Code, Hash,
     call::SubnetIdentity,
     ledger::{governance::governance, subnets::ROOT},
     params::{ParamId, rules::Registration},
 };
-use taonet_node::{ApiError, ErrorName};
 use taonet_subnets::{amount::Tao, yuma::mechanisms::WHOLE};
 
 /// The commands that create subnets and register neurons.

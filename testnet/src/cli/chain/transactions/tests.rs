@@ -14,6 +14,7 @@ use crate::cli::{
     chain_commands,
     input::names::Names,
 };
+use taonet_api::{ApiError, proto};
 use taonet_chain::{
     AccountId, Authority, AxonInfo, Call, ConsensusMode, Hash, Keypair, PrometheusInfo, RootClaimType,
     beacon::{LocalBeacon, Opened},
@@ -21,7 +22,6 @@ use taonet_chain::{
     ledger::swaps::coldkey_hash,
     params::Param,
 };
-use taonet_node::{ApiError, proto};
 use taonet_simulator::harness::keys::KeyName;
 use taonet_subnets::{amount::Alpha, yuma::submission::WeightsPayload};
 

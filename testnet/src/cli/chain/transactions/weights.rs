@@ -31,6 +31,7 @@ use crate::cli::{
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use std::{io::ErrorKind, path::PathBuf};
+use taonet_api::{ApiError, ErrorName, proto};
 use taonet_chain::{
     AccountId, Call, CallError, Code, Hash, Reveal,
     beacon::{round_key, seal},
@@ -40,14 +41,13 @@ use taonet_chain::{
     params::ParamId,
     roles,
 };
-use taonet_node::{ApiError, ErrorName, proto};
 use taonet_orchestrator::network::record::Home;
 use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
-use taonet_simulator::layout::pastable;
 use taonet_subnets::yuma::{
     mechanisms::storage_index,
     submission::{Commitment, WeightsPayload},
 };
+use taonet_support::layout::pastable;
 
 /// The number of `u16` values in a random salt.
 const SALT_NUMBERS: usize = 8;
@@ -257,7 +257,7 @@ impl Secret {
     /// Reads the secret of a commit, if the commit was made on this computer.
     fn find(hash: &Hash) -> Result<Option<(Secret, PathBuf)>, ApiError> {
         let file = file(hash);
-        let text = match taonet_node::files::read(&file) {
+        let text = match taonet_support::files::read(&file) {
             Ok(text) => text,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(system(file.display(), &error)),

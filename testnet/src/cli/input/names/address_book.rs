@@ -13,13 +13,14 @@ use crate::cli::input::{
     shared_network,
 };
 use std::{collections::HashSet, time::Instant};
+use taonet_api::secrets;
 use taonet_chain::{
     AccountId,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
-use taonet_node::{cli::Global, config};
+use taonet_node::cli::Global;
 use taonet_orchestrator::network::{
     plan::{self, Preset},
     record::{NetworkRecord, NeuronRecord},
@@ -40,7 +41,7 @@ pub(super) struct Name {
 
 impl Name {
     pub(super) fn account(&self) -> Option<AccountId> {
-        config::hex_bytes(&self.key).map(AccountId)
+        secrets::hex_bytes(&self.key).map(AccountId)
     }
 }
 
@@ -125,7 +126,7 @@ impl Known {
         self.fallbacks += built_in;
         self.is_for_sdk = matches!(preset, Some(Preset::Localnet | Preset::Sdk));
         if preset == Some(Preset::Localnet) {
-            self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", config::OF_SDK)));
+            self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", secrets::OF_SDK)));
         }
     }
 }

@@ -18,8 +18,9 @@ use std::{
     sync::{PoisonError, atomic::Ordering},
     thread,
 };
+use taonet_api::{ApiError, ErrorName, proto, secrets::hex_bytes};
 use taonet_chain::{AccountId, Code, Keypair};
-use taonet_node::{ApiError, ErrorName, config::hex_bytes, files, proto};
+use taonet_support::files;
 
 impl Names {
     /// Records that this command changes nothing, so that ambiguous digits can safely be read as a seed.

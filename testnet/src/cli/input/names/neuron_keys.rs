@@ -20,8 +20,8 @@ use std::{
     path::Path,
     sync::{MutexGuard, PoisonError},
 };
+use taonet_api::{ApiError, secrets::OF_SDK};
 use taonet_chain::{AccountId, ledger::stakes, state::StateRead};
-use taonet_node::{ApiError, config::OF_SDK};
 use taonet_orchestrator::network::stored::names::is_development;
 use taonet_simulator::harness::keys::{KeyName, uri};
 

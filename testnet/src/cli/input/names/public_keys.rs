@@ -5,13 +5,13 @@
 
 use super::Names;
 use std::{collections::BTreeSet, sync::PoisonError};
+use taonet_api::secrets::{self, OF_SDK};
 use taonet_chain::{
     AccountId, Call,
     encoding::to_borsh,
     ethereum::{Address, DEV_KEYS},
     keys::DEV_ACCOUNTS,
 };
-use taonet_node::config::{self, OF_SDK};
 use taonet_orchestrator::network::stored::names::is_development;
 
 impl Names {
@@ -43,14 +43,14 @@ impl Names {
         let mut accounts = self.0.public_keys.lock().unwrap_or_else(PoisonError::into_inner).clone();
 
         let uris = DEV_ACCOUNTS.iter().flat_map(|uri| [(*uri).to_owned(), format!("{OF_SDK}{uri}")]);
-        accounts.extend(uris.filter_map(|uri| Some(config::parse_secret(&uri).ok()?.account())));
+        accounts.extend(uris.filter_map(|uri| Some(secrets::parse_secret(&uri).ok()?.account())));
         accounts
             .extend(DEV_KEYS.iter().filter_map(|(address, _)| Some(Address::from_hex(address)?.account())));
 
         let mut known = self.known();
         known.read(self.global(), &self.0.words);
         let named = known.all.iter().filter(|entry| entry.uri.as_deref().is_some_and(is_development));
-        accounts.extend(named.filter_map(|entry| config::hex_bytes(&entry.key).map(AccountId)));
+        accounts.extend(named.filter_map(|entry| secrets::hex_bytes(&entry.key).map(AccountId)));
 
         accounts
     }

@@ -5,10 +5,10 @@ use crate::cli::input::{
     command_line::{CommandLine, KEY, may_be_secret},
     keys,
 };
-use taonet_chain::{AccountId, keys::DEV_ACCOUNTS, text::quoted};
-use taonet_node::config;
+use taonet_api::secrets;
+use taonet_chain::{AccountId, keys::DEV_ACCOUNTS};
 use taonet_orchestrator::network::stored::names::is_development;
-use taonet_simulator::layout::pastable;
+use taonet_support::{layout::pastable, text::quoted};
 
 /// Stands for a key that this computer does not have.
 const UNKNOWN_KEY: &str = "KEY";
@@ -46,8 +46,8 @@ impl Names {
         }
 
         // A localnet uses the SDK's development keys, which have no names.
-        let mut of_sdk = DEV_ACCOUNTS.into_iter().map(|uri| format!("{}{uri}", config::OF_SDK));
-        let found = of_sdk.find(|uri| config::parse_secret(uri).is_ok_and(|key| key.account() == *account));
+        let mut of_sdk = DEV_ACCOUNTS.into_iter().map(|uri| format!("{}{uri}", secrets::OF_SDK));
+        let found = of_sdk.find(|uri| secrets::parse_secret(uri).is_ok_and(|key| key.account() == *account));
         found.unwrap_or_else(|| UNKNOWN_KEY.to_owned())
     }
 
@@ -76,7 +76,7 @@ impl Names {
 
     /// Finds an account among the typed addresses and those that have names.
     pub(crate) fn account_where(&self, is_wanted: impl Fn(&AccountId) -> bool) -> Option<AccountId> {
-        let wanted = |key: &str| config::hex_bytes(key).map(AccountId).filter(&is_wanted);
+        let wanted = |key: &str| secrets::hex_bytes(key).map(AccountId).filter(&is_wanted);
         let typed = self.0.words.iter().filter_map(|word| word.parse().ok()).find(&is_wanted);
         typed.or_else(|| wanted(&self.search(|entry| wanted(&entry.key).is_some())?.key))
     }

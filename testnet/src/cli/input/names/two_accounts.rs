@@ -10,8 +10,8 @@
 use super::{Names, address_book::Name, ask, hex_accounts::exists};
 use crate::cli::{input::keys, output};
 use std::{env, sync::atomic::Ordering};
+use taonet_api::{ApiError, ErrorName, secrets::OF_SDK};
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_node::{ApiError, ErrorName, config::OF_SDK};
 use taonet_simulator::harness::keys::KeyName;
 use taonet_subnets::amount::RAO_PER_TAO;
 

@@ -2,11 +2,11 @@
 
 use crate::cli::chain::effects::halving;
 use serde_json::Value;
-use taonet_chain::{CallError, drand::Due, event::EventKind};
-use taonet_node::{
+use taonet_api::{
     Client,
     proto::{Block, Event},
 };
+use taonet_chain::{CallError, drand::Due, event::EventKind};
 
 pub(super) async fn of_block(client: &Client, block: &Block) -> Vec<String> {
     let mut warnings = Vec::new();

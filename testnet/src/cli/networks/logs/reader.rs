@@ -18,8 +18,8 @@ use std::{
     os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
 };
-use taonet_node::telemetry::log_file;
 use taonet_orchestrator::network::process::wait_until;
+use taonet_support::logging::log_file;
 
 /// How many bytes are read at a time.
 const CHUNK_BYTES: u64 = 1 << 20;
@@ -286,7 +286,7 @@ mod tests {
         }
 
         fn write(&self, bytes: &[u8]) {
-            taonet_node::files::append(&self.path())
+            taonet_support::files::append(&self.path())
                 .and_then(|mut file| file.write_all(bytes))
                 .expect("written");
         }

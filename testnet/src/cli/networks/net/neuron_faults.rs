@@ -16,8 +16,8 @@ use taonet_orchestrator::network::{
     record::NetworkRecord,
     waits::readiness,
 };
-use taonet_simulator::layout::pastable;
 use taonet_subnets::values;
+use taonet_support::layout::pastable;
 
 /// The period of a limit on requests unless `--per` gives another, in milliseconds.
 const MINUTE_MS: u64 = 60_000;

@@ -6,9 +6,9 @@ use crate::cli::{
 };
 use serde_json::json;
 use std::{path::Path, process::ExitCode};
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError, ErrorName,
     cli::Global,
     health::{AskFacts, HealthSnapshot},
 };

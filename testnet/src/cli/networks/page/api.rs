@@ -22,8 +22,9 @@ use std::{
     },
     time::Instant,
 };
+use taonet_api::ApiError;
 use taonet_chain::encoding::expect_serialized;
-use taonet_node::{ApiError, page::Request};
+use taonet_node::page::Request;
 use taonet_simulator::scenario::report::for_page;
 use tokio::{
     sync::{AcquireError, Mutex, OwnedSemaphorePermit, Semaphore},
@@ -190,7 +191,7 @@ fn with_notice(network: &Network) -> serde_json::Value {
 }
 
 /// Adds the readable forms of each parameter's value and range, as the field `shown`.
-fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
+fn with_shown(answer: &taonet_api::proto::Parameters) -> serde_json::Value {
     let mut json = json!(answer);
     for (index, parameter) in answer.parameters.iter().enumerate() {
         let [value, min, max] = [&parameter.value, &parameter.min, &parameter.max]

@@ -10,7 +10,8 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
-use taonet_node::{Client, page::Request};
+use taonet_api::Client;
+use taonet_node::page::Request;
 use tokio::{task::spawn_blocking, time::timeout};
 
 const MAX_AGE: Duration = Duration::from_secs(30);

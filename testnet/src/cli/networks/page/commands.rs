@@ -25,8 +25,8 @@ use std::{
     process::{Command, Stdio},
     time::Duration,
 };
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Code;
-use taonet_node::{ApiError, ErrorName};
 use taonet_orchestrator::network::{process_manager::taonet, record::NetworkRecord};
 use tokio::time::timeout;
 

@@ -31,8 +31,9 @@ use crate::cli::{
 use sentences::ReportedCall;
 use serde_json::Value;
 use std::{collections::BTreeSet, str::FromStr};
+use taonet_api::{ApiError, Client, proto};
 use taonet_chain::{AccountId, Code, Keypair, ethereum::Address};
-use taonet_node::{ApiError, Client, directory::Members, proto};
+use taonet_node::directory::Members;
 use taonet_orchestrator::network::record::NetworkRecord;
 use view::{Section, Text, View, folded, link, linked, text};
 

@@ -33,9 +33,9 @@ use std::{
 use taonet_orchestrator::screen::wrapping::{rewrapped, wrap_fields, wrapped};
 use taonet_simulator::{
     explain::story::Story,
-    layout,
     scenario::record::{EpochRecord, Mark, NeuronRecord},
 };
+use taonet_support::layout;
 use termion::{clear, color, cursor::Goto, style};
 
 const KEYS: &str = "i who earns?  Enter why  Tab view  [ ] subnet  , . epoch  ? keys  q quit";

@@ -7,7 +7,8 @@
 
 use super::read::Network;
 use serde::Serialize;
-use taonet_node::{ErrorName, health::Problem};
+use taonet_api::ErrorName;
+use taonet_node::health::Problem;
 use taonet_orchestrator::network::node::NodeState;
 
 /// The maximum number of nodes in one state that a notice names, and offers a button for.

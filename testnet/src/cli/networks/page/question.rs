@@ -6,10 +6,8 @@ use crate::cli::{
     output::shorten,
 };
 use serde::Serialize;
-use taonet_node::{
-    ApiError,
-    roles::{Sample, SampleAnswer},
-};
+use taonet_api::ApiError;
+use taonet_neuron::roles::{Sample, SampleAnswer};
 use taonet_subnets::neurons::beliefs::{WHOLE, subnets::BuiltIn};
 
 /// The most characters of a miner's guess that the page shows.

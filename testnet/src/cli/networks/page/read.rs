@@ -31,17 +31,15 @@ use std::{
     path::PathBuf,
     sync::{Mutex, PoisonError},
 };
+use taonet_api::{ApiError, Client, client::BlockingClient, proto};
 use taonet_chain::{
     AccountId, Code, Event, Genesis, Keypair, NetworkKind, Receipt, keys::DEV_ACCOUNTS, ledger::subnets,
     query::Price,
 };
 use taonet_node::{
-    ApiError, Client,
     cli::Global,
-    client::BlockingClient,
     directory::{ListedNeuron, Members},
     health::{Problem, Verdict},
-    proto,
 };
 use taonet_orchestrator::network::{endpoint::Endpoint, record::NetworkRecord, time::mode_name};
 use taonet_simulator::{

@@ -29,8 +29,9 @@ use std::{
     thread,
     time::Duration,
 };
+use taonet_api::ApiError;
 use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global};
+use taonet_node::cli::Global;
 use taonet_orchestrator::screen::{WIDTH, wrapping::stdout_width};
 use termion::{
     cursor::HideCursor, event::Key, input::TermRead, raw::IntoRawMode, screen::IntoAlternateScreen,
@@ -181,7 +182,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     let (sender, messages) = sync_channel(16);
     let (choose, chosen) = channel();
     let mut terminal =
-        HideCursor::from(taonet_node::streams::stdout().into_raw_mode()?.into_alternate_screen()?);
+        HideCursor::from(taonet_support::streams::stdout().into_raw_mode()?.into_alternate_screen()?);
 
     // The keyboard, the signals and the polling each have a thread.
     let keys = sender.clone();
@@ -206,7 +207,7 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     let overview = view.overview.clone();
     thread::spawn(move || keep_polling(&polled, overview, &chosen, &polls));
 
-    let has_colors = taonet_node::telemetry::wants_color();
+    let has_colors = taonet_support::logging::wants_color();
     let mut running = Vec::new();
     for message in messages {
         match message {

@@ -2,14 +2,14 @@
 
 use crate::cli::output::wrap;
 use std::collections::{BTreeMap, BTreeSet};
-use taonet_chain::CallError;
-use taonet_node::{
+use taonet_api::{
     ErrorName,
-    health::Verdict,
     proto::{Status, Subnet},
 };
+use taonet_chain::CallError;
+use taonet_node::health::Verdict;
 use taonet_orchestrator::network::record::{NetworkRecord, NeuronRecord, NodeRecord};
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// The authorities and the subnets, according to the node with the highest block.
 pub(super) struct Members {

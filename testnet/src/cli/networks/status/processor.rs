@@ -14,7 +14,7 @@ use std::{
     path::PathBuf,
     time::{Duration, UNIX_EPOCH},
 };
-use taonet_node::{Client, proto::Status};
+use taonet_api::{Client, proto::Status};
 use taonet_orchestrator::network::{
     record::{NetworkRecord, NodeRecord},
     time::Productions,

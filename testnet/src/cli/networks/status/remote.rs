@@ -3,21 +3,23 @@
 use super::verdict;
 use crate::cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table};
 use serde_json::json;
+use taonet_api::{
+    ApiError, Client, ErrorName,
+    client::{Access, BlockingClient},
+};
 use taonet_chain::{
     ConsensusMode,
     ledger::{authorities, params},
 };
 use taonet_node::{
-    ApiError, Client, ErrorName,
     cli::Global,
-    client::{Access, BlockingClient},
     health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
 };
 use taonet_orchestrator::network::{
     health::node_requests::{in_order, in_time},
     remote::export::max_missed_slots,
 };
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 
 pub(super) fn show(global: &Global) -> CommandResult {
     let output = Output::from(global);

@@ -13,7 +13,7 @@ use std::{
 };
 use taonet_chain::AccountId;
 use taonet_node::health::{HealthSnapshot, Kind, Verdict};
-use taonet_simulator::layout::pastable;
+use taonet_support::layout::pastable;
 use tokio::time::{Instant, sleep};
 
 /// How long a problem that may be temporary is tolerated. Nodes reconnect in less time.

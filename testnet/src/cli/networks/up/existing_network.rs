@@ -23,8 +23,9 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     net::Ipv4Addr,
 };
+use taonet_api::proto::Production;
 use taonet_consensus::Production as Stored;
-use taonet_node::{Permission, cli::Global, files, ports, proto::Production};
+use taonet_node::{Permission, cli::Global};
 use taonet_orchestrator::{
     network::{
         Running,
@@ -38,7 +39,7 @@ use taonet_orchestrator::{
     screen::Screen,
 };
 use taonet_simulator::harness::{NetworkSpec, Preset, spec::SDK_SLOT_MS};
-use taonet_simulator::layout::pastable;
+use taonet_support::{files, layout::pastable, ports};
 
 /// The options that have an effect only when a network is created.
 const FIXED: [&str; 11] = [

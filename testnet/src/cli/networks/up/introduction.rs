@@ -8,7 +8,7 @@ use crate::cli::{
     networks::status::substrate,
     output::{CliError, system},
 };
-use taonet_node::proto::Production;
+use taonet_api::proto::Production;
 use taonet_orchestrator::{
     network::{
         plan::Preset,
@@ -19,9 +19,8 @@ use taonet_orchestrator::{
         wrapping::{progress_width, stderr_width, wrapped},
     },
 };
-use taonet_simulator::layout::pastable;
-use taonet_simulator::layout::stack_descriptions;
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
+use taonet_support::layout::{pastable, stack_descriptions};
 
 impl Up {
     /// Prints the endpoints, some commands to try, and how to stop the network.

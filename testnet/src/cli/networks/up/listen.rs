@@ -131,8 +131,6 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
 
     let warning = " The keys are public: a remote client can spend any account's TAO, and sign as sudo or as an \
                    authority. Mining, reverts, the block mode and link faults are available only on this computer.\n";
-    screen.line(taonet_simulator::layout::fit(
-        warning,
-        taonet_orchestrator::screen::wrapping::progress_width(),
-    ));
+    screen
+        .line(taonet_support::layout::fit(warning, taonet_orchestrator::screen::wrapping::progress_width()));
 }

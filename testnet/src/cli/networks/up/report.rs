@@ -6,12 +6,12 @@ use crate::cli::{
 };
 use serde_json::json;
 use std::{io::Write, process::ExitCode};
-use taonet_node::streams;
 use taonet_orchestrator::{
     network::{epochs::Report, record::NetworkRecord},
     screen::{program, wrapping::print_even_if_quiet},
 };
 use taonet_simulator::explain::Names;
+use taonet_support::streams;
 use tokio::task::spawn_blocking;
 
 /// The most miners of a subnet for which a reason is given.

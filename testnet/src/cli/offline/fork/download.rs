@@ -13,10 +13,11 @@ use std::{
     io::{self, Write},
     path::{Path, PathBuf},
 };
+use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Genesis;
-use taonet_node::{ApiError, ErrorName, files};
 use taonet_orchestrator::network::record::Home;
 use taonet_runtime::Download;
+use taonet_support::files;
 
 /// The size limit for the file of an interrupted fork: more than all values that a fork reads, with their keys.
 const MAX_PART_BYTES: u64 = 256 << 20;

@@ -5,7 +5,7 @@
 
 use super::inputs::Inputs;
 use serde_json::{Value, json};
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use taonet_simulator::sim::scripted::{MAX_ACTION_MS, MAX_ACTIONS, NO_ACTIONS, NODES, Script, record};
 
 /// The largest seed, which keeps it easy to type and exact in JavaScript.

@@ -10,6 +10,7 @@
 use super::inputs::Inputs;
 use serde::Serialize;
 use serde_json::{Value, json};
+use taonet_api::ApiError;
 use taonet_chain::{
     BlockContext, Call, DevOptions, Event, Genesis, dispatch,
     genesis::{GenesisRootStake, GenesisStake, GenesisSubnet},
@@ -19,7 +20,6 @@ use taonet_chain::{
     state::Overlay,
     step::{StepEvent, step_observed},
 };
-use taonet_node::ApiError;
 use taonet_simulator::explain::whole;
 use taonet_subnets::{
     amount::{Alpha, Tao},

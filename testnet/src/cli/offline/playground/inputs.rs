@@ -4,7 +4,7 @@
 
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use taonet_simulator::explain::whole;
 use taonet_subnets::values::{self, Currency};
 

@@ -5,8 +5,8 @@
 
 use super::inputs::Inputs;
 use serde_json::{Value, json};
+use taonet_api::ApiError;
 use taonet_chain::Timing;
-use taonet_node::ApiError;
 use taonet_simulator::explain::whole;
 use taonet_subnets::{
     amount::{MAX_SUPPLY, Tao},

@@ -12,8 +12,8 @@ use super::inputs::Inputs;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::array::from_fn;
+use taonet_api::ApiError;
 use taonet_chain::params::NetworkParams;
-use taonet_node::ApiError;
 use taonet_simulator::explain::whole;
 use taonet_subnets::{
     amount::Alpha,

@@ -3,12 +3,12 @@
 
 use super::Net;
 use crate::support::home::{Home, number, text};
+use taonet_api::client::{Access, BlockingClient};
 use taonet_chain::{
     AccountId, Keypair,
     ledger::{accounts, stakes, subnets},
     state::StateRead,
 };
-use taonet_node::client::{Access, BlockingClient};
 
 /// A network, and a client that reads its state.
 struct Ledger {

@@ -10,8 +10,9 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
 };
-use taonet_node::{config::Settings, files};
+use taonet_node::config::Settings;
 use taonet_subnets::neurons::task::{SerdeTask, Task};
+use taonet_support::files;
 
 /// Creates a folder that is called "café" in Latin-1.
 fn latin1_folder(home: &Home) -> PathBuf {

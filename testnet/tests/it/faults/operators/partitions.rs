@@ -8,7 +8,7 @@ use crate::{
     support::home::{Home, number, run, text, until},
 };
 use serde_json::json;
-use taonet_node::proto::mine_request::Until;
+use taonet_api::proto::mine_request::Until;
 
 fn rpc(home: &Home, node: usize) -> String {
     text(&status(home)["nodes"][node], "rpc").to_owned()

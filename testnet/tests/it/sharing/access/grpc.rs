@@ -3,12 +3,12 @@
 use super::{Network, Role, Row};
 use crate::sharing::joining::{run, with_client};
 use std::{collections::BTreeSet, fs, path::Path};
-use taonet_chain::{Call, Code, Keypair, NetworkKind};
-use taonet_consensus::Link;
-use taonet_node::{
+use taonet_api::{
     ApiError, Client,
     proto::{self, NeuronLink, NeuronLinkList, Production, RevertRequest, mine_request::Until},
 };
+use taonet_chain::{Call, Code, Keypair, NetworkKind};
+use taonet_consensus::Link;
 use taonet_p2p::NodeFaults;
 use taonet_subnets::amount::Tao;
 

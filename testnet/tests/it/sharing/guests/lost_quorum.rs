@@ -10,7 +10,7 @@ use crate::{
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{fs, path::Path, process::Command};
-use taonet_node::proto::Production;
+use taonet_api::proto::Production;
 
 const TAO: u64 = 1_000_000_000;
 

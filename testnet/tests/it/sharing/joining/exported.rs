@@ -17,8 +17,9 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Output},
 };
+use taonet_api::secrets::load_key;
 use taonet_chain::{AccountId, ConsensusMode, Genesis, Timing, roles::payments::customer_key};
-use taonet_node::{NodeConfig, config::load_key};
+use taonet_node::NodeConfig;
 
 /// Unlike the default network in every respect. Bob's public key is also that of n0.
 const NETWORK: &str = r#"

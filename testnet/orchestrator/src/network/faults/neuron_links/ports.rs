@@ -28,10 +28,12 @@ use std::{
     path::Path,
     time::Duration,
 };
-use taonet_node::{
-    ApiError, ErrorName, files, neuron_links,
+use taonet_api::{
+    ApiError, ErrorName,
     proto::{NeuronFaults, NeuronLink, NeuronLinkList},
 };
+use taonet_node::neuron_links;
+use taonet_support::files;
 use tokio::time::{sleep, timeout};
 
 /// The maximum number of programs that get ports of their own when a network starts. Each takes open files.

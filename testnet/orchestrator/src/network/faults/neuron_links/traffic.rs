@@ -12,8 +12,8 @@ use crate::network::{
 };
 use serde::Serialize;
 use std::{fmt, time::Duration};
+use taonet_api::proto::{self, FaultHits, NeuronFaults, NeuronLink, NeuronTraffic};
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::proto::{self, FaultHits, NeuronFaults, NeuronLink, NeuronTraffic};
 
 /// The links that the nodes report, each with the name of its node.
 pub(super) struct Reports {

@@ -11,7 +11,7 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
 };
-use taonet_node::files;
+use taonet_support::files;
 
 /// How many entries below a working folder are watched. The upper folders come first.
 const MAX_ENTRIES: usize = 10_000;

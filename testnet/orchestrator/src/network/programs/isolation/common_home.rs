@@ -15,7 +15,7 @@ use std::{
     os::unix::fs::symlink,
     path::{Path, PathBuf},
 };
-use taonet_chain::text::printable;
+use taonet_support::text::printable;
 
 /// The variables that tell a program where to write instead of `HOME`, each with its default.
 const XDG_VARIABLES: [(&str, &str); 3] =

@@ -32,8 +32,8 @@ use settings::{Settings, is_in_test, read_json, test_names_home};
 pub(crate) use share::Request;
 use share::Share;
 use std::{collections::BTreeSet, fs, io, path::PathBuf};
-use taonet_chain::text::printable;
-use taonet_node::{ApiError, files};
+use taonet_api::ApiError;
+use taonet_support::{files, text::printable};
 
 /// How many paths a warning names.
 const SHOWN_PATHS: usize = 10;

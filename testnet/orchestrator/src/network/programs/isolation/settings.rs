@@ -10,7 +10,7 @@ use std::{
     os::unix::fs::{DirBuilderExt, MetadataExt},
     path::Path,
 };
-use taonet_node::files;
+use taonet_support::files;
 
 /// The Python package sets this variable for the network of a test: to `0` if the test names a home itself, or to `1`.
 const TEST_VARIABLE: &str = "TAONET_PRIVATE_HOME";

@@ -13,9 +13,9 @@ use std::{
     env,
     path::{self, Component, Path, PathBuf},
 };
-use taonet_chain::text::printable;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
 use taonet_simulator::harness::NetworkSpec;
+use taonet_support::text::printable;
 
 /// How many paths a network can share.
 const MAX_PATHS: usize = 1_000;

@@ -5,8 +5,8 @@ use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
 };
-use taonet_chain::text::printable;
-use taonet_node::ApiError;
+use taonet_api::ApiError;
+use taonet_support::text::printable;
 
 const MAX_FILES: u64 = 50_000;
 const MAX_BYTES: u64 = 1 << 30;

@@ -42,8 +42,8 @@ use std::{
     os::unix::fs::symlink,
     path::{Component, Path, PathBuf},
 };
-use taonet_chain::text::printable;
-use taonet_node::{ApiError, files};
+use taonet_api::ApiError;
+use taonet_support::{files, text::printable};
 
 /// Where Git keeps the history. Without their contents, `git rev-parse HEAD` still works.
 const HISTORY: [&str; 3] = [".git/modules", ".git/objects", ".git/lfs"];

@@ -12,8 +12,8 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
 };
+use taonet_api::secrets::save_key;
 use taonet_chain::{AccountId, Genesis, Keypair, genesis::GenesisAccount, roles::payments::customer_key};
-use taonet_node::config::save_key;
 use taonet_simulator::harness::{
     NetworkSpec,
     keys::{self, KeyName},

@@ -14,9 +14,8 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
 };
-use taonet_chain::text::quoted;
-use taonet_node::files;
 use taonet_subnets::neurons::Policy;
+use taonet_support::{files, text::quoted};
 
 /// The folder of the scripts, within that of the network.
 const FOLDER: &str = "neurons";

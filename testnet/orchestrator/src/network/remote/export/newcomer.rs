@@ -10,8 +10,9 @@ use std::{
     path::{self, Path},
 };
 use taonet_chain::Genesis;
-use taonet_node::{config::Settings, files};
+use taonet_node::config::Settings;
 use taonet_p2p::Address;
+use taonet_support::files;
 
 /// How many ports are tried, from the default one on.
 const PORTS_TRIED: u16 = 256;

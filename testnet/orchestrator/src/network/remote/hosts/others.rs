@@ -14,12 +14,9 @@ use std::{
     net::{IpAddr, SocketAddr},
     time::Duration,
 };
+use taonet_api::{ApiError, ErrorName, client::Access};
 use taonet_chain::Code;
-use taonet_node::{
-    ApiError, ErrorName,
-    client::Access,
-    health::{AskFacts, Facts},
-};
+use taonet_node::health::{AskFacts, Facts};
 use taonet_p2p::{Address, Cause, LOOKUP_TIME, Resolver, connect};
 use tokio::{
     io::AsyncReadExt,

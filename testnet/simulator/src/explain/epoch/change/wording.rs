@@ -11,7 +11,7 @@ use crate::explain::{
     epoch::{Epoch, Neuron},
     percent,
 };
-use crate::layout::pastable;
+use taonet_support::layout::pastable;
 
 /// A weight or a share of the stake that has changed by less than this is not named.
 const NOTABLE: f64 = 0.000_1;

@@ -15,8 +15,8 @@ use crate::cli::{
     chain::market_note::MarketNote,
     output::{figures, grouped, rounded},
 };
+use taonet_api::ApiError;
 use taonet_chain::AccountId;
-use taonet_node::ApiError;
 use taonet_orchestrator::network::calls::{Calls, Row, Wanted};
 
 /// The number of calls in one view.

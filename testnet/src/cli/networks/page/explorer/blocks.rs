@@ -13,8 +13,8 @@ use crate::cli::{
     input::names::quoted,
     output::{Output, exact, grouped, shorten},
 };
+use taonet_api::{ApiError, ErrorName, proto};
 use taonet_chain::{Hash, event::EventKind};
-use taonet_node::{ApiError, ErrorName, proto};
 
 /// The number of blocks on one page of their list.
 const LISTED: u64 = 20;

@@ -17,8 +17,8 @@ use crate::cli::{
     output::grouped,
 };
 use std::collections::BTreeSet;
+use taonet_api::{ApiError, proto};
 use taonet_chain::{AccountId, Hash};
-use taonet_node::{ApiError, proto};
 use taonet_orchestrator::network::stored::accounts::Named;
 use taonet_subnets::values::count;
 

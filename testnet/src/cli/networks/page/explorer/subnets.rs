@@ -13,8 +13,8 @@ use crate::cli::{
     output::{figures, grouped, rounded, share},
 };
 use std::collections::BTreeSet;
+use taonet_api::{ApiError, proto};
 use taonet_chain::Code;
-use taonet_node::{ApiError, proto};
 
 fn tao(units: u64) -> Text {
     text(format!("{} τ", rounded(units)))

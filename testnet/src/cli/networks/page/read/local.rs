@@ -2,9 +2,10 @@
 
 use super::{LinkRow, Network, Node};
 use crate::cli::output::block_on;
+use taonet_api::{ApiError, ErrorName, client::BlockingClient, proto};
 use taonet_chain::Code;
 use taonet_consensus::LinkStatus;
-use taonet_node::{ApiError, ErrorName, client::BlockingClient, health::Verdict, proto};
+use taonet_node::health::Verdict;
 use taonet_orchestrator::network::{
     endpoint::Endpoint,
     health::Health,

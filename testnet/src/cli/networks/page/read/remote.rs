@@ -2,10 +2,9 @@
 
 use super::{LinkRow, Network, Node};
 use crate::cli::input::{lookup, shared_network};
+use taonet_api::{ApiError, Client, client::BlockingClient};
 use taonet_node::{
-    ApiError, Client,
     cli::Global,
-    client::BlockingClient,
     health::{AskFacts, Facts},
 };
 use taonet_orchestrator::network::health::node_requests::in_time;

@@ -15,7 +15,8 @@ use std::{
     net::{Ipv4Addr, SocketAddr, TcpStream},
     path::{Path, PathBuf},
 };
-use taonet_node::{Settings, files, store::Saved, team::Team};
+use taonet_node::{Settings, store::Saved, team::Team};
+use taonet_support::files;
 
 pub(super) const TOKEN: &str = "0123456789abcdef";
 

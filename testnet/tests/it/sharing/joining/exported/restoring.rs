@@ -7,7 +7,8 @@ use crate::{
 };
 use serde_json::json;
 use std::{fs, process::Command};
-use taonet_node::{ErrorName, health::AskFacts};
+use taonet_api::ErrorName;
+use taonet_node::health::AskFacts;
 
 /// Four authorities with secret keys, any three of which are a quorum.
 struct Hosts {

@@ -8,7 +8,7 @@
 //!    the emptying is lost.
 //! 3. The log is locked during a rotation. A reader that holds a shared lock sees files that fit together.
 
-use crate::system::files;
+use crate::files;
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Seek, SeekFrom, Write},

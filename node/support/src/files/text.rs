@@ -6,12 +6,11 @@
 //! 2. The text is UTF-8 or UTF-16, with or without a byte order mark. Anything else is refused, and named if possible.
 //! 3. Lines may end with LF, CR LF or CR. The text that is returned has LF.
 
-use crate::Error;
 use std::{
     fs::File,
     io::{self, Read},
     os::fd::AsFd,
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 /// The size limit for a network file, a scenario, `node.toml`, a key, a token or a certificate.
@@ -20,6 +19,20 @@ pub const MAX_FILE_BYTES: u64 = 8 << 20;
 /// The size limit for a genesis in a pipe, a file of questions, or results that are joined. Parsing needs many times
 /// as much memory.
 pub const MAX_DATA_BYTES: u64 = 32 << 20;
+
+/// A file is missing or wrong.
+#[derive(Debug, thiserror::Error)]
+#[error("{}{}: {sentence}", file.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
+pub struct FileError {
+    /// The file.
+    pub file: PathBuf,
+    /// The line, counted from 1, if the fault is in one.
+    pub line: Option<usize>,
+    /// What is wrong.
+    pub sentence: String,
+    /// What to try.
+    pub remedy: String,
+}
 
 const SAVE_AS: &str = "Save the file as plain text in UTF-8.";
 
@@ -37,15 +50,12 @@ const FORMATS: [(&[u8], &str); 9] = [
 ];
 
 /// Reads a text file of at most `limit` bytes. The file may be a pipe, such as `/dev/stdin`.
-///
-/// # Errors
-/// [`Error::Config`], with the file and, if the fault is in one line, that line.
-pub fn read_text(path: &Path, limit: u64) -> Result<String, Error> {
+pub fn read_text(path: &Path, limit: u64) -> Result<String, FileError> {
     decode(path, &read_bytes(path, limit)?)
 }
 
 /// Reads a file of at most `limit` bytes, without decoding it. The file may be a pipe.
-pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
+pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, FileError> {
     // The standard input cannot be opened again if it is a socket, or a pipe of another user.
     let stdin = || io::stdin().as_fd().try_clone_to_owned().map(File::from);
     let file = if path == Path::new("/dev/stdin") { stdin() } else { File::open(path) };
@@ -57,7 +67,7 @@ pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
             io::ErrorKind::InvalidData => (error.to_string(), "Check that this is the right file."),
             _ => (format!("failed to read the file: {error}"), "Check the file's permissions."),
         };
-        Error::config(path, sentence, remedy)
+        FileError { file: path.into(), line: None, sentence, remedy: remedy.into() }
     })
 }
 
@@ -80,8 +90,13 @@ pub(super) fn at_most(file: &File, limit: u64) -> io::Result<Vec<u8>> {
 }
 
 /// Decodes the bytes of a text file, as [`read_text`] does. `path` is only for errors.
-pub fn decode(path: &Path, bytes: &[u8]) -> Result<String, Error> {
-    text_of(bytes).map_err(|(line, sentence)| Error::config_at(path, line, sentence, SAVE_AS))
+pub fn decode(path: &Path, bytes: &[u8]) -> Result<String, FileError> {
+    text_of(bytes).map_err(|(line, sentence)| FileError {
+        file: path.into(),
+        line,
+        sentence,
+        remedy: SAVE_AS.into(),
+    })
 }
 
 /// Decodes bytes as text. The error has the number of the line, if the problem is in one, and what is wrong.
@@ -164,7 +179,7 @@ mod tests {
         ];
         for (bytes, says) in table {
             let error = decode("f".as_ref(), bytes).expect_err(says);
-            assert!(error.to_string().starts_with(says) && error.remedy().contains("UTF-8"), "{error}");
+            assert!(error.to_string().starts_with(says) && error.remedy.contains("UTF-8"), "{error}");
         }
     }
 

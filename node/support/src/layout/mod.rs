@@ -7,8 +7,8 @@
 //! 3. Text that only helps to read a result goes through [`legend`], so that `--quiet` omits it.
 //! 4. A hint goes through [`pastable`] where it is written, so that its commands act on the same network.
 //!
-//! The module is in this crate because the screens of `explain` are. It never looks for a terminal itself: the
-//! program calls [`use_terminal`], so a library's users and tests always get the fixed layout.
+//! The module never looks for a terminal itself. The program calls [`use_terminal`], so a library's users and tests
+//! always get the fixed layout.
 
 mod table;
 mod text;
@@ -81,7 +81,7 @@ pub fn legend(text: impl Into<String>) -> String {
 }
 
 /// Runs `format` with the fixed layout. Use this for text that is stored, which must not depend on the window.
-pub(crate) fn without_terminal<T>(format: impl FnOnce() -> T) -> T {
+pub fn without_terminal<T>(format: impl FnOnce() -> T) -> T {
     let before = IGNORES_TERMINAL.replace(true);
     let formatted = format();
     IGNORES_TERMINAL.set(before);

@@ -24,9 +24,10 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard},
     time::Duration,
 };
+use taonet_support::locked;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
     net::{TcpListener, TcpStream},
@@ -51,7 +52,7 @@ tokio::task_local! {
 /// returned address has the port that the system chose.
 pub async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Error> {
     let failed = |source| Error::Listen { address, source };
-    crate::system::ports::check_unanswered(address).map_err(failed)?;
+    taonet_support::ports::check_unanswered(address).map_err(failed)?;
     let listener = TcpListener::bind(address).await.map_err(failed)?;
     let chosen = listener.local_addr().map_err(failed)?;
     Ok((listener, chosen))
@@ -98,7 +99,8 @@ pub async fn accept(
         let (stream, peer) = match checked {
             Ok(accepted) => accepted,
             Err(error) => {
-                let remedy = crate::error::remedy_for_open_files(&error.to_string()).unwrap_or_default();
+                let remedy =
+                    taonet_support::report::remedy_for_open_files(&error.to_string()).unwrap_or_default();
                 tracing::warn!("failed to accept a connection: {error}. {remedy}");
                 sleep(ACCEPT_PAUSE).await;
                 continue;
@@ -252,11 +254,6 @@ impl Counts {
         self.next += 1;
         self.next
     }
-}
-
-/// Locks a mutex. Poisoning is ignored, because the state is consistent between any two statements.
-pub fn locked<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The address whose share a connection uses; `None` for loopback. IPv6 addresses with the same first 64 bits use one

@@ -12,7 +12,7 @@
 mod text;
 mod write;
 
-pub use text::{MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
+pub use text::{FileError, MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
 pub use write::{create, write};
 pub use write::{remove_abandoned, sync_name};
 

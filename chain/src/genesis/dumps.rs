@@ -1,14 +1,14 @@
 //! Reads what the official SDK and `btcli` print of a subnet's hyperparameters.
 //!
-//! A pasted dump passes three stages. `as_toml` rewrites the text of the file. `usable` cleans each table of parameters
-//! of a network file while it is parsed, and so decides what the genesis contains. `settings` leaves out the redundant
-//! entries when the state is built from a genesis (`build.rs`). Stored genesis files pass through `settings` again, so
-//! it must keep its results for them. `remarks` only writes notes for the user.
+//! A pasted dump passes three stages. The simulator's `scenario/pasted.rs` makes TOML of it. `usable` cleans each table
+//! of parameters of a network file while it is parsed, and so decides what the genesis contains. `settings` leaves out
+//! the redundant entries when the state is built from a genesis (`build.rs`). Stored genesis files pass through
+//! `settings` again, so it must keep its results for them. `remarks` only writes notes for the user.
 //!
 //! A table maps names to values as text. `names::own` turns the SDK's name of a parameter into taonet's.
 //!
 //! Rules:
-//! 1. A file may have a dump as these tools print it. [`as_toml`] makes TOML of it.
+//! 1. A file may have a dump as these tools print it.
 //! 2. An entry that says what holds anyway is left out: a constant with its own value, `user_liquidity_enabled` with
 //!    `false`, and a second name of a parameter with the same value.
 //! 3. A table of parameters is a *dump* if it has `user_liquidity_enabled` or `max_weight_limit`, which nobody can set.
@@ -19,11 +19,6 @@
 //! 5. A dump may be older or newer than taonet. So a network file sets aside, with a note, the entries of a dump that
 //!    this chain cannot follow (`usable`). They never reach a genesis, where a later release could give them a
 //!    meaning.
-
-mod pasted;
-
-pub use pasted::as_toml;
-pub use pasted::unreadable;
 
 use crate::{
     genesis::{
@@ -44,8 +39,14 @@ pub fn is_dump(params: &ParamTexts) -> bool {
     params.keys().any(|name| is_only_in_dumps(name))
 }
 
-fn is_only_in_dumps(name: &str) -> bool {
+/// Whether a name marks a dump.
+pub fn is_only_in_dumps(name: &str) -> bool {
     name == USER_LIQUIDITY || names::own(name) == "max_weight_limit"
+}
+
+/// Whether a character cannot be a part of a name.
+pub fn ends_a_name(letter: char) -> bool {
+    !letter.is_ascii_alphanumeric() && letter != '_'
 }
 
 /// The error for an entry that [`settings`] has kept, if it has a name that dumps use but that is not a parameter.
@@ -107,7 +108,7 @@ pub fn usable(mut params: ParamTexts) -> ParamTexts {
 
 /// Whether a name may be a parameter of another release. One that is nearly a known name is misspelled instead.
 fn is_unknown(name: &str) -> bool {
-    let is_snake_case = name.contains('_') && !name.contains(pasted::ends_a_name);
+    let is_snake_case = name.contains('_') && !name.contains(ends_a_name);
     let is_near = |known: &str| known.len().abs_diff(name.len()) <= 1;
     let is_known = name == USER_LIQUIDITY || extras::OF_SUBNET.contains(&name) || name == "yuma_version";
     is_snake_case && !is_known && !names::similar(name).is_some_and(is_near)

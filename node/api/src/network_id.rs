@@ -8,9 +8,9 @@
 //!    has no seed, and connects to any node with its genesis.
 //! 4. A network of an earlier release gets its seed when it next starts. Until then, its path alone identifies it.
 
-use super::files;
 use std::{env, fmt, io, path::Path};
 use taonet_chain::{Domain, Hash};
+use taonet_support::files;
 
 /// The file with the seed, in the network's folder.
 const SEED_FILE: &str = ".network-id";

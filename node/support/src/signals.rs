@@ -1,14 +1,13 @@
 //! The signals that stop a process.
 
 use super::streams::catch;
-use crate::error::Error;
+use std::io;
 use tokio::signal::unix::SignalKind;
 
 /// Returns a future that resolves when the process receives SIGTERM or SIGINT.
-pub fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
-    let listen = |kind| catch(kind).map_err(|source| Error::System { doing: "watch for signals", source });
-    let mut terminate = listen(SignalKind::terminate())?;
-    let mut interrupt = listen(SignalKind::interrupt())?;
+pub fn stop_signal() -> io::Result<impl Future<Output = ()>> {
+    let mut terminate = catch(SignalKind::terminate())?;
+    let mut interrupt = catch(SignalKind::interrupt())?;
 
     Ok(async move {
         tokio::select! {

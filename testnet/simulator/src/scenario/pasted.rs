@@ -21,15 +21,13 @@
 //! 5. Every other line stays as it is, and [`unreadable`] says what is wrong with it. All lines keep their numbers, so
 //!    that errors point to the right place.
 
-use super::is_only_in_dumps;
-use crate::{
-    params::{Param, names},
-    text::{
-        pasted,
-        places::{SAME_LINE, line_at},
-    },
-};
 use std::collections::{BTreeMap, BTreeSet};
+use taonet_chain::{
+    genesis::dumps::{ends_a_name, is_only_in_dumps},
+    params::{Param, names},
+    text::places::{SAME_LINE, line_at},
+};
+use taonet_support::text::{pasted, toml_error_at};
 use toml::de::{DeTable, DeValue};
 
 const QUOTES: [char; 2] = ['"', '\''];
@@ -80,17 +78,14 @@ fn with_large_integers_quoted(text: &str) -> String {
     quoted + &text[copied..]
 }
 
-/// Why the result of [`as_toml`] is no TOML at the byte `at`, if something that was pasted is the cause.
-pub fn unreadable(text: &str, at: usize) -> Option<String> {
+/// Why the result of [`as_toml`] is no TOML, if something that was pasted is the cause.
+pub fn unreadable(text: &str) -> Option<String> {
     // `pasted` recognizes what a web page, a word processor or a narrow terminal has put into the line.
-    if let Some(found) = pasted(text, at) {
+    if let Some(found) = pasted(text) {
         return Some(found.to_owned());
     }
 
-    let before_error = text.get(..at)?;
-    if is_toml(text) {
-        return None;
-    }
+    let before_error = text.get(..toml_error_at(text)?)?;
 
     // Find the line of the error, and the lines of its table that come before and after it.
     let start = before_error.rfind('\n').map_or(0, |end| end + 1);
@@ -227,11 +222,6 @@ impl<'a> Line<'a> {
 fn after_prompt(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_at(line.find(CLASS).or(line.find('{'))?);
     (!may_be_setting(prompt) && !prompt.contains(',')).then_some(rest)
-}
-
-/// Whether a character cannot be a part of a name.
-pub(super) fn ends_a_name(letter: char) -> bool {
-    !letter.is_ascii_alphanumeric() && letter != '_'
 }
 
 /// An entry as TOML; `None` if it has no name, or a value that no dump has (rule 3).
@@ -405,7 +395,7 @@ fn may_be_setting(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text::places::line_of;
+    use taonet_chain::text::places::line_of;
 
     fn file(parameters: &str) -> String {
         format!("[[subnet]]\n[subnet.params]\n{parameters}\n[[subnet]]\ntempo = 5\n")
@@ -494,8 +484,7 @@ Tip: Use btcli sudo set --param <name>
     fn a_row_that_is_cut_short_is_named_as_such() {
         for (whole, cut) in [("max_weights_limit", "max_weig…"), ("32767", "32…")] {
             let toml = as_toml(&file(&TABLE.replace(whole, cut)));
-            let at = toml.parse::<toml::Table>().unwrap_err().span().unwrap().start;
-            assert!(pasted(&toml, at).unwrap().contains("wider terminal"), "{toml}");
+            assert!(pasted(&toml).unwrap().contains("wider terminal"), "{toml}");
         }
     }
 }

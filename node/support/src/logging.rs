@@ -8,7 +8,7 @@
 
 pub mod log_file;
 
-use crate::system::streams;
+use crate::streams;
 use std::{
     env,
     fs::File,
@@ -172,5 +172,14 @@ mod tests {
         assert_eq!(last_lines(&mut log, 1).expect("readable"), ["new"]);
         log.set_len(0).expect("empty");
         assert_eq!(last_lines(&mut log, 2).expect("readable"), [""; 0]);
+    }
+
+    #[test]
+    fn a_line_longer_than_the_first_read_is_read_whole() {
+        let mut log = tempfile::tempfile().expect("a file");
+        let long = "x".repeat(100_000);
+        write!(log, "first\n{long}\nlast\n").expect("written");
+        assert_eq!(last_lines(&mut log, 2).expect("readable"), [long.as_str(), "last"]);
+        assert_eq!(last_lines(&mut log, 9).expect("readable").len(), 3);
     }
 }
