@@ -11,7 +11,7 @@
 //! 5. The address of an account is its SS58 form (keys-and-axons.md section 1): `base58(42 ‖ account ‖ checksum)`. The
 //!    checksum is the first two bytes of `blake2b-512("SS58PRE" ‖ 42 ‖ account)`.
 
-use crate::{Error, encoding::to_borsh};
+use crate::{KeyError, encoding::to_borsh};
 use blake2::{Blake2b512, Digest};
 use borsh::{BorshDeserialize, BorshSerialize};
 use curve25519_dalek::Scalar;
@@ -390,20 +390,20 @@ impl fmt::Debug for AccountId {
 }
 
 impl FromStr for AccountId {
-    type Err = Error;
+    type Err = KeyError;
 
-    fn from_str(text: &str) -> Result<AccountId, Error> {
+    fn from_str(text: &str) -> Result<AccountId, KeyError> {
         if text.len() > MAX_ADDRESS_CHARS {
-            return Err(Error::NotAnAccount);
+            return Err(KeyError::NotAnAccount);
         }
 
         // An address decodes to the prefix, the 32 bytes of the account, and the checksum of both.
-        let bytes = bs58::decode(text).into_vec().map_err(|_| Error::NotBase58)?;
-        let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(Error::NotAnAccount) };
-        let Some((&PREFIX, account)) = body.split_first() else { return Err(Error::NotAnAccount) };
-        let account = account.try_into().map_err(|_| Error::NotAnAccount)?;
+        let bytes = bs58::decode(text).into_vec().map_err(|_| KeyError::NotBase58)?;
+        let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(KeyError::NotAnAccount) };
+        let Some((&PREFIX, account)) = body.split_first() else { return Err(KeyError::NotAnAccount) };
+        let account = account.try_into().map_err(|_| KeyError::NotAnAccount)?;
 
-        if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(Error::Checksum) }
+        if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(KeyError::Checksum) }
     }
 }
 
@@ -422,18 +422,18 @@ impl<'de> Deserialize<'de> for AccountId {
 #[cfg(test)]
 mod tests {
     use super::{MAX_ADDRESS_CHARS, Verifier};
-    use crate::{AccountId, Domain, Error, Hash, Keypair};
+    use crate::{AccountId, Domain, Hash, KeyError, Keypair};
     use proptest::prelude::*;
 
     #[test]
     fn invalid_addresses_are_rejected() {
         let table = [
-            ("", Error::NotAnAccount),
-            ("0OIl", Error::NotBase58),
-            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", Error::NotAnAccount),
-            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", Error::Checksum),
+            ("", KeyError::NotAnAccount),
+            ("0OIl", KeyError::NotBase58),
+            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", KeyError::NotAnAccount),
+            ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", KeyError::Checksum),
             // A valid address with another network's prefix.
-            ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", Error::NotAnAccount),
+            ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", KeyError::NotAnAccount),
         ];
         for (text, error) in table {
             assert_eq!(text.parse::<AccountId>(), Err(error), "{text:?}");
@@ -446,7 +446,7 @@ mod tests {
         assert_eq!(longest, Some(MAX_ADDRESS_CHARS));
         // `0` is not a base58 digit. If the text were decoded, the error would be `NotBase58`.
         let text = format!("{}0", "5".repeat(MAX_ADDRESS_CHARS));
-        assert_eq!(text.parse::<AccountId>(), Err(Error::NotAnAccount));
+        assert_eq!(text.parse::<AccountId>(), Err(KeyError::NotAnAccount));
     }
 
     proptest! {

@@ -5,6 +5,14 @@
 //! 2. A number never changes and is never reused.
 //! 3. Every error has one of eighteen [`Code`]s, a sentence that says what is wrong, and a hint on what to do. The
 //!    table below is the only place that defines them.
+//!
+//! The submodules have the errors that never enter a receipt, and so have no numbers.
+
+pub(crate) mod block;
+pub(crate) mod decode;
+pub(crate) mod genesis;
+pub(crate) mod key;
+pub(crate) mod violation;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{fmt, io};

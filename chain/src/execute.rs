@@ -26,7 +26,7 @@ mod run;
 mod space;
 
 use crate::{
-    Error,
+    BlockError,
     authority::{AuthorityId, AuthoritySet},
     beacon::round_secret,
     block::{Block, BlockContext, Head, Header, Receipt, evidence_root, list_root, transactions_root},
@@ -187,7 +187,7 @@ pub fn execute(
     state: &dyn StateRead,
     tree: &Tree,
     block: &Block,
-) -> Result<Outcome, Error> {
+) -> Result<Outcome, BlockError> {
     execute_with(network, head, state, tree, block, &|_| false)
 }
 
@@ -202,7 +202,7 @@ pub fn execute_with(
     tree: &Tree,
     block: &Block,
     is_checked: &dyn Fn(&Hash) -> bool,
-) -> Result<Outcome, Error> {
+) -> Result<Outcome, BlockError> {
     let header = &block.header;
     let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
@@ -210,9 +210,9 @@ pub fn execute_with(
     // The lists in the block must be those that its header commits to.
     // The *mark* is in the first bytes of `evidence_root`. It says that the block's id is a Substrate hash, and
     // must match the network's setting.
-    let ids = block.checked_ids().ok_or(Error::BlockLists)?;
+    let ids = block.checked_ids().ok_or(BlockError::BlockLists)?;
     if !hooks::has_right_mark(state, header) {
-        return Err(Error::BlockLists);
+        return Err(BlockError::BlockLists);
     }
 
     // Unlike in `build`, one invalid piece of evidence or transaction makes the whole block invalid.
@@ -225,7 +225,7 @@ pub fn execute_with(
     let matches_header = outcome.root == header.state_root
         && receipts_root(&outcome) == header.receipts_root
         && outcome.authorities.hash() == header.next_authorities;
-    if matches_header { Ok(outcome) } else { Err(Error::BlockResult) }
+    if matches_header { Ok(outcome) } else { Err(BlockError::BlockResult) }
 }
 
 /// Executes a committed block again. `state` is the state before the block. The `epoch` function is called to run each
@@ -242,7 +242,7 @@ pub fn replay(
     block: &Block,
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
-) -> Result<Replay, Error> {
+) -> Result<Replay, BlockError> {
     let run = start_replay(network, state, &block.header);
     run_replay(run, block, epoch, observer).map(Run::into_replay)
 }
@@ -251,7 +251,11 @@ pub fn replay(
 ///
 /// # Errors
 /// The block cannot be executed on this state.
-pub fn movements(network: &Network, state: &dyn StateRead, block: &Block) -> Result<Vec<Movement>, Error> {
+pub fn movements(
+    network: &Network,
+    state: &dyn StateRead,
+    block: &Block,
+) -> Result<Vec<Movement>, BlockError> {
     let run = start_replay(network, state, &block.header).recording();
     run_replay(run, block, &crate::query::mined::run_recorded, &mut ()).map(Run::into_movements)
 }
@@ -269,7 +273,7 @@ fn run_replay<'a>(
     block: &Block,
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
-) -> Result<Run<'a>, Error> {
+) -> Result<Run<'a>, BlockError> {
     run.all_evidence(&block.evidence)?;
     run.step_observed(epoch, observer);
 
@@ -295,25 +299,30 @@ fn context(head: &Head, author: AuthorityId) -> BlockContext {
 }
 
 /// Checks everything in a header that does not depend on executing the block.
-fn check_header(network: &Network, head: &Head, settings: &Settings, header: &Header) -> Result<(), Error> {
+fn check_header(
+    network: &Network,
+    head: &Head,
+    settings: &Settings,
+    header: &Header,
+) -> Result<(), BlockError> {
     let height = head.height.saturating_add(1);
     if header.genesis != network.genesis {
-        return Err(Error::BlockNetwork);
+        return Err(BlockError::BlockNetwork);
     }
     if header.height != height || header.parent != head.id {
-        return Err(Error::NotNext);
+        return Err(BlockError::NotNext);
     }
     if head.authorities.power(&header.proposer) == 0 {
-        return Err(Error::Proposer);
+        return Err(BlockError::Proposer);
     }
     if header.timestamp_ms < head.timestamp_ms.saturating_add(settings.slot_ms) {
-        return Err(Error::BlockTooEarly);
+        return Err(BlockError::BlockTooEarly);
     }
     if header.beacon != round_secret(&network.genesis, height) {
-        return Err(Error::BlockBeacon);
+        return Err(BlockError::BlockBeacon);
     }
     if header.authorities != head.authorities.hash() {
-        return Err(Error::BlockAuthorities);
+        return Err(BlockError::BlockAuthorities);
     }
     Ok(())
 }

@@ -13,7 +13,7 @@
 //! mnemonic words to a root seed is left to the wallet.
 
 use crate::{
-    Error,
+    KeyError,
     crypto::{AccountId, Domain, Keypair, Signature, Sr25519Keypair},
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
@@ -39,7 +39,7 @@ impl Keypair {
     ///
     /// # Errors
     /// The URI has an invalid phrase or an invalid path.
-    pub fn from_uri(uri: &str) -> Result<Keypair, Error> {
+    pub fn from_uri(uri: &str) -> Result<Keypair, KeyError> {
         let (seed, path) = parse(uri)?;
         Ok(Keypair::from_seed(path.into_iter().fold(seed, |seed, code| derive(&seed, &code))))
     }
@@ -89,42 +89,42 @@ impl Sr25519Keypair {
     ///
     /// # Errors
     /// The URI has an invalid phrase or an invalid path.
-    pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, Error> {
+    pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, KeyError> {
         let (seed, path) = parse(uri)?;
         Ok(path.into_iter().fold(Sr25519Keypair::from_seed(seed), |key, code| key.derive(code)))
     }
 }
 
 /// The root seed and the chain codes of a URI.
-fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), Error> {
+fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), KeyError> {
     let (phrase, path) = uri.split_at(uri.find('/').unwrap_or(uri.len()));
     let seed = root_seed(phrase)?;
     let chain_codes = junctions(path)?.into_iter().map(chain_code).collect();
     Ok((seed, chain_codes))
 }
 
-fn root_seed(phrase: &str) -> Result<[u8; 32], Error> {
+fn root_seed(phrase: &str) -> Result<[u8; 32], KeyError> {
     if phrase.is_empty() {
         return Ok(DEV_SEED);
     }
 
     let mut seed = [0; 32];
     hex::decode_to_slice(phrase.strip_prefix("0x").unwrap_or(phrase), &mut seed)
-        .map_err(|_| Error::Phrase)?;
+        .map_err(|_| KeyError::Phrase)?;
     Ok(seed)
 }
 
 /// Splits a path into its junctions. `//` begins a hard junction, and `/` a soft one, which is not supported.
-fn junctions(path: &str) -> Result<Vec<&str>, Error> {
+fn junctions(path: &str) -> Result<Vec<&str>, KeyError> {
     if path.is_empty() {
         return Ok(Vec::new());
     }
 
-    let path = path.strip_prefix("//").ok_or(Error::SoftJunction)?;
+    let path = path.strip_prefix("//").ok_or(KeyError::SoftJunction)?;
     path.split("//")
         .map(|junction| match junction {
-            "" => Err(Error::EmptyJunction),
-            soft if soft.contains('/') => Err(Error::SoftJunction),
+            "" => Err(KeyError::EmptyJunction),
+            soft if soft.contains('/') => Err(KeyError::SoftJunction),
             hard => Ok(hard),
         })
         .collect()
@@ -159,7 +159,7 @@ fn derive(seed: &[u8; 32], chain_code: &[u8; 32]) -> [u8; 32] {
 #[cfg(test)]
 mod tests {
     use super::DEV_ACCOUNTS;
-    use crate::{AccountId, Error, Keypair, Signature};
+    use crate::{AccountId, KeyError, Keypair, Signature};
 
     /// Test vectors: accounts that were generated with existing third-party wallets.
     const VECTORS: &str = include_str!("../../vectors/keys/dev_accounts.json");
@@ -203,13 +203,13 @@ mod tests {
     #[test]
     fn invalid_uris_are_rejected() {
         let table = [
-            ("bottom drive obey", Error::Phrase),
-            ("zz//Alice", Error::Phrase),
-            ("/Alice", Error::SoftJunction),
-            ("//Alice/soft", Error::SoftJunction),
-            ("//", Error::EmptyJunction),
-            ("//Alice//", Error::EmptyJunction),
-            ("//a////b", Error::EmptyJunction),
+            ("bottom drive obey", KeyError::Phrase),
+            ("zz//Alice", KeyError::Phrase),
+            ("/Alice", KeyError::SoftJunction),
+            ("//Alice/soft", KeyError::SoftJunction),
+            ("//", KeyError::EmptyJunction),
+            ("//Alice//", KeyError::EmptyJunction),
+            ("//a////b", KeyError::EmptyJunction),
         ];
         for (text, error) in table {
             assert_eq!(Keypair::from_uri(text).map(|key| key.account()), Err(error), "{text:?}");

@@ -19,11 +19,11 @@
 //! let genesis = Genesis::dev(DevOptions::default());
 //! let light = LightChain::at_genesis(&genesis, 0)?;
 //! assert_eq!((light.height(), light.authorities().len()), (0, 4));
-//! # Ok::<(), taonet_chain::Error>(())
+//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
 use crate::{
-    Error,
+    BlockError, GenesisError,
     authority::AuthoritySet,
     block::{CommittedBlock, Header},
     genesis::Genesis,
@@ -83,7 +83,7 @@ impl LightChain {
     ///
     /// # Errors
     /// The genesis is invalid.
-    pub fn at_genesis(genesis: &Genesis, branch: u32) -> Result<LightChain, Error> {
+    pub fn at_genesis(genesis: &Genesis, branch: u32) -> Result<LightChain, GenesisError> {
         let (head, _) = genesis.build()?;
         let network = Network { genesis: genesis.hash(), branch };
         Ok(LightChain::at(network, head.height, head.authorities))
@@ -102,15 +102,15 @@ impl LightChain {
         network: Network,
         id: &BlockId,
         change: &AuthoritySetChange,
-    ) -> Result<LightChain, Error> {
+    ) -> Result<LightChain, BlockError> {
         let header = &change.certified.header;
 
         if header.genesis != network.genesis {
-            Err(Error::OtherNetwork)
+            Err(BlockError::OtherNetwork)
         } else if header.id() != *id {
-            Err(Error::NotTheAnchor)
+            Err(BlockError::NotTheAnchor)
         } else if !change.matches_header() {
-            Err(Error::NextAuthorities)
+            Err(BlockError::NextAuthorities)
         } else {
             Ok(LightChain::at(network, header.height, change.authorities.clone()))
         }
@@ -136,17 +136,17 @@ impl LightChain {
     /// # Errors
     /// The header is invalid. The error `OtherAuthorities` can also mean that the client has missed a change of the
     /// authority set.
-    pub fn check(&self, certified: &CertifiedHeader) -> Result<(), Error> {
+    pub fn check(&self, certified: &CertifiedHeader) -> Result<(), BlockError> {
         let CertifiedHeader { header, certificate } = certified;
 
         if header.genesis != self.network.genesis {
-            Err(Error::OtherNetwork)
+            Err(BlockError::OtherNetwork)
         } else if header.height <= self.height {
-            Err(Error::NotAfter { known: self.height })
+            Err(BlockError::NotAfter { known: self.height })
         } else if header.authorities != self.authorities.hash() {
-            Err(Error::OtherAuthorities)
+            Err(BlockError::OtherAuthorities)
         } else if (certificate.height, certificate.value) != (header.height, header.id()) {
-            Err(Error::OtherBlock)
+            Err(BlockError::OtherBlock)
         } else {
             certificate.verify(&self.network, &self.authorities)
         }
@@ -156,10 +156,10 @@ impl LightChain {
     ///
     /// # Errors
     /// Any error of [`check`](LightChain::check), or `NextAuthorities`. After an error, the client is unchanged.
-    pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), Error> {
+    pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), BlockError> {
         self.check(&change.certified)?;
         if !change.matches_header() {
-            return Err(Error::NextAuthorities);
+            return Err(BlockError::NextAuthorities);
         }
 
         self.height = change.height();
@@ -172,9 +172,14 @@ impl LightChain {
 /// key is absent. The caller must have checked the header.
 ///
 /// # Errors
-/// [`Error::Proof`] if the proof is invalid.
-pub fn check_value(header: &Header, key: &[u8], value: Option<&[u8]>, proof: &Proof) -> Result<(), Error> {
-    if proof.verify(&header.state_root, key, value) { Ok(()) } else { Err(Error::Proof) }
+/// [`BlockError::Proof`] if the proof is invalid.
+pub fn check_value(
+    header: &Header,
+    key: &[u8],
+    value: Option<&[u8]>,
+    proof: &Proof,
+) -> Result<(), BlockError> {
+    if proof.verify(&header.state_root, key, value) { Ok(()) } else { Err(BlockError::Proof) }
 }
 
 #[cfg(test)]
@@ -269,12 +274,12 @@ mod tests {
         assert_eq!(light, stage.after_change());
         let anchor =
             |id: &Hash, change: &AuthoritySetChange| LightChain::at_header(stage.network, id, change);
-        assert_eq!(anchor(&Hash::ZERO, &stage.change), Err(Error::NotTheAnchor));
+        assert_eq!(anchor(&Hash::ZERO, &stage.change), Err(BlockError::NotTheAnchor));
         let mut other = stage.change.clone();
         other.authorities = AuthoritySet::equal([key(7).account()]);
-        assert_eq!(anchor(&id, &other), Err(Error::NextAuthorities));
+        assert_eq!(anchor(&id, &other), Err(BlockError::NextAuthorities));
         let elsewhere = Network { genesis: Hash::ZERO, branch: 0 };
-        assert_eq!(LightChain::at_header(elsewhere, &id, &stage.change), Err(Error::OtherNetwork));
+        assert_eq!(LightChain::at_header(elsewhere, &id, &stage.change), Err(BlockError::OtherNetwork));
     }
 
     #[test]
@@ -283,39 +288,39 @@ mod tests {
         let recertified = |stage: &Fixture, header: &mut CertifiedHeader, signers: &[u16]| {
             header.certificate = certificate(&stage.network, &header.header, signers);
         };
-        let cases: [(&str, Corrupt, Error); 9] = [
-            ("another network", |_, header| header.header.genesis = Hash::ZERO, Error::OtherNetwork),
+        let cases: [(&str, Corrupt, BlockError); 9] = [
+            ("another network", |_, header| header.header.genesis = Hash::ZERO, BlockError::OtherNetwork),
             (
                 "an old header",
                 |stage, header| *header = stage.headers[1].clone(),
-                Error::NotAfter { known: 3 },
+                BlockError::NotAfter { known: 3 },
             ),
             (
                 "a header with the previous authority set",
                 |stage, header| header.header.authorities = stage.headers[0].header.authorities,
-                Error::OtherAuthorities,
+                BlockError::OtherAuthorities,
             ),
-            ("a changed header", |_, header| header.header.state_root = Hash::ZERO, Error::OtherBlock),
+            ("a changed header", |_, header| header.header.state_root = Hash::ZERO, BlockError::OtherBlock),
             (
                 "the certificate of another height",
                 |stage, header| header.certificate = stage.headers[4].certificate.clone(),
-                Error::OtherBlock,
+                BlockError::OtherBlock,
             ),
             (
                 "a forged signature",
                 |_, header| header.certificate.signatures[2].1.0[5] ^= 1,
-                Error::CertificateSignature,
+                BlockError::CertificateSignature,
             ),
             (
                 "a signature for another round",
                 |_, header| header.certificate.round += 1,
-                Error::CertificateSignature,
+                BlockError::CertificateSignature,
             ),
-            ("too little power", |_, header| header.certificate.signatures.truncate(2), Error::NoQuorum),
+            ("too little power", |_, header| header.certificate.signatures.truncate(2), BlockError::NoQuorum),
             (
                 "a repeated signer",
                 |_, header| header.certificate.signatures[0] = header.certificate.signatures[2],
-                Error::RepeatedSigner,
+                BlockError::RepeatedSigner,
             ),
         ];
         let stage = stage();
@@ -327,7 +332,7 @@ mod tests {
         }
         let mut header = stage.headers[5].clone();
         recertified(&stage, &mut header, &FIRST);
-        let stranger = Error::UnknownSigner;
+        let stranger = BlockError::UnknownSigner;
         assert_eq!(light.check(&header), Err(stranger), "the previous set signed the header");
     }
 
@@ -335,7 +340,7 @@ mod tests {
     fn a_header_of_another_branch_is_invalid() {
         let stage = stage();
         let other = LightChain::at_genesis(&stage.genesis, 1).expect("the preset is valid");
-        let refused = Error::CertificateSignature;
+        let refused = BlockError::CertificateSignature;
         assert_eq!(other.check(&stage.headers[0]), Err(refused));
     }
 
@@ -345,7 +350,7 @@ mod tests {
         let mut light = stage.light();
         let mut header = stage.change.clone();
         header.authorities = AuthoritySet::equal([key(7).account()]);
-        assert_eq!(light.apply(&header), Err(Error::NextAuthorities));
+        assert_eq!(light.apply(&header), Err(BlockError::NextAuthorities));
         assert_eq!(light, stage.light());
     }
 
@@ -370,9 +375,13 @@ mod tests {
             ("an altered proof", &there, Some(&value[..]), &altered),
             ("the proof of another key", &there, Some(&value[..]), &nothing),
         ] {
-            assert_eq!(check_value(header, key, value, proof), Err(Error::Proof), "{name}");
+            assert_eq!(check_value(header, key, value, proof), Err(BlockError::Proof), "{name}");
         }
         let earlier = &stage.headers[1].header;
-        assert_eq!(check_value(earlier, &there, Some(&value), &proof), Err(Error::Proof), "another block");
+        assert_eq!(
+            check_value(earlier, &there, Some(&value), &proof),
+            Err(BlockError::Proof),
+            "another block"
+        );
     }
 }

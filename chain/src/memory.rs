@@ -1,7 +1,7 @@
 //! A chain in memory, without consensus: tests, benchmarks and simulations build its blocks directly.
 
 use crate::{
-    Error,
+    BlockError, GenesisError,
     beacon::round_secret,
     block::{Block, Head},
     crypto::Hash,
@@ -31,7 +31,7 @@ impl MemoryChain {
     ///
     /// # Errors
     /// The genesis is invalid.
-    pub fn new(genesis: &Genesis) -> Result<MemoryChain, Error> {
+    pub fn new(genesis: &Genesis) -> Result<MemoryChain, GenesisError> {
         let (head, changes) = genesis.build()?;
         let mut state = MemoryState::default();
         state.apply(&changes);
@@ -74,7 +74,7 @@ impl MemoryChain {
     ///
     /// # Errors
     /// The block is invalid; the chain is unchanged.
-    pub fn apply(&mut self, block: &Block) -> Result<Outcome, Error> {
+    pub fn apply(&mut self, block: &Block) -> Result<Outcome, BlockError> {
         let outcome = execute(&self.network, &self.head, &self.state, &self.tree, block)?;
         self.commit(block, &outcome);
         Ok(outcome)

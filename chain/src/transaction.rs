@@ -17,7 +17,7 @@
 //! only signatures. `admit.rs` checks the nonce, the network, the heights and the fee.
 
 use crate::{
-    Error,
+    DecodeError,
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, Verifier, WalletKey},
     encoding::to_borsh,
@@ -78,7 +78,7 @@ impl Extrinsic {
     ///
     /// # Errors
     /// Fails if a part of the extrinsic is invalid. The error names the first such part.
-    pub fn decode(&self) -> Result<Body, Error> {
+    pub fn decode(&self) -> Result<Body, DecodeError> {
         let parts = self.parts()?;
         let body = Body {
             signer: parts.signer,
@@ -92,7 +92,7 @@ impl Extrinsic {
 
         // The fee is computed from the decoded body, so the extrinsic must not carry more bytes than that pays for.
         let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
-        if is_paid { Ok(body) } else { Err(Error::PaddedCall) }
+        if is_paid { Ok(body) } else { Err(DecodeError::PaddedCall) }
     }
 }
 
@@ -160,7 +160,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Fails if the extrinsic cannot be decoded.
-    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, Error> {
+    pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, DecodeError> {
         Ok(Transaction { body: extrinsic.decode()?, proof: Proof::Extrinsic(Box::new(extrinsic)) })
     }
 

@@ -14,7 +14,7 @@
 //! encoding of these types nor the two `signed_bytes` can change.
 
 use crate::{
-    Error,
+    BlockError,
     authority::{AuthorityId, AuthoritySet},
     crypto::{Domain, Hash, Keypair, Signature},
     encoding::to_borsh,
@@ -165,25 +165,25 @@ impl Certificate {
     ///
     /// # Errors
     /// Fails if a signer is repeated or unknown, if the signers are not a quorum, or if a signature is invalid.
-    pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), Error> {
+    pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), BlockError> {
         // Count the power first, which is cheap. Signatures are checked only if there is a quorum.
         let mut seen = BTreeSet::new();
         let mut power = 0u128;
         for (voter, _) in &self.signatures {
             if !seen.insert(voter) {
-                return Err(Error::RepeatedSigner);
+                return Err(BlockError::RepeatedSigner);
             }
             match authorities.power(voter) {
-                0 => return Err(Error::UnknownSigner),
+                0 => return Err(BlockError::UnknownSigner),
                 voter_power => power += u128::from(voter_power),
             }
         }
         if !authorities.is_quorum(power) {
-            return Err(Error::NoQuorum);
+            return Err(BlockError::NoQuorum);
         }
 
         let holds = self.votes().all(|vote| vote.verify(network));
-        if holds { Ok(()) } else { Err(Error::CertificateSignature) }
+        if holds { Ok(()) } else { Err(BlockError::CertificateSignature) }
     }
 
     /// The precommits that it consists of.
@@ -240,7 +240,7 @@ impl Evidence {
 mod tests {
     use super::{Certificate, Evidence, Network, Proposal, Vote, VoteKind};
     use crate::{
-        AuthoritySet, Error, Hash,
+        AuthoritySet, BlockError, Hash,
         testing::{account, key},
     };
 
@@ -272,27 +272,31 @@ mod tests {
         let table = [
             ("three of four", certificate(&FOUR[..3]), Ok(())),
             ("all", certificate(&FOUR), Ok(())),
-            ("nobody", certificate(&[]), Err(Error::NoQuorum)),
-            ("half", certificate(&FOUR[..2]), Err(Error::NoQuorum)),
-            ("Bob twice", certificate(&["//Bob", "//Bob", "//Dave", "//Eve"]), Err(Error::RepeatedSigner)),
-            ("a non-authority", certificate(&["//Bob", "//Alice", "//Dave"]), Err(Error::UnknownSigner)),
-            ("forged", forged, Err(Error::CertificateSignature)),
+            ("nobody", certificate(&[]), Err(BlockError::NoQuorum)),
+            ("half", certificate(&FOUR[..2]), Err(BlockError::NoQuorum)),
+            (
+                "Bob twice",
+                certificate(&["//Bob", "//Bob", "//Dave", "//Eve"]),
+                Err(BlockError::RepeatedSigner),
+            ),
+            ("a non-authority", certificate(&["//Bob", "//Alice", "//Dave"]), Err(BlockError::UnknownSigner)),
+            ("forged", forged, Err(BlockError::CertificateSignature)),
             (
                 "of another round",
                 Certificate { round: 3, ..certificate(&FOUR) },
-                Err(Error::CertificateSignature),
+                Err(BlockError::CertificateSignature),
             ),
             (
                 "of another block",
                 Certificate { value: Hash::ZERO, ..certificate(&FOUR) },
-                Err(Error::CertificateSignature),
+                Err(BlockError::CertificateSignature),
             ),
         ];
         for (name, certificate, result) in table {
             assert_eq!(certificate.verify(&NETWORK, &set), result, "{name}");
         }
         for other in OTHERS {
-            assert_eq!(certificate(&FOUR).verify(&other, &set), Err(Error::CertificateSignature));
+            assert_eq!(certificate(&FOUR).verify(&other, &set), Err(BlockError::CertificateSignature));
         }
     }
 

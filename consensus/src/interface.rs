@@ -99,10 +99,10 @@ pub enum Outgoing {
     /// A submitted transaction was rejected. (For an accepted transaction, the output is a broadcast.)
     Refused { transaction: Hash, reason: Error },
     /// A proposed block is invalid, and this node votes against it.
-    InvalidProposal { proposer: AuthorityId, reason: taonet_chain::Error },
+    InvalidProposal { proposer: AuthorityId, reason: taonet_chain::BlockError },
     /// The authorities decided a block that is invalid at this node: this node's state or rules differ from theirs. The
     /// node must be stopped.
-    Halted { height: u64, reason: taonet_chain::Error },
+    Halted { height: u64, reason: taonet_chain::BlockError },
     /// The verdict about the message that was just received.
     Acceptance { from: NodeId, verdict: Acceptance },
     /// A peer's earlier message turned out to be invalid, after the verdict on that message was already given.

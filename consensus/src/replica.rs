@@ -172,7 +172,7 @@ impl<S: Store> Replica<S> {
         if let Some((height, id)) = self.config.trust
             && self.chain.store.block(height).is_some_and(|stored| stored.block.id() != id)
         {
-            return out.push(Outgoing::Halted { height, reason: taonet_chain::Error::NotTrusted });
+            return out.push(Outgoing::Halted { height, reason: taonet_chain::BlockError::NotTrusted });
         }
 
         self.note_unseen_blocks();

@@ -4,7 +4,7 @@
 //! which is the same work as checking the signature. [`VerifiedTransaction`] lets the mempool rely on that. It has a
 //! module of its own, so that no other code can create one or change its transaction.
 
-use taonet_chain::{Error, Hash, Transaction, contracts, ledger::params::Limits};
+use taonet_chain::{DecodeError, Hash, Transaction, contracts, ledger::params::Limits};
 
 /// A transaction for which [`Transaction::verify`] holds.
 #[derive(Clone, Debug)]
@@ -12,7 +12,11 @@ pub struct VerifiedTransaction(Transaction);
 
 impl VerifiedTransaction {
     /// Decodes the bytes that an Ethereum wallet sent, with [`contracts::decode`].
-    pub fn from_ethereum(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<VerifiedTransaction, Error> {
+    pub fn from_ethereum(
+        genesis: Hash,
+        limits: &Limits,
+        bytes: &[u8],
+    ) -> Result<VerifiedTransaction, DecodeError> {
         contracts::decode(genesis, limits, bytes).map(VerifiedTransaction)
     }
 

@@ -50,7 +50,8 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_api::{secrets::load_key, trusted_block::TrustedBlock};
-use taonet_chain::{Genesis, Keypair};
+use taonet_chain::{Genesis, GenesisError, Keypair};
+use taonet_support::text::pasted;
 
 /// The name of the settings file in a node's directory.
 pub const FILE_NAME: &str = "node.toml";
@@ -119,13 +120,10 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
         taonet_support::logging::print_note(&format!("note: {}, {remark}", file.display()));
     }
 
-    Genesis::from_toml(&text).map_err(|error| match error {
-        taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
-            let sentence = taonet_support::text::pasted(&text).map_or(sentence, str::to_owned);
-            let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
-            Error::config_at(file, line, sentence, remedy)
-        }
-        _ => Error::config(file, error, remedy),
+    Genesis::from_toml(&text).map_err(|GenesisError { line, field, sentence, remedy }| {
+        let sentence = pasted(&text).map_or(sentence, str::to_owned);
+        let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
+        Error::config_at(file, line, sentence, remedy)
     })
 }
 

@@ -596,7 +596,7 @@ mod tests {
         let error = check_invariants(&state, 7).expect_err("violated");
         assert!(matches!(
             error,
-            Error::Invariant { height: 7, violation: taonet_chain::Error::Issuance { .. } }
+            Error::Invariant { height: 7, violation: taonet_chain::Violation::Issuance { .. } }
         ));
         assert!(error.to_string().starts_with("an invariant was violated after block 7: "), "{error}");
         assert_eq!(error.exit_code(), 74);

@@ -62,19 +62,19 @@ pub enum Error {
     Peers(#[from] taonet_p2p::Error),
     /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
     #[error("an invariant was violated after block {height}: {violation}")]
-    Invariant { height: u64, violation: taonet_chain::Error },
+    Invariant { height: u64, violation: taonet_chain::Violation },
     /// The authorities decided a block that this node finds invalid. This node has a different state or runs a
     /// different program.
     #[error("the authorities finalized block {height}, but {}", why_halted(reason))]
-    Halted { height: u64, reason: taonet_chain::Error },
+    Halted { height: u64, reason: taonet_chain::BlockError },
     /// The driver's thread has ended because of a bug, or of a state that this program did not write.
     #[error("internal error: {0}")]
     Driver(String),
 }
 
-fn why_halted(reason: &taonet_chain::Error) -> String {
+fn why_halted(reason: &taonet_chain::BlockError) -> String {
     match reason {
-        taonet_chain::Error::NotNext => {
+        taonet_chain::BlockError::NotNext => {
             "it belongs to a different history than this node's blocks".to_owned()
         }
         _ => format!("this node cannot execute it: {reason}"),
@@ -85,7 +85,9 @@ impl Error {
     /// The height of the node's last block, if it has stopped because the next one has another parent.
     pub(crate) fn end_of_own_history(&self) -> Option<u64> {
         match self {
-            Error::Halted { height, reason: taonet_chain::Error::NotNext } => Some(height.saturating_sub(1)),
+            Error::Halted { height, reason: taonet_chain::BlockError::NotNext } => {
+                Some(height.saturating_sub(1))
+            }
             _ => None,
         }
     }
@@ -157,11 +159,11 @@ impl Error {
                 "stop all nodes of the network and keep their directories for a bug report; without \
                  --check-invariants a node keeps running"
             }
-            Error::Halted { reason: taonet_chain::Error::NotTrusted, .. } => {
+            Error::Halted { reason: taonet_chain::BlockError::NotTrusted, .. } => {
                 "check --trust; if that block is correct, a peer sent a forged history: move the database aside and \
                  sync from other peers"
             }
-            Error::Halted { reason: taonet_chain::Error::NotNext, .. } => {
+            Error::Halted { reason: taonet_chain::BlockError::NotNext, .. } => {
                 "some nodes' folders were probably deleted or restored from a backup. Both histories are kept. \
                  Decide which to use. On each node that has the other one, move the `db` folder aside \
                  and start the node again"

@@ -17,7 +17,7 @@
 
 use super::{MAX_EVIDENCE, Outcome, Replay, Waiting, space::BlockSpace};
 use crate::{
-    Error,
+    BlockError,
     admit::{self, InvalidTransaction},
     block::{BlockContext, Receipt},
     calls::{self, prelude::CallResult},
@@ -137,13 +137,13 @@ impl<'a> Run<'a> {
     }
 
     /// For a voter: punishes the accused of all evidence, and fails if any of it is invalid.
-    pub(super) fn all_evidence(&mut self, all: &[Evidence]) -> Result<(), Error> {
+    pub(super) fn all_evidence(&mut self, all: &[Evidence]) -> Result<(), BlockError> {
         if all.len() > MAX_EVIDENCE {
-            return Err(Error::BlockTooLarge);
+            return Err(BlockError::BlockTooLarge);
         }
 
         match all.iter().position(|evidence| !self.evidence(evidence)) {
-            Some(index) => Err(Error::Evidence(index)),
+            Some(index) => Err(BlockError::Evidence(index)),
             None => Ok(()),
         }
     }
@@ -216,15 +216,15 @@ impl<'a> Run<'a> {
         all: &[Transaction],
         ids: &[Hash],
         is_checked: &dyn Fn(&Hash) -> bool,
-    ) -> Result<(), Error> {
+    ) -> Result<(), BlockError> {
         for (index, (transaction, id)) in all.iter().zip(ids).enumerate() {
             if !is_checked(id) && !transaction.verify() {
-                return Err(Error::Transaction(index, InvalidTransaction::BadSignature));
+                return Err(BlockError::Transaction(index, InvalidTransaction::BadSignature));
             }
             if !self.space.fits(&self.state, transaction) {
-                return Err(Error::BlockTooLarge);
+                return Err(BlockError::BlockTooLarge);
             }
-            self.transaction(transaction, *id).map_err(|error| Error::Transaction(index, error))?;
+            self.transaction(transaction, *id).map_err(|error| BlockError::Transaction(index, error))?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //! building and executing a block give the same result.
 
 use crate::{
-    AccountId, AxonInfo, Block, Body, Call, CallError, Certificate, Error, Event, Evidence, Hash,
+    AccountId, AxonInfo, Block, BlockError, Body, Call, CallError, Certificate, Event, Evidence, Hash,
     InvalidTransaction, Proof, Transaction, Vote, VoteKind,
     admit::{self, MAX_NONCE_AHEAD},
     authority::Authority,
@@ -143,7 +143,7 @@ fn a_block_stays_within_bytes_and_cost() {
         let mut greedy = block.clone();
         greedy.transactions = all;
         greedy.header.transactions_root = super::transactions_root(&greedy.transactions);
-        assert_eq!(chain.apply(&greedy).err(), Some(Error::BlockTooLarge));
+        assert_eq!(chain.apply(&greedy).err(), Some(BlockError::BlockTooLarge));
         chain.apply(&block).expect("an honest block");
     }
 }
@@ -169,7 +169,7 @@ fn free_calls_leave_half_of_a_block_to_paid_calls() {
     let mut greedy = block;
     greedy.transactions = all[..6].to_vec();
     greedy.header.transactions_root = super::transactions_root(&greedy.transactions);
-    assert_eq!(chain.clone().apply(&greedy).err(), Some(Error::BlockTooLarge));
+    assert_eq!(chain.clone().apply(&greedy).err(), Some(BlockError::BlockTooLarge));
 }
 
 #[test]
@@ -195,27 +195,27 @@ fn each_way_in_which_a_block_can_be_wrong() {
     let (good, _) = chain.build(chain.draft(vec![transaction.clone()]));
     let forged = Transaction { proof: Proof::Signature(key("//Eve").sign_raw(b"no")), ..transaction.clone() };
     type Change<'c> = Box<dyn Fn(&mut Block) + 'c>;
-    let table: Vec<(Error, Change<'_>)> = vec![
-        (Error::BlockNetwork, Box::new(|block| block.header.genesis = Hash::ZERO)),
-        (Error::NotNext, Box::new(|block| block.header.height = 2)),
-        (Error::NotNext, Box::new(|block| block.header.parent = Hash::ZERO)),
-        (Error::Proposer, Box::new(|block| block.header.proposer = account("//Alice"))),
-        (Error::BlockTooEarly, Box::new(|block| block.header.timestamp_ms = 249)),
-        (Error::BlockBeacon, Box::new(|block| block.header.beacon = round_secret(&Hash::ZERO, 1))),
-        (Error::BlockAuthorities, Box::new(|block| block.header.authorities = Hash::ZERO)),
-        (Error::BlockLists, Box::new(|block| block.transactions.clear())),
-        (Error::BlockResult, Box::new(|block| block.header.state_root = Hash::ZERO)),
-        (Error::BlockResult, Box::new(|block| block.header.receipts_root = Hash::ZERO)),
-        (Error::BlockResult, Box::new(|block| block.header.next_authorities = Hash::ZERO)),
+    let table: Vec<(BlockError, Change<'_>)> = vec![
+        (BlockError::BlockNetwork, Box::new(|block| block.header.genesis = Hash::ZERO)),
+        (BlockError::NotNext, Box::new(|block| block.header.height = 2)),
+        (BlockError::NotNext, Box::new(|block| block.header.parent = Hash::ZERO)),
+        (BlockError::Proposer, Box::new(|block| block.header.proposer = account("//Alice"))),
+        (BlockError::BlockTooEarly, Box::new(|block| block.header.timestamp_ms = 249)),
+        (BlockError::BlockBeacon, Box::new(|block| block.header.beacon = round_secret(&Hash::ZERO, 1))),
+        (BlockError::BlockAuthorities, Box::new(|block| block.header.authorities = Hash::ZERO)),
+        (BlockError::BlockLists, Box::new(|block| block.transactions.clear())),
+        (BlockError::BlockResult, Box::new(|block| block.header.state_root = Hash::ZERO)),
+        (BlockError::BlockResult, Box::new(|block| block.header.receipts_root = Hash::ZERO)),
+        (BlockError::BlockResult, Box::new(|block| block.header.next_authorities = Hash::ZERO)),
         (
-            Error::Transaction(0, InvalidTransaction::BadSignature),
+            BlockError::Transaction(0, InvalidTransaction::BadSignature),
             Box::new(|block| {
                 block.transactions = vec![forged.clone()];
                 block.header.transactions_root = super::transactions_root(&block.transactions);
             }),
         ),
         (
-            Error::Transaction(1, InvalidTransaction::NonceUsed(1)),
+            BlockError::Transaction(1, InvalidTransaction::NonceUsed(1)),
             Box::new(|block| {
                 block.transactions.push(transaction.clone());
                 block.header.transactions_root = super::transactions_root(&block.transactions);
@@ -261,7 +261,7 @@ fn proven_misbehaviour_takes_an_authority_off_the_list_once() {
     assert!(block.evidence.is_empty());
     block.evidence = vec![evidence];
     block.header.evidence_root = super::evidence_root(&block.evidence);
-    assert_eq!(chain.apply(&block).err(), Some(Error::Evidence(0)));
+    assert_eq!(chain.apply(&block).err(), Some(BlockError::Evidence(0)));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use super::{
     for_contracts::{evm_keys, voting_power},
 };
 use crate::{
-    Error,
+    Violation,
     crypto::AccountId,
     event::Event,
     state::{Overlay, StateRead},
@@ -67,7 +67,7 @@ pub(crate) fn owed_alpha(state: &dyn StateRead, netuid: u16) -> Alpha {
 }
 
 /// The violated invariants of the extensions.
-pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
+pub(crate) fn violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut found = collateral::violations(state);
     found.extend(baskets::violations(state));
     found.extend(proposals::violations(state));

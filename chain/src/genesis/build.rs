@@ -17,7 +17,7 @@
 
 use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, dumps, extras};
 use crate::{
-    Error,
+    GenesisError,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
     block::Head,
     calls::{MAX_UIDS, create_subnet, free_symbol},
@@ -53,7 +53,7 @@ impl Genesis {
     ///
     /// # Errors
     /// The first field with an invalid value.
-    pub fn build(&self) -> Result<(Head, Changes), Error> {
+    pub fn build(&self) -> Result<(Head, Changes), GenesisError> {
         let empty = MemoryState::default();
         let mut state = Overlay::new(&empty);
         params::init_revision(&mut state, extras::REVISION.read(&self.params, "params")?);
@@ -114,32 +114,32 @@ impl Genesis {
         Ok((head, changes))
     }
 
-    fn check_id(&self) -> Result<(), Error> {
+    fn check_id(&self) -> Result<(), GenesisError> {
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
         if !self.id.is_empty() && self.id.len() <= MAX_ID && self.id.bytes().all(is_allowed) {
             return Ok(());
         }
 
         let hint = "Use 1 to 64 letters, digits, dots, dashes or underscores.";
-        Err(Error::genesis("id", format!("invalid network name {:?}", self.id), hint))
+        Err(GenesisError::new("id", format!("invalid network name {:?}", self.id), hint))
     }
 
-    fn check_timing(&self) -> Result<(), Error> {
+    fn check_timing(&self) -> Result<(), GenesisError> {
         let Timing { propose_ms, vote_ms, max_timeout_ms, .. } = self.timing;
         if propose_ms > 0 && vote_ms > 0 && max_timeout_ms >= propose_ms.max(vote_ms) {
             return Ok(());
         }
 
         let hint = "Set propose_ms and vote_ms above 0, and max_timeout_ms to at least the larger one.";
-        Err(Error::genesis("timing", "a timeout is zero or above max_timeout_ms", hint))
+        Err(GenesisError::new("timing", "a timeout is zero or above max_timeout_ms", hint))
     }
 
     /// The authorities that the genesis lists, if the list is valid.
-    fn listed_authorities(&self) -> Result<AuthoritySet, Error> {
+    fn listed_authorities(&self) -> Result<AuthoritySet, GenesisError> {
         let set = AuthoritySet::new(self.authorities.iter().map(|&authority| authority.into()));
         if set.is_empty() {
             let hint = "List at least one authority.";
-            return Err(Error::genesis("authorities", "the list of authorities is empty", hint));
+            return Err(GenesisError::new("authorities", "the list of authorities is empty", hint));
         }
 
         // `AuthoritySet::new` drops invalid entries.
@@ -149,7 +149,7 @@ impl Genesis {
                  {MAX_AUTHORITIES} entries"
             );
             let hint = "List each account once, with a voting power above 0.";
-            return Err(Error::genesis("authorities", sentence, hint));
+            return Err(GenesisError::new("authorities", sentence, hint));
         }
 
         Ok(set)
@@ -160,7 +160,7 @@ impl Genesis {
         &self,
         state: &mut Overlay<'_>,
         listed: &AuthoritySet,
-    ) -> Result<AuthoritySet, Error> {
+    ) -> Result<AuthoritySet, GenesisError> {
         if self.consensus == ConsensusMode::Stake {
             for authority in listed.iter() {
                 // This cannot fail, because the candidate list has room for more than the maximum number of
@@ -176,17 +176,17 @@ impl Genesis {
             );
             let hint =
                 "In [root], stake at least authority_min_stake to each authority, or lower min_authorities.";
-            Error::genesis("authorities", sentence, hint)
+            GenesisError::new("authorities", sentence, hint)
         })
     }
 
     /// Mints the initial balances.
-    fn add_accounts(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn add_accounts(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         for (index, account) in self.accounts.iter().enumerate() {
             if !accounts::balance(state, &account.account).is_zero() {
                 let sentence = format!("the account {} is listed twice", account.account);
                 let hint = "List the account once, with its total balance.";
-                return Err(Error::genesis(format!("accounts[{index}]"), sentence, hint));
+                return Err(GenesisError::new(format!("accounts[{index}]"), sentence, hint));
             }
 
             mint(state, &account.account, account.balance, &format!("accounts[{index}].balance"))?;
@@ -195,7 +195,7 @@ impl Genesis {
     }
 
     /// Stores the parameters of the network, and those with which every new subnet starts.
-    fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         let mut network = NetworkParams::fresh();
         if extras::SUBSTRATE_HASHES.read(&self.params, "params")? {
             blocks::init_substrate_hashes(state);
@@ -218,7 +218,7 @@ impl Genesis {
     }
 
     /// Creates root, and then the listed subnets.
-    fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         let mut values = SubnetParams::ROOT;
         let place = Place::Subnet(ROOT);
         set_params(state, place, "root.params", &self.root.params, |id, value| values.set(id, value))?;
@@ -263,7 +263,7 @@ impl Genesis {
     }
 
     /// Mints the TAO that is staked on root, and records the stakes.
-    fn add_root_stakes(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn add_root_stakes(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         // In stake mode, authorities need root stake, and only a hotkey with an owner can have any.
         if self.consensus == ConsensusMode::Stake {
             for authority in &self.authorities {
@@ -288,19 +288,25 @@ impl Genesis {
 
 impl GenesisSubnet {
     /// Adds the subnet to a genesis at `height`. `field` is its place in the file, for error messages.
-    fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64, symbol: String) -> Result<(), Error> {
+    fn add(
+        &self,
+        state: &mut Overlay<'_>,
+        field: &str,
+        height: u64,
+        symbol: String,
+    ) -> Result<(), GenesisError> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
             let sentence = format!("netuid {} is out of range or used twice", self.netuid);
             let hint = "Give each subnet a unique netuid from 1 to 4095.";
-            return Err(Error::genesis(format!("{field}.netuid"), sentence, hint));
+            return Err(GenesisError::new(format!("{field}.netuid"), sentence, hint));
         }
 
         // A subnet with a history is a copy from another network, and is exempt from some checks.
         let is_new = self.history.is_none();
         if is_new && (self.tao.is_zero() || self.alpha.is_zero()) {
             let hint = "Fund the pool with both TAO and alpha; their ratio is the price.";
-            return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", hint));
+            return Err(GenesisError::new(format!("{field}.tao"), "an empty pool has no price", hint));
         }
 
         // The parameters: the defaults for new subnets, overridden by the subnet's own.
@@ -361,37 +367,37 @@ impl GenesisSubnet {
 }
 
 /// Checks that a subnet has no more slots than Yuma consensus allows, unless it uses Null consensus.
-fn check_slots(values: &SubnetParams, is_null: bool, field: &str) -> Result<(), Error> {
+fn check_slots(values: &SubnetParams, is_null: bool, field: &str) -> Result<(), GenesisError> {
     if is_null || values.max_allowed_uids <= MAX_UIDS {
         return Ok(());
     }
     let sentence = format!("only a subnet with Null consensus can have more than {MAX_UIDS} slots");
     let hint = "Lower the value, or set it for one subnet, together with epoch_consensus = \"null\".";
-    Err(Error::genesis(format!("{field}.max_allowed_uids"), sentence, hint))
+    Err(GenesisError::new(format!("{field}.max_allowed_uids"), sentence, hint))
 }
 
 /// Creates TAO in an account.
-fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Result<(), Error> {
+fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Result<(), GenesisError> {
     let hint =
         "Use an amount of at least the existential deposit, and keep the total within the maximum supply.";
     if issuance::mint(state, amount) != amount {
         let sentence = format!("the issuance would exceed {} TAO", Tao::new(MAX_SUPPLY));
-        return Err(Error::genesis(field, sentence, hint));
+        return Err(GenesisError::new(field, sentence, hint));
     }
     if accounts::deposit(state, to, amount).is_err() {
         let sentence =
             format!("{amount} TAO is below the existential deposit of {}", accounts::EXISTENTIAL_DEPOSIT);
-        return Err(Error::genesis(field, sentence, hint));
+        return Err(GenesisError::new(field, sentence, hint));
     }
     Ok(())
 }
 
-fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), Error> {
+fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), GenesisError> {
     if stakes::owner(state, hotkey).is_some() {
         return Ok(());
     }
     let sentence = format!("no coldkey owns the hotkey {hotkey}");
-    Err(Error::genesis(field, sentence, "List the hotkey and its coldkey as a neuron of a subnet."))
+    Err(GenesisError::new(field, sentence, "List the hotkey and its coldkey as a neuron of a subnet."))
 }
 
 /// Makes `coldkey` the owner of `hotkey`, unless the genesis has already given the hotkey to somebody else.
@@ -400,10 +406,14 @@ pub(super) fn set_owner(
     field: &str,
     hotkey: &AccountId,
     coldkey: &AccountId,
-) -> Result<(), Error> {
+) -> Result<(), GenesisError> {
     if !stakes::is_new_or_owned(state, hotkey, coldkey) || accounts::is_subnet_account(hotkey) {
         let sentence = format!("the hotkey {hotkey} already belongs to another coldkey, or to a subnet");
-        return Err(Error::genesis(field, sentence, "Use the same coldkey wherever this hotkey is listed."));
+        return Err(GenesisError::new(
+            field,
+            sentence,
+            "Use the same coldkey wherever this hotkey is listed.",
+        ));
     }
     stakes::own(state, hotkey, coldkey);
     Ok(())
@@ -417,7 +427,7 @@ fn set_params(
     field: &str,
     texts: &ParamTexts,
     mut set: impl FnMut(ParamId, i128) -> bool,
-) -> Result<(), Error> {
+) -> Result<(), GenesisError> {
     let texts = dumps::settings(texts, added_params::runtime(state));
     for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !extras::is_extra(place, name)) {
         let field = format!("{field}.{name}");
@@ -425,7 +435,7 @@ fn set_params(
         // The file may use another name for the parameter, such as subtensor's.
         let (own, text) = names::own_setting(name, text);
         if own != name && texts.contains_key(own) {
-            return Err(Error::genesis(
+            return Err(GenesisError::new(
                 field,
                 format!("this parameter is also set as {own}"),
                 "Remove one of them.",
@@ -445,27 +455,27 @@ fn set_params(
         if !is_set {
             let hint = "Use a value within the allowed range. Put network parameters under [params].";
             let reason = param.read(text).err().map(|error| format!(": {error}")).unwrap_or_default();
-            return Err(Error::genesis(field, format!("invalid value {text}{reason}"), hint));
+            return Err(GenesisError::new(field, format!("invalid value {text}{reason}"), hint));
         }
     }
     Ok(())
 }
 
 /// The error for a name that is not a parameter's.
-fn unknown_param(field: &str, name: &str) -> Error {
+fn unknown_param(field: &str, name: &str) -> GenesisError {
     if let Some(sentence) = dumps::refusal(name) {
-        return Error::genesis(field, sentence, "Set it to false, or remove it.");
+        return GenesisError::new(field, sentence, "Set it to false, or remove it.");
     }
 
     let suggestion = names::similar(name).map(|right| format!("; did you mean `{right}`?"));
     let sentence = format!("there is no such parameter{}", suggestion.unwrap_or_default());
-    Error::genesis(field, sentence, "`taonet hparams list` shows the names.")
+    GenesisError::new(field, sentence, "`taonet hparams list` shows the names.")
 }
 
 #[cfg(test)]
 mod tests {
     use crate::{
-        Error,
+        GenesisError,
         genesis::{
             DevOptions, Genesis, GenesisAuthority, MainnetOptions, NeuronHistory, ParamText, SubnetHistory,
             Timing,
@@ -630,7 +640,7 @@ mod tests {
             let mut genesis = dev_genesis();
             change(&mut genesis);
             let error = genesis.build().expect_err(field);
-            let Error::Genesis { field: found, sentence, remedy, .. } = &error else { panic!("{error}") };
+            let GenesisError { field: found, sentence, remedy, .. } = &error;
             assert_eq!(found, field, "{error}");
             assert!(remedy.ends_with('.') && !sentence.ends_with('.'), "{error}");
         }
@@ -653,7 +663,7 @@ mod tests {
         for (text, line) in table {
             let error = Genesis::from_toml(&text).expect_err("the file is invalid");
             assert!(
-                line.is_none() || matches!(error, Error::Genesis { line: at, .. } if at == line),
+                line.is_none() || matches!(error, GenesisError { line: at, .. } if at == line),
                 "{error}"
             );
             assert!(error.to_string().starts_with("genesis"), "{error}");

@@ -5,7 +5,7 @@
 
 use super::{ParamText, ParamTexts};
 use crate::{
-    Error,
+    GenesisError,
     extensions::substrate::extrinsic::header,
     ledger::added_params::Place,
     params::{ROOT, revisions::Revision},
@@ -73,14 +73,14 @@ impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
     }
 
     /// The value; its type's default if `params` lack the entry. An error calls these parameters `field`.
-    pub fn read(&self, params: &ParamTexts, field: &str) -> Result<T, Error> {
+    pub fn read(&self, params: &ParamTexts, field: &str) -> Result<T, GenesisError> {
         let Some(ParamText(text)) = params.get(self.key) else { return Ok(T::default()) };
         let field = format!("{field}.{}", self.key);
 
         // A boolean has more spellings in files than `bool::from_str` accepts.
         let as_boolean = || values::boolean(text).ok()?.to_string().parse::<T>().ok();
         let value = text.parse::<T>().or_else(|why| as_boolean().ok_or(why));
-        value.map_err(|why| Error::genesis(field, format!("invalid value {text}: {why}"), self.hint))
+        value.map_err(|why| GenesisError::new(field, format!("invalid value {text}: {why}"), self.hint))
     }
 
     /// Sets the value. The default has no entry, so that it changes no genesis hash.

@@ -23,7 +23,7 @@ use super::{
     spellings::{self, located},
 };
 use crate::{
-    Error,
+    GenesisError,
     call::Field,
     crypto::AccountId,
     encoding::{expect_serialized, to_borsh},
@@ -292,14 +292,14 @@ impl Genesis {
 }
 
 /// Checks that the file of a fork was not truncated: if it has the opening comment, it must have the closing one.
-pub(super) fn check_whole(text: &str) -> Result<(), Error> {
+pub(super) fn check_whole(text: &str) -> Result<(), GenesisError> {
     let has = |wanted| text.lines().any(|line| line.trim() == wanted);
     if has(FIRST_LINE) && !has(LAST_LINE) { Err(cut_short()) } else { Ok(()) }
 }
 
 /// Detects a truncated fork of version 0.1.0, whose file has no closing comment. A subnet's history is the last of its
 /// tables. So the file was truncated if the last subnet has no history although its neurons have.
-pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), Error> {
+pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), GenesisError> {
     let Some(last) = genesis.subnets.last() else { return Ok(()) };
     let neurons_have_history = last.neurons.iter().any(|neuron| neuron.history.is_some());
     if genesis.height > 0 && last.history.is_none() && neurons_have_history {
@@ -308,6 +308,6 @@ pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), Error> {
     Ok(())
 }
 
-fn cut_short() -> Error {
-    Error::genesis("", "the fork file was cut short", "Copy the whole file, or fork the subnet again.")
+fn cut_short() -> GenesisError {
+    GenesisError::new("", "the fork file was cut short", "Copy the whole file, or fork the subnet again.")
 }

@@ -21,7 +21,7 @@ use super::{
     ParamTexts, dumps, presets,
 };
 use crate::{
-    Error,
+    GenesisError,
     call::SubnetIdentity,
     crypto::AccountId,
     keys::DEV_ACCOUNTS,
@@ -238,7 +238,7 @@ impl GenesisSubnet {
         state: &mut Overlay<'_>,
         history: &SubnetHistory,
         field: &str,
-    ) -> Result<(), Error> {
+    ) -> Result<(), GenesisError> {
         let netuid = self.netuid;
         let stored = subnets::subnet(state, netuid).unwrap_or_default();
         let registered_at = history.registered_at;
@@ -263,7 +263,11 @@ impl GenesisSubnet {
         if let Some(identity) = &history.identity {
             if !identity.is_valid() {
                 let remedy = "Shorten names to 256 bytes, and the other fields to 1,024 bytes.";
-                return Err(Error::genesis(format!("{field}.history.identity"), "text is too long", remedy));
+                return Err(GenesisError::new(
+                    format!("{field}.history.identity"),
+                    "text is too long",
+                    remedy,
+                ));
             }
             identities::set_subnet_identity(state, netuid, identity);
         }
@@ -292,14 +296,14 @@ impl GenesisNeuron {
         uid: u16,
         history: &NeuronHistory,
         field: &str,
-    ) -> Result<Slot, Error> {
+    ) -> Result<Slot, GenesisError> {
         for (name, row) in [("weights", &history.weights), ("bonds", &history.bonds)] {
             let mut seen = BTreeSet::new();
             // `insert` returns false for a UID that was seen before.
             if let Some((twice, _)) = row.iter().find(|(uid, _)| !seen.insert(*uid)) {
                 let field = format!("{field}.history.{name}");
                 let sentence = format!("UID {twice} is listed twice");
-                return Err(Error::genesis(field, sentence, "List each UID once."));
+                return Err(GenesisError::new(field, sentence, "List each UID once."));
             }
         }
 

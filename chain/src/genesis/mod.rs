@@ -33,7 +33,7 @@ pub mod runtime;
 pub mod spellings;
 
 use crate::{
-    Error, NetworkKind,
+    GenesisError, NetworkKind,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
     encoding::expect_serialized,
@@ -299,17 +299,12 @@ impl Genesis {
     ///
     /// # Errors
     /// The TOML is invalid, or a field has an invalid value. The error names the line or the field.
-    pub fn from_toml(text: &str) -> Result<Genesis, Error> {
+    pub fn from_toml(text: &str) -> Result<Genesis, GenesisError> {
         fork::check_whole(text)?;
         let genesis = Genesis::parse(text).map_err(|(message, span)| syntax_error(text, message, span))?;
 
         // Building block 0 checks the values. Its error names only a field, so the line is added here.
-        genesis.build().map_err(|mut error| {
-            if let Error::Genesis { line, field, .. } = &mut error {
-                *line = line_of_field(text, field);
-            }
-            error
-        })?;
+        genesis.build().map_err(|error| GenesisError { line: line_of_field(text, &error.field), ..error })?;
         Ok(genesis)
     }
 
@@ -381,13 +376,13 @@ impl NetworkKind {
 }
 
 /// The error for a file that cannot be parsed. `span` is the place in `text` at which the parser stopped.
-fn syntax_error(text: &str, message: String, span: Option<Range<usize>>) -> Error {
+fn syntax_error(text: &str, message: String, span: Option<Range<usize>>) -> GenesisError {
     let offset = span.and_then(|span| text.get(..span.start)).map(str::len);
     let line = offset.map(|offset| crate::text::places::line_at(text, offset));
     let sentence = message.trim_end_matches('.').replace('\n', "; ");
 
     let remedy = "Fix this line; for an example, see the genesis.toml that `taonet up` writes.";
-    Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
+    GenesisError { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
 }
 
 /// The line of a field such as `subnets[0].tao`. The runtime and the revision may be at the top, or among `params`.

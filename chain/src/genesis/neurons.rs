@@ -2,7 +2,7 @@
 
 use super::{GenesisSubnet, build::set_owner};
 use crate::{
-    Error,
+    GenesisError,
     ledger::{
         epochs::{self, Slot},
         neurons::{self, Neuron},
@@ -19,7 +19,7 @@ impl GenesisSubnet {
         field: &str,
         max: u16,
         height: u64,
-    ) -> Result<(), Error> {
+    ) -> Result<(), GenesisError> {
         let mut registered = Vec::new();
         // `slots` has each neuron's permit and its results of the last epoch.
         let mut slots = Vec::new();
@@ -32,13 +32,13 @@ impl GenesisSubnet {
 
             if !hotkeys.insert(hotkey) {
                 let sentence = format!("the hotkey {hotkey} is listed twice");
-                return Err(Error::genesis(field, sentence, "List each hotkey of a subnet once."));
+                return Err(GenesisError::new(field, sentence, "List each hotkey of a subnet once."));
             }
             let Some(uid) = u16::try_from(index).ok().filter(|uid| *uid < max) else {
                 let sentence = format!("the subnet has slots for only {max} neurons");
                 let remedy =
                     "Remove neurons, or raise max_allowed_uids: up to 256, or to 2500 with Null consensus.";
-                return Err(Error::genesis(field, sentence, remedy));
+                return Err(GenesisError::new(field, sentence, remedy));
             };
 
             let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);

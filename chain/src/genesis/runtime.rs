@@ -21,7 +21,7 @@ use super::{
     spellings::{self, Located, located},
 };
 use crate::{
-    CallError, Error,
+    CallError, GenesisError,
     ledger::{
         accounts,
         added_params::{self, Place},
@@ -133,20 +133,20 @@ impl Genesis {
 
     /// Checks that the runtime and the revision are named by their numbers, and that the runtime has all parameters
     /// that the genesis names.
-    pub(super) fn check_runtime(&self) -> Result<(), Error> {
+    pub(super) fn check_runtime(&self) -> Result<(), GenesisError> {
         let runtime = self.runtime();
         let revision = REVISION.read(&self.params, "params")?.to_string();
 
         // A stored chain needs the same genesis under the next release, in which `latest` means something else.
         if self.params.get(REVISION.key).is_some_and(|text| text.0 != revision) {
             let sentence = format!("a genesis must specify its revision by number; the latest is {revision}");
-            return Err(Error::genesis(REVISION.key, sentence, "Set `revision` to that number."));
+            return Err(GenesisError::new(REVISION.key, sentence, "Set `revision` to that number."));
         }
         if let Some(ParamText(text)) = self.params.get(KEY)
             && *text != runtime.number.to_string()
         {
             let sentence = format!("`{text}` is not a runtime number; {}", Runtime::choices());
-            return Err(Error::genesis(KEY, sentence, "Use one of these numbers."));
+            return Err(GenesisError::new(KEY, sentence, "Use one of these numbers."));
         }
 
         // Every table of parameters, with its path in the file.
@@ -165,14 +165,14 @@ impl Genesis {
             if let Some(name) = dumps::settings(params, runtime).keys().find(|name| !runtime.has_name(name)) {
                 let sentence = format!("runtime {} does not have this parameter", runtime.number);
                 let remedy = "Set a newer runtime at the top of the file, or remove the parameter.";
-                return Err(Error::genesis(format!("{field}.{name}"), sentence, remedy));
+                return Err(GenesisError::new(format!("{field}.{name}"), sentence, remedy));
             }
         }
         Ok(())
     }
 
     /// Gives each subnet its split, and restores the emission's stored values. The subnets must be in the state.
-    pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         emission::set_gate_bar(state, U64F64::from_bits(GATE_BAR.read(&self.params, "params")?));
 
         let has_splits = self.runtime().owner_split;
@@ -189,7 +189,7 @@ impl Genesis {
             if values.mechanism_count > added_params::network(state).max_mechanism_count.max(2) {
                 let field = format!("{field}.mechanism_count");
                 let sentence = "the value is above max_mechanism_count";
-                return Err(Error::genesis(field, sentence, "Raise max_mechanism_count under [params]."));
+                return Err(GenesisError::new(field, sentence, "Raise max_mechanism_count under [params]."));
             }
 
             // A split that the file names is checked. Otherwise it is derived from the owner's cut.
@@ -210,7 +210,7 @@ impl Genesis {
 
 impl GenesisSubnet {
     /// Restores the subnet's reservoir and the total of its owner's cuts.
-    fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), Error> {
+    fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), GenesisError> {
         // The reservoir holds emission that waits to enter the pool. Its TAO is kept in the subnet's account.
         let tao = Tao::new(TAO_RESERVOIR.read(&self.params, field)?);
         let alpha = Alpha::new(ALPHA_RESERVOIR.read(&self.params, field)?);
@@ -221,7 +221,7 @@ impl GenesisSubnet {
             if !is_minted || accounts::deposit(state, &account, reservoir.tao).is_err() {
                 let field = format!("{field}.{}", TAO_RESERVOIR.key);
                 let sentence = "the issuance would exceed its cap";
-                return Err(Error::genesis(field, sentence, "Use a smaller amount."));
+                return Err(GenesisError::new(field, sentence, "Use a smaller amount."));
             }
             emission::put_reservoir(state, self.netuid, &reservoir);
         }
@@ -249,7 +249,7 @@ fn names_split(params: &ParamTexts) -> bool {
 }
 
 /// Stores the split that is equivalent to the network's `subnet_owner_cut`. If not `is_enabled`, the cut is 0.
-fn convert_cut(state: &mut Overlay<'_>, place: Place, is_enabled: bool) -> Result<(), Error> {
+fn convert_cut(state: &mut Overlay<'_>, place: Place, is_enabled: bool) -> Result<(), GenesisError> {
     let split = emission::split_of_cut(state, is_enabled);
     if !emission::set_split(state, place, &split) {
         return Err(refused("params.subnet_owner_cut", CallError::OwnerEmissionAboveMaximum));
@@ -258,8 +258,8 @@ fn convert_cut(state: &mut Overlay<'_>, place: Place, is_enabled: bool) -> Resul
 }
 
 /// The error for a value that a call would be refused for.
-fn refused(field: &str, error: CallError) -> Error {
-    Error::genesis(field, error.sentence().trim_end_matches('.').to_lowercase(), error.remedy())
+fn refused(field: &str, error: CallError) -> GenesisError {
+    GenesisError::new(field, error.sentence().trim_end_matches('.').to_lowercase(), error.remedy())
 }
 
 /// Reads a TOML file whose parameters are in the table at `path`. The keys `runtime` and `revision` may also be in any

@@ -40,7 +40,7 @@ use super::{
     subnets::{self, CREATIONS, REMAINS, ROOT, SubnetState},
     tables,
 };
-use crate::{Error, crypto::AccountId, state::StateRead};
+use crate::{Violation, crypto::AccountId, state::StateRead};
 use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY},
@@ -48,7 +48,7 @@ use taonet_subnets::{
 };
 
 /// All violated invariants of `state`.
-pub fn violations(state: &dyn StateRead) -> Vec<Error> {
+pub fn violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut found = issuance_violations(state);
     for (netuid, subnet) in subnets::states(state) {
         found.extend(backing_violation(state, netuid, &subnet));
@@ -73,35 +73,40 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
 }
 
 /// Checks that the issuance is within the cap, and equals the sum of all balances.
-fn issuance_violations(state: &dyn StateRead) -> Vec<Error> {
+fn issuance_violations(state: &dyn StateRead) -> Vec<Violation> {
     let issued = issuance::issuance(state).total;
     let reserved = accounts::total_reserved(state);
     let held = accounts::balances(state).iter().fold(reserved, |sum, (_, held)| sum.saturating_add(*held));
 
     let mut found = Vec::new();
     if issued.units() > MAX_SUPPLY {
-        found.push(Error::AboveCap { issued });
+        found.push(Violation::AboveCap { issued });
     }
     if issued != held {
-        found.push(Error::Issuance { issued, held });
+        found.push(Violation::Issuance { issued, held });
     }
     found
 }
 
 /// Checks that a subnet's account holds the TAO of its pool and its reservoir.
-fn backing_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
+fn backing_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Violation> {
     let held = accounts::balance(state, &accounts::subnet_account(netuid));
     let reserve = subnet.pool.tao.saturating_add(super::emission::reservoir(state, netuid).tao);
-    (held < reserve).then_some(Error::Backing { netuid, held, reserve })
+    (held < reserve).then_some(Violation::Backing { netuid, held, reserve })
 }
 
 /// Checks that the stakes with each hotkey add up to the value of its share pool, except for rounding.
-fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Error> {
+fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Violation> {
     let pools = stakes::share_pools(state, netuid);
     pools.into_iter().filter_map(|(hotkey, pool)| share_violation(state, netuid, hotkey, &pool)).collect()
 }
 
-fn share_violation(state: &dyn StateRead, netuid: u16, hotkey: AccountId, pool: &SharePool) -> Option<Error> {
+fn share_violation(
+    state: &dyn StateRead,
+    netuid: u16,
+    hotkey: AccountId,
+    pool: &SharePool,
+) -> Option<Violation> {
     let stakers = stakes::stakers(state, netuid, &hotkey);
     let owned = stakers.iter().fold(Alpha::ZERO, |sum, (_, stake)| sum.saturating_add(*stake));
     let total = pool.value;
@@ -109,13 +114,13 @@ fn share_violation(state: &dyn StateRead, netuid: u16, hotkey: AccountId, pool: 
 
     let allowed_excess = rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)));
     if owned > total.saturating_add(allowed_excess) {
-        return Some(Error::Shares { netuid, hotkey, owned, total });
+        return Some(Violation::Shares { netuid, hotkey, owned, total });
     }
 
     // A hotkey without stakers can hold dividends, which its next staker gets.
     let is_short =
         !stakers.is_empty() && owned.saturating_add(rounding) < total.saturating_sub(pool.unowned());
-    is_short.then_some(Error::Short { netuid, hotkey, owned, total })
+    is_short.then_some(Violation::Short { netuid, hotkey, owned, total })
 }
 
 /// All stake on a subnet.
@@ -125,16 +130,16 @@ fn staked(state: &dyn StateRead, netuid: u16) -> Alpha {
 }
 
 /// Checks that each alpha on root is backed by one TAO, and that no more than that is staked.
-fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Error> {
+fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Violation> {
     let tao = root.pool.tao;
     let alpha_out = root.alpha_out;
     let staked = staked(state, ROOT);
     let holds = tao.units() == alpha_out.units() && staked <= alpha_out;
-    (!holds).then_some(Error::Root { tao, alpha_out, staked })
+    (!holds).then_some(Violation::Root { tao, alpha_out, staked })
 }
 
 /// Checks that the alpha outside a subnet's pool covers all alpha that the subnet owes.
-fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
+fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Violation> {
     let parts = [
         staked(state, netuid),
         subnet.pending.for_epoch(),
@@ -148,36 +153,36 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
 
     // With `ck_burn`, some alpha is subtracted from `alpha_out` although stakers get it. It is added back here.
     let alpha_out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
-    (owed > alpha_out).then_some(Error::AlphaOut { netuid, owed, alpha_out })
+    (owed > alpha_out).then_some(Violation::AlphaOut { netuid, owed, alpha_out })
 }
 
 /// Checks that the authorities are exactly the accounts with an open term, and that none of them is jailed.
-fn authority_violations(state: &dyn StateRead) -> Vec<Error> {
+fn authority_violations(state: &dyn StateRead) -> Vec<Violation> {
     let set: BTreeSet<AccountId> =
         authorities::authorities(state).iter().map(|authority| authority.id).collect();
     let serving: BTreeSet<AccountId> = authorities::open_terms(state).into_iter().collect();
     let jailed = set.iter().filter(|id| authorities::jail_term(state, id).is_some());
     let wrong: BTreeSet<AccountId> = set.symmetric_difference(&serving).chain(jailed).copied().collect();
-    wrong.into_iter().map(|authority| Error::Authority { authority }).collect()
+    wrong.into_iter().map(|authority| Violation::Authority { authority }).collect()
 }
 
 /// Checks that the table of owners and the coldkeys' lists of owned hotkeys agree, in both directions.
-fn owner_violations(state: &dyn StateRead) -> Vec<Error> {
+fn owner_violations(state: &dyn StateRead) -> Vec<Violation> {
     let unlisted = OWNERS.iter(state).filter(|(hotkey, owner)| !OWNED.contains(state, &(*owner, *hotkey)));
     let unowned = OWNED.iter(state).filter(|((owner, hotkey), ())| OWNERS.get(state, hotkey) != Some(*owner));
     let hotkeys = unlisted.map(|(hotkey, _)| hotkey).chain(unowned.map(|((_, hotkey), ())| hotkey));
-    hotkeys.map(|hotkey| Error::Owner { hotkey }).collect()
+    hotkeys.map(|hotkey| Violation::Owner { hotkey }).collect()
 }
 
 /// Finds the accounts with less than the existential deposit.
-fn dust(state: &dyn StateRead) -> Vec<Error> {
+fn dust(state: &dyn StateRead) -> Vec<Violation> {
     let balances = accounts::balances(state).into_iter();
     let below = balances.filter(|(_, held)| *held < EXISTENTIAL_DEPOSIT);
-    below.map(|(account, held)| Error::Dust { account, held }).collect()
+    below.map(|(account, held)| Violation::Dust { account, held }).collect()
 }
 
 /// Checks that each subnet's list of neurons agrees with the index of UIDs, and with the results of its epochs.
-fn slot_violations(state: &dyn StateRead) -> Vec<Error> {
+fn slot_violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut found = Vec::new();
     let mut slots = 0;
     for netuid in subnets::netuids(state) {
@@ -186,18 +191,18 @@ fn slot_violations(state: &dyn StateRead) -> Vec<Error> {
 
         for (uid, neuron) in (0..).zip(&members) {
             if neurons::uid(state, netuid, &neuron.hotkey) != Some(uid) {
-                found.push(Error::Slot { netuid, hotkey: neuron.hotkey });
+                found.push(Violation::Slot { netuid, hotkey: neuron.hotkey });
             }
         }
         if !vectors_fit(state, netuid, members.len()) {
-            found.push(Error::Vectors { netuid, slots: members.len() });
+            found.push(Violation::Vectors { netuid, slots: members.len() });
         }
     }
 
     // The loop has checked that each neuron is in the index. The index must have no further entries.
     let indexed = UIDS.iter(state).count();
     if indexed != slots {
-        found.push(Error::Index { indexed, slots });
+        found.push(Violation::Index { indexed, slots });
     }
     found
 }
@@ -220,7 +225,7 @@ fn vectors_fit(state: &dyn StateRead, netuid: u16, slots: usize) -> bool {
 }
 
 /// Finds the links whose two copies, under the parent and under the child, do not match.
-fn link_violations(state: &dyn StateRead) -> Vec<Error> {
+fn link_violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut found = Vec::new();
     for (near, far) in [(&CHILDREN, &PARENTS), (&PARENTS, &CHILDREN)] {
         for ((netuid, hotkey), links) in near.iter(state) {
@@ -230,7 +235,7 @@ fn link_violations(state: &dyn StateRead) -> Vec<Error> {
                 back.iter().filter(|(_, end)| *end == hotkey).eq([&(*part, hotkey)])
             };
             if !links.iter().all(is_mirrored) {
-                found.push(Error::Link { netuid, hotkey });
+                found.push(Violation::Link { netuid, hotkey });
             }
         }
     }
@@ -238,7 +243,7 @@ fn link_violations(state: &dyn StateRead) -> Vec<Error> {
 }
 
 /// Checks that the index of locks lists exactly the locks that exist.
-fn lock_violations(state: &dyn StateRead) -> Vec<Error> {
+fn lock_violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut held = BTreeSet::new();
     for netuid in subnets::netuids(state) {
         for (coldkey, hotkey, _) in locks::locks(state, netuid) {
@@ -248,11 +253,11 @@ fn lock_violations(state: &dyn StateRead) -> Vec<Error> {
 
     let indexed: BTreeSet<_> = LOCKERS.iter(state).map(|(key, ())| key).collect();
     let differing = held.symmetric_difference(&indexed);
-    differing.map(|(netuid, _, coldkey)| Error::Lock { netuid: *netuid, coldkey: *coldkey }).collect()
+    differing.map(|(netuid, _, coldkey)| Violation::Lock { netuid: *netuid, coldkey: *coldkey }).collect()
 }
 
 /// Checks that the list of root claimants, its stored length and its index agree.
-fn claimant_violation(state: &dyn StateRead) -> Option<Error> {
+fn claimant_violation(state: &dyn StateRead) -> Option<Violation> {
     let listed = claims::claimants(state);
     let indexed = CLAIMANT_INDICES
         .iter(state)
@@ -262,11 +267,11 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Error> {
     let index_entries = CLAIMANT_INDICES.iter(state).count();
 
     let holds = [indexed, entries, index_entries].into_iter().all(|count| count as u64 == listed);
-    (!holds).then_some(Error::Claimants { listed, indexed, entries })
+    (!holds).then_some(Violation::Claimants { listed, indexed, entries })
 }
 
 /// Finds entries of subnets that do not exist, and reports one violation for each table and subnet.
-fn leftovers(state: &dyn StateRead) -> Vec<Error> {
+fn leftovers(state: &dyn StateRead) -> Vec<Violation> {
     let existing: BTreeSet<u16> = subnets::netuids(state).into_iter().collect();
     let mut found = Vec::new();
     for table in tables() {
@@ -275,7 +280,7 @@ fn leftovers(state: &dyn StateRead) -> Vec<Error> {
             state.scan(&[table.prefix]).filter_map(|(key, _)| (table.subnet)(&key)).collect();
         let gone =
             netuids_in_table.difference(&existing).filter(|netuid| !outlives(state, table.prefix, **netuid));
-        found.extend(gone.map(|&netuid| Error::Leftover { table: table.name, netuid }));
+        found.extend(gone.map(|&netuid| Violation::Leftover { table: table.name, netuid }));
     }
     found
 }
@@ -303,7 +308,7 @@ mod tests {
 
     const NETUID: u16 = 1;
 
-    fn check(name: &str, break_it: impl FnOnce(&mut Overlay<'_>), expected: &[Error]) {
+    fn check(name: &str, break_it: impl FnOnce(&mut Overlay<'_>), expected: &[Violation]) {
         let base = dev_state();
         let mut state = Overlay::new(&base);
         assert_eq!(violations(&state), [], "{name}: the initial state must be valid");
@@ -317,7 +322,7 @@ mod tests {
         let child = account("//child");
         let lent = vec![(1, child)];
         let borrowed = vec![(2, parent)];
-        let at = |hotkey| Error::Link { netuid: NETUID, hotkey };
+        let at = |hotkey| Violation::Link { netuid: NETUID, hotkey };
         check("parent only", |state| CHILDREN.put(state, &(NETUID, parent), &lent), &[at(parent)]);
         check("child only", |state| PARENTS.put(state, &(NETUID, child), &borrowed), &[at(child)]);
         let differ = |state: &mut Overlay<'_>| {
@@ -338,7 +343,7 @@ mod tests {
             });
             locks::add(state, NETUID, &coldkey, &hotkey, Alpha::new(1_000), 1).expect("enough stake");
         };
-        let wrong = [Error::Lock { netuid: NETUID, coldkey }];
+        let wrong = [Violation::Lock { netuid: NETUID, coldkey }];
         check("index entry only", |state| LOCKERS.put(state, &(NETUID, hotkey, coldkey), &()), &wrong);
         let unlisted = |state: &mut Overlay<'_>| {
             lock(state);

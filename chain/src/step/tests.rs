@@ -5,7 +5,7 @@ mod timelocks;
 
 use super::{MAX_CLAIM_ENTRIES, StepEvent, claim_automatically};
 use crate::{
-    AccountId, Call, DevOptions, Error, Event, Genesis, Hash, RootClaimType, Transaction,
+    AccountId, Call, DevOptions, Event, Genesis, GenesisError, Hash, RootClaimType, Transaction,
     calls::create_subnet,
     execute::replay,
     genesis::{
@@ -486,7 +486,7 @@ fn bought_alpha_left_circulation_under_the_first_rule() {
 }
 
 #[test]
-fn genesis_names_the_rules() -> Result<(), Error> {
+fn genesis_names_the_rules() -> Result<(), GenesisError> {
     let mut genesis = dev_genesis();
     genesis.params.insert("share_rule".to_owned(), ParamText("flow".to_owned()));
     genesis.params.insert("injection_rule".to_owned(), ParamText("alpha_emission".to_owned()));
@@ -495,7 +495,7 @@ fn genesis_names_the_rules() -> Result<(), Error> {
     assert_eq!((network.share_rule, network.injection_rule), (2, 2));
     genesis.params.insert("share_rule".to_owned(), ParamText("guess".to_owned()));
     let read = Genesis::from_toml(&genesis.to_toml());
-    assert!(matches!(read, Err(Error::Genesis { field, .. }) if field == "params.share_rule"));
+    assert!(matches!(read, Err(GenesisError { field, .. }) if field == "params.share_rule"));
     Ok(())
 }
 

@@ -116,7 +116,7 @@ fn the_example_of_eip_155_has_one_valid_signature() {
     assert_eq!(with("25", low).map(|one| (one.body.signer, one.verify())), Ok((sender.account(), true)));
     assert_eq!(
         (with("26", high), with("1b", low)),
-        (Err(taonet_chain::Error::EthereumSignature), Err(taonet_chain::Error::Rlp))
+        (Err(taonet_chain::DecodeError::EthereumSignature), Err(taonet_chain::DecodeError::Rlp))
     );
     assert_eq!(Address::from_hex("0x9d8a62f656a8d1615C1294fd71e9CFb3E4855A4F"), None);
 }
@@ -335,7 +335,7 @@ fn the_contracts_of_a_block_execute_for_a_quarter_of_its_slot() {
         liar.state.apply(&[(vec![1], borsh::to_vec(&long).ok())].into());
         assert_eq!(
             chain.apply(&liar.produce(all).0).err(),
-            (fitting < 12).then_some(taonet_chain::Error::BlockTooLarge)
+            (fitting < 12).then_some(taonet_chain::BlockError::BlockTooLarge)
         );
     }
 }

@@ -319,7 +319,7 @@ fn an_accepted_genesis_makes_a_valid_chain() {
         let text = damaged_text(random, &good, &WORDS);
         match Genesis::from_toml(&text) {
             Err(error) => {
-                let taonet_chain::Error::Genesis { sentence, remedy, .. } = &error else { panic!("{error}") };
+                let taonet_chain::GenesisError { sentence, remedy, .. } = &error;
                 assert!(!sentence.is_empty() && !remedy.is_empty(), "{error:?}");
             }
             Ok(genesis) => {

@@ -49,9 +49,9 @@ pub enum Violation {
     /// A node sent a signed vote or proposal before it synced its write-ahead log.
     NotDurable { node: usize },
     /// A node cannot execute a block that was decided.
-    Halted { node: usize, height: u64, reason: taonet_chain::Error },
+    Halted { node: usize, height: u64, reason: taonet_chain::BlockError },
     /// A block broke an invariant of the ledger.
-    Ledger { height: u64, broken: taonet_chain::Error },
+    Ledger { height: u64, broken: taonet_chain::Violation },
     /// A node could not start from its store after a crash.
     Open { node: usize },
     /// The network made no progress although a quorum was connected.

@@ -83,7 +83,7 @@ impl CurrentHeight {
 pub(super) struct Candidate {
     block: Block,
     /// `None` if the block has not been executed since the node started.
-    result: Option<Result<Outcome, taonet_chain::Error>>,
+    result: Option<Result<Outcome, taonet_chain::BlockError>>,
     /// If the block is valid: the ids of its transactions that were not in the mempool.
     checked: BTreeSet<Hash>,
 }
@@ -228,7 +228,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Executes a block, unless the result is known, and keeps the result.
-    pub(super) fn execute(&mut self, id: BlockId, block: Block) -> Result<(), taonet_chain::Error> {
+    pub(super) fn execute(&mut self, id: BlockId, block: Block) -> Result<(), taonet_chain::BlockError> {
         let known = self.current.blocks.remove(&id).and_then(|candidate| candidate.result);
         let result = known.unwrap_or_else(|| {
             self.executed = true;
@@ -245,7 +245,7 @@ impl<S: Store> Replica<S> {
         verdict
     }
 
-    fn outcome_of(&self, block: &Block) -> Result<Outcome, taonet_chain::Error> {
+    fn outcome_of(&self, block: &Block) -> Result<Outcome, taonet_chain::BlockError> {
         // The mempool has checked the signatures of its transactions already.
         let is_checked = |id: &Hash| self.mempool.contains(id);
         let Chain { network, store, head, tree } = &self.chain;
@@ -264,12 +264,12 @@ impl<S: Store> Replica<S> {
         let (Some(Candidate { block, result, .. }), Some(certificate)) = (candidate, certificate) else {
             // The agreement decides a block only if this node has the block and a certificate, so this is a bug. The
             // height would never end, and nobody would know why.
-            return self.halt(taonet_chain::Error::OtherBlock);
+            return self.halt(taonet_chain::BlockError::OtherBlock);
         };
 
         // If the operator has named the block of this height, no other one is accepted.
         if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
-            return self.halt(taonet_chain::Error::NotTrusted);
+            return self.halt(taonet_chain::BlockError::NotTrusted);
         }
 
         // After a crash, the log restores the block but not its outcome, so the block is executed again.
@@ -307,7 +307,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Reports that the authorities decided a block which is invalid at this node.
-    pub(super) fn halt(&mut self, reason: taonet_chain::Error) {
+    pub(super) fn halt(&mut self, reason: taonet_chain::BlockError) {
         self.received = None;
         self.outgoing.push(Outgoing::Halted { height: self.height(), reason });
     }

@@ -41,7 +41,7 @@ impl Branches {
         &mut self,
         light: &mut LightChain,
         change: &AuthoritySetChange,
-    ) -> Result<(), taonet_chain::Error> {
+    ) -> Result<(), taonet_chain::BlockError> {
         let network = self.of(&change.certified.certificate);
 
         // Work on a copy, so that `light` stays as it is if the change is invalid.

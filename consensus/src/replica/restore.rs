@@ -93,7 +93,7 @@ impl Restore {
             };
             match self.branches.apply(&mut light.clone(), &self.manifest.change) {
                 Ok(()) => self.begin(&mut chain.store),
-                Err(taonet_chain::Error::OtherAuthorities) => {
+                Err(taonet_chain::BlockError::OtherAuthorities) => {
                     return Next::Request(Message::FetchAuthoritySetChanges(light.height()));
                 }
                 Err(_) => return Next::Reject,

@@ -229,7 +229,7 @@ fn a_ledger_is_read_once_per_height_and_must_be_sound() {
     assert_eq!(checks.check(0, &sound), Ok(()));
     assert_eq!(checks.check(0, &broken), Ok(()), "height 0 was already checked");
     let found = checks.check(1, &broken);
-    let issuance = |broken: &_| matches!(broken, taonet_chain::Error::Issuance { .. });
+    let issuance = |broken: &_| matches!(broken, taonet_chain::Violation::Issuance { .. });
     assert!(matches!(&found, Err(Violation::Ledger { height: 1, broken }) if issuance(broken)), "{found:?}");
 }
 

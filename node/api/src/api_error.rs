@@ -89,11 +89,8 @@ impl ApiError {
     }
 
     /// The genesis is invalid, so the initial state cannot be built.
-    pub fn invalid_genesis(error: taonet_chain::Error) -> ApiError {
-        match error {
-            taonet_chain::Error::Genesis { sentence, remedy, .. } => ApiError::invalid(sentence, remedy),
-            _ => ApiError::invalid(error, "Check the genesis file."),
-        }
+    pub fn invalid_genesis(error: taonet_chain::GenesisError) -> ApiError {
+        ApiError::invalid(error.sentence, error.remedy)
     }
 
     /// The requested thing does not exist.

@@ -351,7 +351,7 @@ pub(super) fn runtime_version(edition: Edition) -> RuntimeVersion {
 
 /// The fee of an extrinsic in the next block, without its tip. The signature is not checked.
 fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchInfo, ApiError> {
-    let invalid = |error: taonet_chain::Error| ApiError::invalid(error, "Rebuild the extrinsic.");
+    let invalid = |error: taonet_chain::DecodeError| ApiError::invalid(error, "Rebuild the extrinsic.");
     let settings = params::settings(at.state);
 
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));

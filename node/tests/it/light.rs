@@ -3,8 +3,8 @@
 use crate::{Fixture, account, balance, key, transfer};
 use taonet_api::{ApiError, Client, client::LightClient, proto, trusted_block::TrustedBlock};
 use taonet_chain::{
-    Authority, Call, Certificate, CertifiedHeader, Code, DevOptions, Error, Genesis, Hash, Network, Vote,
-    VoteKind,
+    Authority, BlockError, Call, Certificate, CertifiedHeader, Code, DevOptions, Genesis, Hash, Network,
+    Vote, VoteKind,
     ledger::accounts::{balance_key, balance_of_value},
     state::tree::Proof,
 };
@@ -31,7 +31,7 @@ async fn pay(client: &Client) {
     client.wait_for_transaction(&submitted.id, submitted.wait_until).await.expect("executed");
 }
 
-fn unverified(error: &Error) -> ApiError {
+fn unverified(error: &BlockError) -> ApiError {
     let sentence = format!("failed to verify the node's response: {error}");
     let remedy = "Check that the genesis belongs to this network, then ask another node.";
     ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
@@ -67,7 +67,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     let wrong = TrustedBlock { height: before.height, id: Hash([9; 32]) };
     let mut wrong = LightClient::at_block(client.clone(), genesis().hash(), wrong);
     let refused = wrong.balance(&account("//Bob")).await.expect_err("another chain");
-    assert_eq!(refused, unverified(&Error::NotTheAnchor));
+    assert_eq!(refused, unverified(&BlockError::NotTheAnchor));
     let missing = light.value(b"key", Some(1_000_000)).await.expect_err("a future height");
     assert_eq!(missing.name, "NotFound");
     node.stop().await.expect("stopped");
@@ -106,25 +106,25 @@ async fn every_false_answer_is_refused_with_its_reason() {
     let honest = client.prove(&asked, None).await.expect("an answer");
     assert!(balance_of_value(honest.value.as_deref()).is_some_and(|balance| !balance.is_zero()));
     type Corrupt = fn(&mut Answer, &CertifiedHeader);
-    let cases: [(&str, Corrupt, Error); 9] = [
-        ("an altered value", |answer, _| answer.value = Some(vec![1; 8]), Error::Proof),
-        ("a value reported as absent", |answer, _| answer.value = None, Error::Proof),
-        ("an altered proof", |answer, _| answer.proof.siblings[3].0[0] ^= 1, Error::Proof),
+    let cases: [(&str, Corrupt, BlockError); 9] = [
+        ("an altered value", |answer, _| answer.value = Some(vec![1; 8]), BlockError::Proof),
+        ("a value reported as absent", |answer, _| answer.value = None, BlockError::Proof),
+        ("an altered proof", |answer, _| answer.proof.siblings[3].0[0] ^= 1, BlockError::Proof),
         (
             "an altered state root",
             |answer, _| answer.certified.header.state_root = Hash([1; 32]),
-            Error::OtherBlock,
+            BlockError::OtherBlock,
         ),
-        ("no certificate", |answer, _| answer.certified.certificate.signatures.clear(), Error::NoQuorum),
+        ("no certificate", |answer, _| answer.certified.certificate.signatures.clear(), BlockError::NoQuorum),
         (
             "a forged signature",
             |answer, _| answer.certified.certificate.signatures[0].1.0[0] ^= 1,
-            Error::CertificateSignature,
+            BlockError::CertificateSignature,
         ),
         (
             "a header of another branch",
             |answer, _| certify(&mut answer.certified, 1),
-            Error::CertificateSignature,
+            BlockError::CertificateSignature,
         ),
         (
             "a header that names the old authority set",
@@ -132,7 +132,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
                 answer.certified.header.authorities = first.header.authorities;
                 certify(&mut answer.certified, 0);
             },
-            Error::OtherAuthorities,
+            BlockError::OtherAuthorities,
         ),
         (
             "a header of another network",
@@ -140,7 +140,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
                 answer.certified.header.genesis = Hash::ZERO;
                 certify(&mut answer.certified, 0);
             },
-            Error::OtherNetwork,
+            BlockError::OtherNetwork,
         ),
     ];
     let mut light = LightClient::at_genesis(client.clone(), &genesis()).expect("a genesis");
@@ -162,7 +162,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
         assert_eq!(refused, unverified(&expected), "{name}");
     }
     let elsewhen = light.verify(&asked, Some(honest.height + 1), &honest).await.expect_err("wrong height");
-    assert_eq!(elsewhen, unverified(&Error::OtherBlock));
+    assert_eq!(elsewhen, unverified(&BlockError::OtherBlock));
     let nonsense = proto::ProvenValue { header: vec![1, 2, 3], ..honest.clone() };
     assert_eq!(light.verify(&asked, None, &nonsense).await.expect_err("not a header").name, "OtherVersion");
     light.verify(&asked, None, &honest).await.expect("the unaltered answer is accepted");

@@ -69,7 +69,10 @@ pub enum HarnessError {
     Authorities(u16),
     /// The network's description results in an invalid genesis.
     #[error(transparent)]
-    Genesis(#[from] taonet_chain::Error),
+    Genesis(#[from] taonet_chain::GenesisError),
+    /// A key cannot be derived.
+    #[error(transparent)]
+    Key(#[from] taonet_chain::KeyError),
     /// The mempool refused a transaction.
     #[error(
         "the transaction from {who} was refused: {}. {}",
@@ -106,7 +109,7 @@ pub enum HarnessError {
     ForeignCheckpoint(String),
     /// An invariant of the ledger does not hold. This is a bug of the chain.
     #[error("after block {0}, {1}")]
-    Broken(u64, taonet_chain::Error),
+    Broken(u64, taonet_chain::Violation),
     /// A subnet no longer exists.
     #[error("subnet {0} has been dissolved; query it at an earlier block")]
     Dissolved(String),
@@ -138,7 +141,7 @@ pub enum HarnessError {
     #[error("subnet {0} has no mechanism {1}")]
     NoMechanism(u16, usize),
     #[error("failed to execute block {0} on its parent state: {1}")]
-    CannotExecute(u64, taonet_chain::Error),
+    CannotExecute(u64, taonet_chain::BlockError),
     #[error("the receipts from executing block {0} do not match the chain's")]
     OtherReceipts(u64),
     #[error("the events from executing block {0} do not match the chain's")]

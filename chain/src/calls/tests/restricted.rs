@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    Error,
+    BlockError,
     extrinsic::SPEC_VERSION,
     params::revisions::Revision,
     testing::{chain_of, extrinsic},
@@ -43,7 +43,10 @@ fn only_governance_gets_a_development_call_into_a_block() {
         block.transactions = vec![transaction];
         block.header.transactions_root = crate::block::transactions_root(&block.transactions);
         let applied = chain.clone().apply(&block);
-        assert!(matches!(applied, Err(Error::Transaction(0, InvalidTransaction::DevelopmentRestricted))));
+        assert!(matches!(
+            applied,
+            Err(BlockError::Transaction(0, InvalidTransaction::DevelopmentRestricted))
+        ));
 
         // Batches, proxies and proposals hold their calls as this type.
         let bytes = borsh::to_vec(&development).expect("encoding succeeds");

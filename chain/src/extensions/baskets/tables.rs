@@ -31,7 +31,7 @@ pub use trade::{Plan, preview};
 pub(crate) use trade::{buy_shares, claim};
 
 use crate::{
-    Error,
+    Violation,
     crypto::AccountId,
     ledger::{
         added_params::runtime,
@@ -318,7 +318,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) 
 
 /// Finds the baskets whose holders are owed more shares than exist. The value of a stake is rounded, so each holder may
 /// be owed too much by the shares of one unit of stake.
-pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
+pub(crate) fn violations(state: &dyn StateRead) -> Vec<Violation> {
     let marked = BASKET_WATERMARKS.iter(state).map(|((hotkey, _), _)| hotkey);
     let hotkeys: BTreeSet<AccountId> = BASKETS.iter(state).map(|(hotkey, _)| hotkey).chain(marked).collect();
 
@@ -331,7 +331,7 @@ pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
         let Basket { shares, rate, .. } = BASKETS.read(state, &hotkey);
         let rounding = rate.to_u64().saturating_add(1).saturating_mul(holders.len() as u64);
         if !BASKETS.contains(state, &hotkey) || owed > shares.saturating_add(rounding) {
-            violations.push(Error::Basket { hotkey, owed, shares });
+            violations.push(Violation::Basket { hotkey, owed, shares });
         }
     }
     violations

@@ -428,7 +428,9 @@ fn a_holding_of_more_than_a_thousand_pools_has_a_value() {
 fn owing_more_shares_than_exist_is_a_violation() {
     let mut net = filled();
     net.change(|state| baskets::raise_watermark(state, &val(), &account("//Dave"), -1_000_000));
-    assert!(matches!(violations(&net.state)[..], [crate::Error::Basket { hotkey, .. }] if hotkey == val()));
+    assert!(
+        matches!(violations(&net.state)[..], [crate::Violation::Basket { hotkey, .. }] if hotkey == val())
+    );
 }
 
 /// A storm of the calls that touch baskets. In the end everybody claims, and only rounding may be left.

@@ -10,7 +10,7 @@
 pub use taonet_subnets::collateral::Collateral;
 
 use crate::{
-    Error,
+    Violation,
     crypto::AccountId,
     error::{CallError, ensure},
     ledger::{added_params, pools::Position, stakes, subnets},
@@ -158,7 +158,7 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
 
 /// The entries that are empty, or that lock more than their stake. A stake is a share of a pool, so rounding can leave
 /// it slightly below what was put in.
-pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
+pub(crate) fn violations(state: &dyn StateRead) -> Vec<Violation> {
     let mut violations = Vec::new();
     for ((netuid, coldkey, hotkey), entry) in COLLATERAL.iter(state) {
         let locked = entry.locked;
@@ -167,7 +167,7 @@ pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
             locked <= stake.saturating_add(EXCESS_TOLERANCE) || subnets::is_dissolving(state, netuid);
 
         if entry.is_empty() || !is_covered {
-            violations.push(Error::Collateral { netuid, hotkey, locked, stake });
+            violations.push(Violation::Collateral { netuid, hotkey, locked, stake });
         }
     }
     violations

@@ -325,5 +325,5 @@ fn collateral_without_its_stake_is_a_violation() {
     let mut chain = registered(&[]);
     let all = stake(&chain);
     chain.edit(|state| stakes::decrease(state, 1, &account(HOTKEY), &account(MINER), all));
-    assert!(matches!(violations(&chain.state)[..], [crate::Error::Collateral { .. }]));
+    assert!(matches!(violations(&chain.state)[..], [crate::Violation::Collateral { .. }]));
 }

@@ -39,7 +39,7 @@ pub use overrides::{Overridden, Override};
 
 use super::ethereum::{self, GAS_PER_COST, SignedMessage, WEI_PER_RAO, keccak};
 use crate::{
-    Body, CallError, Error, Event, Hash, InvalidTransaction, Proof, Transaction,
+    Body, CallError, DecodeError, Event, Hash, InvalidTransaction, Proof, Transaction,
     block::BlockContext,
     error::ensure,
     ledger::{
@@ -116,7 +116,7 @@ impl Message {
 ///
 /// # Errors
 /// Fails if the bytes are not a valid transaction.
-pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, Error> {
+pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, DecodeError> {
     let SignedMessage { nonce, message, signature } = ethereum::decode(bytes)?;
     let body = Body::ethereum(genesis, nonce, message.tip(limits), message);
     Ok(Transaction { body, proof: Proof::Signature(signature) })

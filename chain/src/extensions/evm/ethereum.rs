@@ -9,7 +9,7 @@
 //!    must be in the lower half of its range (EIP-2). Fields that the signature does not cover must be zero or empty.
 
 use self::TransactionType::{AccessList, DynamicFee, Legacy};
-use crate::{AccountId, Error, Hash, Signature};
+use crate::{AccountId, DecodeError, Hash, Signature};
 use blake2::{Blake2b, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
 use evm::uint::{H160, H256, U256, U256Ext};
@@ -141,24 +141,24 @@ pub(crate) struct SignedMessage {
 }
 
 /// Decodes a raw transaction from a wallet.
-pub(crate) fn decode(bytes: &[u8]) -> Result<SignedMessage, Error> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<SignedMessage, DecodeError> {
     // A typed transaction begins with its type. A legacy one begins with the header of an RLP list.
     let (kind, list) = match bytes {
         [1, list @ ..] => (AccessList, list),
         [2, list @ ..] => (DynamicFee, list),
-        [..0x80, ..] => return Err(Error::EthereumType),
+        [..0x80, ..] => return Err(DecodeError::EthereumType),
         _ => (Legacy, bytes),
     };
 
     let mut message = Message { kind, ..Message::default() };
-    let (nonce, signature) = read(&Rlp::new(list), &mut message).ok_or(Error::Rlp)?;
+    let (nonce, signature) = read(&Rlp::new(list), &mut message).ok_or(DecodeError::Rlp)?;
 
     // Accept only the canonical encoding, because the signature is later checked on the re-encoded message.
     if encode(nonce, &message, Some(&signature)) != bytes {
-        return Err(Error::Rlp);
+        return Err(DecodeError::Rlp);
     }
 
-    message.from = sender(nonce, &message, &signature).ok_or(Error::EthereumSignature)?;
+    message.from = sender(nonce, &message, &signature).ok_or(DecodeError::EthereumSignature)?;
     Ok(SignedMessage { nonce, message, signature })
 }
 

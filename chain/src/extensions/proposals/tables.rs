@@ -21,7 +21,7 @@
 //!    time that something is stored for that holder.
 
 use crate::{
-    Error,
+    Violation,
     call::Inner,
     crypto::AccountId,
     error::{CallError, ensure},
@@ -405,7 +405,7 @@ fn merge_voters(state: &dyn StateRead, proposal: &mut Proposal, from: &mut Voter
 }
 
 /// The proposals that do not match the agenda or their votes, and an inconsistent handover.
-pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
+pub(crate) fn violations(state: &dyn StateRead) -> Vec<Violation> {
     let agenda = agenda(state);
     let governance = governance(state);
     let stored = PROPOSALS.iter(state).map(|(number, _)| number);
@@ -427,17 +427,17 @@ pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
         ended => ended.is_some() && agenda.ended.contains(number) && !agenda.open.contains_key(number),
     };
 
-    let mut violations: Vec<Error> = numbers
+    let mut violations: Vec<Violation> = numbers
         .into_iter()
         .filter(|number| !agrees(number))
-        .map(|number| Error::Proposal { number })
+        .map(|number| Violation::Proposal { number })
         .collect();
 
     // Nobody can be their own successor, and a count is scheduled exactly while the holders have an offer.
     let is_handover_wrong = governance.successor == Some(governance.account)
         || agenda.next_count.is_some() != (governance.successor == Some(HOLDERS));
     if is_handover_wrong {
-        violations.push(Error::Handover);
+        violations.push(Violation::Handover);
     }
     violations
 }

@@ -32,7 +32,7 @@ mod shown;
 pub mod types;
 
 use crate::{
-    Error,
+    DecodeError,
     call::{Call, MAX_TRANSACTION_BYTES},
     crypto::{AccountId, Hash, Signature},
     ledger::{accounts, added_params},
@@ -175,20 +175,24 @@ pub struct Era {
 
 impl Era {
     /// The era in the first bytes of `input`; `None` for an extrinsic that never expires.
-    fn read(input: &mut &[u8]) -> Result<Option<Era>, Error> {
-        let first = u8::decode(input).map_err(|_| Error::ExtrinsicFormat)?;
+    fn read(input: &mut &[u8]) -> Result<Option<Era>, DecodeError> {
+        let first = u8::decode(input).map_err(|_| DecodeError::ExtrinsicFormat)?;
         if first == 0 {
             return Ok(None);
         }
 
         // The lowest four bits give the period as a power of two, and the other twelve give the phase.
-        let second = u8::decode(input).map_err(|_| Error::ExtrinsicFormat)?;
+        let second = u8::decode(input).map_err(|_| DecodeError::ExtrinsicFormat)?;
         let bits = u16::from_le_bytes([first, second]);
         let period = 2u64 << (bits & 15);
         // Twelve bits are too few if the period is above 4,096 blocks, so the phase then counts in larger steps.
         let phase = u64::from(bits >> 4).saturating_mul((period >> 12).max(1));
 
-        if period >= 4 && phase < period { Ok(Some(Era { period, phase })) } else { Err(Error::Era(MAX_ERA)) }
+        if period >= 4 && phase < period {
+            Ok(Some(Era { period, phase }))
+        } else {
+            Err(DecodeError::Era(MAX_ERA))
+        }
     }
 
     /// The height of the block of birth of an extrinsic that was signed at or shortly before height `now`.
@@ -213,24 +217,24 @@ pub(crate) struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    fn read(bytes: &'a [u8], form: Form) -> Result<Parts<'a>, Error> {
+    fn read(bytes: &'a [u8], form: Form) -> Result<Parts<'a>, DecodeError> {
         if bytes.len() > MAX_TRANSACTION_BYTES {
-            return Err(Error::ExtrinsicTooLong(MAX_TRANSACTION_BYTES));
+            return Err(DecodeError::ExtrinsicTooLong(MAX_TRANSACTION_BYTES));
         }
 
-        let format = |_| Error::ExtrinsicFormat;
+        let format = |_| DecodeError::ExtrinsicFormat;
         let input = &mut &*bytes;
         let Compact(length) = Compact::<u32>::decode(input).map_err(format)?;
         let version = <[u8; 2]>::decode(input).map_err(format)?;
 
         // The second byte gives the form of the signer's address. It must be 0, which means that the account follows.
         if length as usize != input.len().saturating_add(2) || version != [SIGNED, 0] {
-            return Err(Error::ExtrinsicFormat);
+            return Err(DecodeError::ExtrinsicFormat);
         }
 
         let (signer, signature) = Decode::decode(input).map_err(format)?;
         if accounts::is_keyless(&signer) {
-            return Err(Error::UnusableSigner);
+            return Err(DecodeError::UnusableSigner);
         }
 
         // The signature covers the signed extensions exactly as they were sent, so their bytes are kept.
@@ -243,9 +247,9 @@ impl<'a> Parts<'a> {
         Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, checks_metadata, extensions, call })
     }
 
-    pub(crate) fn decode_call(&self) -> Result<Call, Error> {
+    pub(crate) fn decode_call(&self) -> Result<Call, DecodeError> {
         RuntimeCall::decode_all_with_depth_limit(MAX_DEPTH, &mut &*self.call)
-            .map_err(|_| Error::UndecodableCall)?
+            .map_err(|_| DecodeError::UndecodableCall)?
             .0
     }
 }
@@ -254,7 +258,7 @@ impl<'a> Parts<'a> {
 ///
 /// # Errors
 /// Why the bytes are not an extrinsic.
-pub fn era(bytes: &[u8]) -> Result<Option<Era>, Error> {
+pub fn era(bytes: &[u8]) -> Result<Option<Era>, DecodeError> {
     // The forms differ only after the era.
     Parts::read(bytes, Form::Short).map(|parts| parts.era)
 }
@@ -265,7 +269,7 @@ impl Extrinsic {
         if PUBLIC_VERSIONS.contains(&self.spec_version) { Form::Public } else { Form::Short }
     }
 
-    pub(crate) fn parts(&self) -> Result<Parts<'_>, Error> {
+    pub(crate) fn parts(&self) -> Result<Parts<'_>, DecodeError> {
         Parts::read(&self.bytes, self.form())
     }
 
@@ -275,13 +279,13 @@ impl Extrinsic {
     }
 
     /// The last height at which the extrinsic is valid. Fails if the block of birth is not the first block of `era`.
-    pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, Error> {
+    pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, DecodeError> {
         match era {
             Some(Era { period, phase }) if self.birth % period == phase => {
                 Ok(self.birth.saturating_add(period.min(MAX_ERA) - 1))
             }
             None if self.birth == 0 && self.birth_hash == self.genesis => Ok(u64::MAX),
-            _ => Err(Error::Era(MAX_ERA)),
+            _ => Err(DecodeError::Era(MAX_ERA)),
         }
     }
 
@@ -339,7 +343,7 @@ mod tests {
         types::{MultiAddress, MultiSignature},
     };
     use crate::{
-        AccountId, BatchMode, Call, Error, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair,
+        AccountId, BatchMode, Call, DecodeError, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair,
         Transaction,
         admit::admit,
         ledger::{
@@ -491,7 +495,7 @@ mod tests {
         assert!(block.transactions.is_empty());
         chain.produce(Vec::new());
         assert_eq!(admit(&chain.state, 9, &moved), Err(InvalidTransaction::UnknownBlock));
-        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(Error::Era(MAX_ERA)));
+        assert_eq!(Extrinsic { birth: 8, ..signed }.decode(), Err(DecodeError::Era(MAX_ERA)));
     }
 
     #[test]
@@ -501,7 +505,7 @@ mod tests {
             let mut forged = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 0);
             // The account begins after the length (two bytes), the version and the form of the address.
             forged.bytes[4..36].copy_from_slice(&keyless.0);
-            assert_eq!(forged.decode(), Err(Error::UnusableSigner));
+            assert_eq!(forged.decode(), Err(DecodeError::UnusableSigner));
             assert!(!forged.verify());
             let bytes = borsh::to_vec(&(accounts::BURN_ACCOUNT, forged)).expect("memory does not fail");
             assert!(borsh::from_slice::<Transaction>(&bytes).is_err());
@@ -514,14 +518,14 @@ mod tests {
         let good = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 64);
         let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 64).decode().map(|body| body.call);
         let cut = Extrinsic { bytes: good.bytes[..80].to_vec(), ..good.clone() };
-        assert_eq!(cut.decode(), Err(Error::ExtrinsicFormat));
+        assert_eq!(cut.decode(), Err(DecodeError::ExtrinsicFormat));
         let long = Extrinsic { bytes: [&good.bytes[..], &[0]].concat(), ..good.clone() };
-        assert_eq!(long.decode(), Err(Error::ExtrinsicFormat));
-        assert_eq!(of(call([2, 0], Compact(1u64))), Err(Error::Unavailable("Timestamp.set")));
+        assert_eq!(long.decode(), Err(DecodeError::ExtrinsicFormat));
+        assert_eq!(of(call([2, 0], Compact(1u64))), Err(DecodeError::Unavailable("Timestamp.set")));
         let deep = (0..200).fold(transfer("//Bob", 1), |call, _| sudo(call));
-        assert_eq!(of(deep), Err(Error::UndecodableCall));
+        assert_eq!(of(deep), Err(DecodeError::UndecodableCall));
         let batches = (0..5).fold(transfer("//Bob", 1), |call, _| batch_all(&[call]));
-        assert_eq!(of(batches), Err(Error::NestedBatch));
+        assert_eq!(of(batches), Err(DecodeError::NestedBatch));
     }
 
     #[test]
@@ -568,10 +572,10 @@ mod tests {
         let cost = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().map(|body| body.cost());
         let encrypted = |bytes| call([30, 1], vec![7u8; bytes]);
         assert!(cost(encrypted(30_000)).expect("a call") >= 7_500);
-        assert_eq!(cost(encrypted(40_000)), Err(Error::ExtrinsicTooLong(MAX_TRANSACTION_BYTES)));
+        assert_eq!(cost(encrypted(40_000)), Err(DecodeError::ExtrinsicTooLong(MAX_TRANSACTION_BYTES)));
         let keep_subnets = |times| call([7, 122], (2u8, vec![1u16; times]));
         assert!(cost(keep_subnets(2)).is_ok());
-        assert_eq!(cost(keep_subnets(15_000)), Err(Error::PaddedCall));
+        assert_eq!(cost(keep_subnets(15_000)), Err(DecodeError::PaddedCall));
     }
 
     /// This test writes the same storage key and value as the SDK's own tests.
@@ -598,7 +602,7 @@ mod tests {
         let of = |period| era(&extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, period).bytes);
         assert_eq!(of(0), Ok(None));
         assert_eq!(of(256), Ok(Some(Era { period: 256, phase: 0 })));
-        assert_eq!(Era::read(&mut &[0x10, 0][..]), Err(Error::Era(MAX_ERA)), "a period of 2");
+        assert_eq!(Era::read(&mut &[0x10, 0][..]), Err(DecodeError::Era(MAX_ERA)), "a period of 2");
         assert_eq!(Era::read(&mut &[0x4e, 0x9c][..]), Ok(Some(Era { period: 32_768, phase: 20_000 })));
     }
 

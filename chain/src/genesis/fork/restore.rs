@@ -10,7 +10,7 @@ use super::{
     ForkBallot, ForkBasket, ForkCollateral, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember, KEY,
 };
 use crate::{
-    Error, Genesis,
+    Genesis, GenesisError,
     crypto::AccountId,
     ledger::{
         added_params::runtime,
@@ -39,17 +39,17 @@ use taonet_subnets::{
 };
 
 /// The error for an invalid `field` of the table.
-fn invalid(field: &str, sentence: impl Into<String>) -> Error {
-    Error::genesis(format!("{KEY}.{field}"), sentence, "Fix the [fork] table, or fork the subnet again.")
+fn invalid(field: &str, sentence: impl Into<String>) -> GenesisError {
+    GenesisError::new(format!("{KEY}.{field}"), sentence, "Fix the [fork] table, or fork the subnet again.")
 }
 
 /// The coldkey that owns a hotkey. If there is none, the error blames `field`.
-fn owner(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<AccountId, Error> {
+fn owner(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<AccountId, GenesisError> {
     stakes::owner(state, hotkey).ok_or_else(|| invalid(field, format!("no coldkey owns the hotkey {hotkey}")))
 }
 
 /// The hotkey of the neuron with this UID. If there is none, the error blames `field`.
-fn hotkey_of(neurons: &[Neuron], field: &str, uid: u16) -> Result<AccountId, Error> {
+fn hotkey_of(neurons: &[Neuron], field: &str, uid: u16) -> Result<AccountId, GenesisError> {
     let neuron =
         neurons.get(usize::from(uid)).ok_or_else(|| invalid(field, format!("there is no UID {uid}")))?;
     Ok(neuron.hotkey)
@@ -67,7 +67,7 @@ fn resized<T: Copy + Default>(vector: &[T], count: usize) -> Vec<T> {
 
 impl Genesis {
     /// Restores the state of the table, if there is one. Call this after adding the subnets and the root stakes.
-    pub(in crate::genesis) fn restore_fork(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    pub(in crate::genesis) fn restore_fork(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         // `fork` returns `None` both if there is no table and if the table cannot be decoded.
         match self.fork() {
             Some(record) => record.restore(state),
@@ -78,7 +78,7 @@ impl Genesis {
 }
 
 impl ForkRecord {
-    fn restore(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn restore(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         let netuid = self.netuid;
         let features = runtime(state);
         if netuid == ROOT || !subnets::exists(state, netuid) {
@@ -126,7 +126,7 @@ impl ForkRecord {
     }
 
     /// Restores the weights of the pools that have never traded. The other pools have theirs in their subnet's history.
-    fn restore_pool_weights(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn restore_pool_weights(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         for &(netuid, weight) in &self.untraded_pools {
             match QuoteWeight::new(weight) {
                 Some(weight) if netuid != ROOT && subnets::exists(state, netuid) => {
@@ -139,7 +139,7 @@ impl ForkRecord {
     }
 
     /// Restores the commitments of `neurons`, and the payloads that their timelocked commitments have revealed.
-    fn restore_commitments(&self, state: &mut Overlay<'_>, neurons: &[Neuron]) -> Result<(), Error> {
+    fn restore_commitments(&self, state: &mut Overlay<'_>, neurons: &[Neuron]) -> Result<(), GenesisError> {
         for entry in &self.commitments {
             let fields =
                 entry.fields().ok_or_else(|| invalid("commitments", "failed to parse some fields"))?;
@@ -160,7 +160,7 @@ impl ForkRecord {
     }
 
     /// Restores the subnet's mechanisms, but no more of them than its parameter `mechanism_count` says.
-    fn restore_mechanisms(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn restore_mechanisms(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         let netuid = self.netuid;
         let count = params::subnet(state, self.netuid).mechanism_count;
 
@@ -200,7 +200,7 @@ impl ForkRecord {
     }
 
     /// Registers the recorded members of root, unless they are there already.
-    fn restore_root_members(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn restore_root_members(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         for ForkRootMember { hotkey, registered_at } in &self.root_members {
             // Only a hotkey with an owner can be registered.
             owner(state, "root_members", hotkey)?;
@@ -216,7 +216,7 @@ impl ForkRecord {
 
     /// Restores the *baskets*: the funds in which root validators hold their stakers' dividends. If the runtime has no
     /// baskets, their holdings become stakes of the hotkeys' owners.
-    fn restore_baskets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    fn restore_baskets(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
         let has_baskets = runtime(state).baskets;
         let mut unowned = UnownedAlpha::default();
 
@@ -253,7 +253,7 @@ struct UnownedAlpha(BTreeMap<u16, Alpha>);
 
 impl UnownedAlpha {
     /// Takes `alpha` for a basket. Fails if the subnet does not have that much.
-    fn take(&mut self, state: &Overlay<'_>, netuid: u16, alpha: Alpha) -> Result<(), Error> {
+    fn take(&mut self, state: &Overlay<'_>, netuid: u16, alpha: Alpha) -> Result<(), GenesisError> {
         let left = self.0.entry(netuid).or_insert_with(|| burned::unowned(state, netuid));
         if netuid == ROOT || !subnets::exists(state, netuid) || alpha > *left {
             let sentence = format!("root baskets hold more alpha than subnet {netuid} has in `other_alpha`");
@@ -265,7 +265,7 @@ impl UnownedAlpha {
 }
 
 impl ForkCollateral {
-    fn restore(&self, state: &mut Overlay<'_>, netuid: u16, hotkey: AccountId) -> Result<(), Error> {
+    fn restore(&self, state: &mut Overlay<'_>, netuid: u16, hotkey: AccountId) -> Result<(), GenesisError> {
         let coldkey = owner(state, "collateral", &hotkey)?;
         let bits =
             self.drain_ratio.parse().map_err(|_| invalid("collateral", "a drain_ratio is not an integer"))?;

@@ -1,8 +1,8 @@
 //! Tests of eras, elections and jail, in stake mode and in authority mode. The tests build and execute whole blocks.
 
 use crate::{
-    AccountId, Authority, AuthoritySet, Block, Call, CallError, ConsensusMode, DevOptions, Draft, Error,
-    Event, Evidence, Genesis, Hash, Outcome, Proposal, Vote, VoteKind,
+    AccountId, Authority, AuthoritySet, Block, BlockError, Call, CallError, ConsensusMode, DevOptions, Draft,
+    Event, Evidence, Genesis, GenesisError, Hash, Outcome, Proposal, Vote, VoteKind,
     event::{AuthorityJailed, JailCause},
     genesis::ParamText,
     ledger::{
@@ -124,13 +124,13 @@ fn a_genesis_in_stake_mode_needs_candidates_with_stake() {
     let mut poor = genesis(STAKE, &[("min_authorities", 4)]);
     poor.root.stakes.pop();
     assert!(
-        matches!(poor.build(), Err(Error::Genesis { field, .. }) if field == "authorities"),
+        matches!(poor.build(), Err(GenesisError { field, .. }) if field == "authorities"),
         "three candidates must be too few"
     );
     let mut nobody = genesis(STAKE, &[]);
     nobody.root.stakes.clear();
     assert!(
-        matches!(nobody.build(), Err(Error::Genesis { field, .. }) if field == "authorities"),
+        matches!(nobody.build(), Err(GenesisError { field, .. }) if field == "authorities"),
         "a genesis without candidates must be invalid"
     );
 }
@@ -752,5 +752,5 @@ fn everybody_checks_evidence() {
     let Evidence::Votes(_, vote) = &mut block.evidence[0] else { panic!("expected two votes") };
     vote.round = 1;
     block.header.evidence_root = crate::block::evidence_root(&block.evidence);
-    assert_eq!(chain.apply(&block).err(), Some(Error::Evidence(0)));
+    assert_eq!(chain.apply(&block).err(), Some(BlockError::Evidence(0)));
 }

@@ -6,7 +6,7 @@ use super::{
     staking_hotkeys,
 };
 use crate::{
-    AccountId, Error,
+    AccountId, Violation,
     state::{MemoryState, Overlay},
     testing::dev_state,
     violations,
@@ -171,7 +171,8 @@ fn a_pool_that_differs_from_its_stakers_by_more_than_rounding_is_a_violation() {
     // The tolerance is 4 base units: 2 for the two stakers, 1 for the value of a single share, and 1 for rounding.
     for (shares, holds) in [(1_000_004, true), (1_000_005, false), (999_996, true), (999_995, false)] {
         put(&mut state, (1, HOT, A), &pool, SafeFloat::from_u64(shares));
-        let is_of_shares = |found: &Error| matches!(found, Error::Shares { .. } | Error::Short { .. });
+        let is_of_shares =
+            |found: &Violation| matches!(found, Violation::Shares { .. } | Violation::Short { .. });
         assert_eq!(!violations(&state).iter().any(is_of_shares), holds, "{shares}");
     }
 }

@@ -1,11 +1,15 @@
 //! Timelocked weights, new owners, and dividends of parents and children.
 
 use crate::{
-    AccountId, Call, Error, Event, Hash, Transaction,
+    AccountId, BlockError, Call, Event, Hash, Transaction,
     beacon::{round_key, seal},
     calls::COMMIT_REVEAL_VERSION,
     genesis::{DEV_NETUID, DEV_VALIDATORS},
-    ledger::{children, commits, epochs, epochs::Earnings, locks, neurons, params, stakes, subnets},
+    ledger::{
+        children, commits,
+        epochs::{self, Earnings},
+        locks, neurons, params, stakes, subnets,
+    },
     memory::MemoryChain,
     params::Param,
     query,
@@ -242,7 +246,7 @@ fn other_nodes_get_the_same_result_and_reject_a_false_secret() {
     let (block, _) = chain.build(chain.draft(Vec::new()));
     let mut wrong = block.clone();
     wrong.header.beacon[0] ^= 1;
-    assert_eq!(chain.apply(&wrong).err(), Some(Error::BlockBeacon));
+    assert_eq!(chain.apply(&wrong).err(), Some(BlockError::BlockBeacon));
     let outcome = chain.apply(&block).expect("the unchanged block is valid");
     assert_eq!(revealed(&outcome.events), [account("//val-b")]);
 }

@@ -241,14 +241,18 @@ fn a_block_from_the_future_is_prevoted_nil() {
 #[test]
 fn an_invalid_block_is_prevoted_nil_and_reported() {
     type Corrupt = fn(&mut Block);
-    let wrong: [(&str, Corrupt, taonet_chain::Error); 4] = [
-        ("before its slot", |block| block.header.timestamp_ms = 1, taonet_chain::Error::BlockTooEarly),
-        ("another state", |block| block.header.state_root = Hash::ZERO, taonet_chain::Error::BlockResult),
-        ("another parent", |block| block.header.parent = Hash::ZERO, taonet_chain::Error::NotNext),
+    let wrong: [(&str, Corrupt, taonet_chain::BlockError); 4] = [
+        ("before its slot", |block| block.header.timestamp_ms = 1, taonet_chain::BlockError::BlockTooEarly),
+        (
+            "another state",
+            |block| block.header.state_root = Hash::ZERO,
+            taonet_chain::BlockError::BlockResult,
+        ),
+        ("another parent", |block| block.header.parent = Hash::ZERO, taonet_chain::BlockError::NotNext),
         (
             "an unknown proposer",
             |block| block.header.proposer = Keypair::from_seed([9; 32]).account(),
-            taonet_chain::Error::Proposer,
+            taonet_chain::BlockError::Proposer,
         ),
     ];
     for (name, spoil, expected) in wrong {

@@ -249,13 +249,21 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
 }
 
 /// Blocks that have a valid certificate, but fail this node's validation.
-const DISPUTED: [(&str, Corrupt, taonet_chain::Error); 3] = [
-    ("another beacon", |_, blocks| blocks[1].block.header.beacon = [9; 32], taonet_chain::Error::BlockBeacon),
-    ("another parent", |_, blocks| blocks[1].block.header.parent = Hash::ZERO, taonet_chain::Error::NotNext),
+const DISPUTED: [(&str, Corrupt, taonet_chain::BlockError); 3] = [
+    (
+        "another beacon",
+        |_, blocks| blocks[1].block.header.beacon = [9; 32],
+        taonet_chain::BlockError::BlockBeacon,
+    ),
+    (
+        "another parent",
+        |_, blocks| blocks[1].block.header.parent = Hash::ZERO,
+        taonet_chain::BlockError::NotNext,
+    ),
     (
         "another result",
         |_, blocks| blocks[1].block.header.state_root = Hash::ZERO,
-        taonet_chain::Error::BlockResult,
+        taonet_chain::BlockError::BlockResult,
     ),
 ];
 
@@ -282,8 +290,9 @@ fn a_decided_block_that_cannot_be_executed_here_halts_the_node_and_nobody_is_bla
 fn certified_blocks_that_miss_the_trusted_block_halt_the_node() {
     let (chain, blocks) = changing_chain();
     let halts = |out: &[Outgoing]| {
-        out.iter()
-            .any(|one| matches!(one, Outgoing::Halted { height: 2, reason: taonet_chain::Error::NotTrusted }))
+        out.iter().any(|one| {
+            matches!(one, Outgoing::Halted { height: 2, reason: taonet_chain::BlockError::NotTrusted })
+        })
     };
     for (id, is_false) in [(blocks[1].block.id(), false), (Hash::ZERO, true)] {
         let mut node = behind(7);

@@ -23,8 +23,8 @@ use crate::{
     trusted_block::TrustedBlock,
 };
 use taonet_chain::{
-    AccountId, AuthoritySetChange, CertifiedHeader, Code, Error, Genesis, Hash, Header, LightChain, Network,
-    ledger::accounts, light::check_value, state::tree::Proof,
+    AccountId, AuthoritySetChange, BlockError, CertifiedHeader, Code, Genesis, Hash, Header, LightChain,
+    Network, ledger::accounts, light::check_value, state::tree::Proof,
 };
 use taonet_subnets::amount::Tao;
 
@@ -33,7 +33,7 @@ use taonet_subnets::amount::Tao;
 const MAX_PAGES: usize = 10_000;
 
 /// The error for an answer of the node that fails a check of the light client.
-fn unverified(error: Error) -> ApiError {
+fn unverified(error: BlockError) -> ApiError {
     let sentence = format!("failed to verify the node's response: {error}");
     let remedy = "Check that the genesis belongs to this network, then ask another node.";
     ApiError::named(Code::PolicyViolation, ErrorName::NotBelieved, sentence, remedy)
@@ -109,7 +109,7 @@ impl LightClient {
 
         self.switch_branch(answer.branch)?;
         if height.is_some_and(|height| height != certified.header.height) {
-            return Err(unverified(Error::OtherBlock));
+            return Err(unverified(BlockError::OtherBlock));
         }
 
         self.verify_header(&certified).await?;
@@ -148,26 +148,26 @@ impl LightClient {
             let from = match (&last_set_below, self.trusted) {
                 (Some(light), _) => match light.check(certified) {
                     // There may be a later change of authorities that is not known yet.
-                    Err(Error::OtherAuthorities) if self.known.last() == Some(light) => light.height(),
+                    Err(BlockError::OtherAuthorities) if self.known.last() == Some(light) => light.height(),
                     checked => return checked.map_err(|error| self.header_error(error)),
                 },
                 // Nothing is known yet, so start at the trusted block.
                 (None, Some(trusted)) if self.known.is_empty() => trusted.height,
                 (None, _) => {
                     let known = self.known.first().map_or(0, LightChain::height);
-                    return Err(unverified(Error::NotAfter { known }));
+                    return Err(unverified(BlockError::NotAfter { known }));
                 }
             };
             if !self.fetch_changes(from, height).await? {
                 break;
             }
         }
-        Err(unverified(Error::OtherAuthorities))
+        Err(unverified(BlockError::OtherAuthorities))
     }
 
     /// Converts the error of a header's verification. On a branch other than 0, an invalid certificate is reported as a
     /// revert, because it may have been signed before the revert.
-    fn header_error(&self, error: Error) -> ApiError {
+    fn header_error(&self, error: BlockError) -> ApiError {
         match self.network.branch {
             branch @ 1.. if error.is_of_certificate() => reverted(branch),
             _ => unverified(error),

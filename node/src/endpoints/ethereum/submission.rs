@@ -60,7 +60,7 @@ impl Endpoint {
         let limits = &self.context.genesis.limits;
         let decoded = VerifiedTransaction::from_ethereum(self.context.genesis_hash, limits, bytes);
         let verified = decoded.map_err(|error| match error {
-            taonet_chain::Error::EthereumType => format!("transaction type not supported: {error}"),
+            taonet_chain::DecodeError::EthereumType => format!("transaction type not supported: {error}"),
             _ if is_unprotected(bytes) => {
                 format!("only replay-protected (EIP-155) transactions allowed: {error}")
             }

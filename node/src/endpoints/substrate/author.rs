@@ -100,7 +100,7 @@ impl Endpoint {
 
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
-        let invalid = |error: taonet_chain::Error| {
+        let invalid = |error: taonet_chain::DecodeError| {
             if self.context.genesis.is_dev() {
                 refusals::log_undecoded(&error);
             }

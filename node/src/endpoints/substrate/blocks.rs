@@ -213,7 +213,7 @@ fn replay(network: Network, before: &dyn StateRead, block: &Block) -> Result<Vec
 
     // Evidence is valid only on the branch on which its block was made, and reverts may have followed.
     for branch in (0..network.branch).rev().take(MAX_EARLIER_BRANCHES) {
-        if !matches!(result, Err(taonet_chain::Error::Evidence(_))) {
+        if !matches!(result, Err(taonet_chain::BlockError::Evidence(_))) {
             break;
         }
         result = movements(&Network { branch, ..network }, before, block);

@@ -32,7 +32,7 @@ use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
-    AccountId, BlockContext, Error, Event, Genesis, Hash, MainnetOptions,
+    AccountId, BlockContext, Event, Genesis, Hash, MainnetOptions, Violation,
     conformance::{Write, record_epoch, write},
     dispatch,
     ledger::{
@@ -216,10 +216,12 @@ impl RunState {
     /// Whether a violation is expected in a run. Direct writes to a pool break the TAO and alpha totals of its subnet.
     /// Stakes may also sum to less than the value of their share pool. This happens after a deposit into a pool with
     /// zero value but a non-zero denominator, because subtensor gives no shares for such a deposit.
-    fn is_expected(&self, violation: &Error) -> bool {
+    fn is_expected(&self, violation: &Violation) -> bool {
         match violation {
-            Error::Backing { netuid, .. } | Error::AlphaOut { netuid, .. } => self.unbacked.contains(netuid),
-            Error::Short { .. } => true,
+            Violation::Backing { netuid, .. } | Violation::AlphaOut { netuid, .. } => {
+                self.unbacked.contains(netuid)
+            }
+            Violation::Short { .. } => true,
             _ => false,
         }
     }

@@ -21,7 +21,7 @@ thread_local! {
 }
 
 /// The key of a URI: the SDK's sr25519 key if `of_sdk` is set, and otherwise the ed25519 key.
-pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
+pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::KeyError> {
     let entry = (uri.to_owned(), of_sdk);
     if let Some(key) = DERIVED.with_borrow(|keys| keys.get(&entry).cloned()) {
         return Ok(key);
@@ -37,7 +37,7 @@ pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error
     Ok(key)
 }
 
-fn derive(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
+fn derive(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::KeyError> {
     if of_sdk {
         let key = Sr25519Keypair::from_uri(uri)?;
         return Ok(Key { account: key.account(), secret: key.secret().to_vec(), seed: key.seed() });
@@ -48,6 +48,6 @@ fn derive(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
 }
 
 /// The ed25519 account of a URI, which is the account that `taonet` uses.
-pub(super) fn account(uri: &str) -> Result<AccountId, taonet_chain::Error> {
+pub(super) fn account(uri: &str) -> Result<AccountId, taonet_chain::KeyError> {
     Ok(of_uri(uri, false)?.account)
 }

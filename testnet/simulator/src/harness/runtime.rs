@@ -38,7 +38,7 @@ impl NetworkSpec {
     }
 
     /// The revision that the description names, or else the newest.
-    pub(crate) fn revision(&self) -> Result<Revision, taonet_chain::Error> {
+    pub(crate) fn revision(&self) -> Result<Revision, taonet_chain::GenesisError> {
         let params = &self.network.params;
         if REVISION.is_in(params) { REVISION.read(params, "params") } else { Ok(Revision::LATEST) }
     }

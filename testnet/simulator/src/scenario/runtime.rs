@@ -17,7 +17,7 @@ pub(super) fn check(file: &Document, setup: &NetworkSpec) -> Result<(), HarnessE
     if let Some(Err(sentence)) = setup.network.params.get(KEY).map(|name| Runtime::parse(&name.0)) {
         return Err(at_key(file, KEY, sentence));
     }
-    if let Err(taonet_chain::Error::Genesis { sentence, remedy, .. }) = setup.revision() {
+    if let Err(taonet_chain::GenesisError { sentence, remedy, .. }) = setup.revision() {
         return Err(at_key(file, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
     }
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    Authority, AuthoritySet, ConsensusMode, Draft, Error, Evidence, Vote, VoteKind, ledger::authorities,
+    Authority, AuthoritySet, BlockError, ConsensusMode, Draft, Evidence, Vote, VoteKind, ledger::authorities,
     vote::Network,
 };
 
@@ -149,5 +149,5 @@ fn a_block_has_at_most_16_pieces_of_evidence() {
     block.header.evidence_root =
         crate::hooks::mark_header(&chain.state, crate::block::evidence_root(&evidence));
     block.evidence = evidence;
-    assert_eq!(chain.apply(&block).err(), Some(Error::BlockTooLarge));
+    assert_eq!(chain.apply(&block).err(), Some(BlockError::BlockTooLarge));
 }

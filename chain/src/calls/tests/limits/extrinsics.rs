@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    Error, ProxyType,
+    DecodeError, ProxyType,
     drand::Due,
     extrinsic::{SPEC_VERSION, request::Request, types::Data},
     hooks,
@@ -90,7 +90,7 @@ fn the_size_of_an_extrinsic_and_of_what_is_signed_without_a_hash() {
     assert_eq!([177, 178].map(|count| with_bytes(count).verify()), [true; 2]);
 
     let errors = [32_768, 32_769].map(|size| crate::extrinsic::era(&vec![0; size]).err());
-    assert_eq!(errors, [Some(Error::ExtrinsicFormat), Some(Error::ExtrinsicTooLong(32_768))]);
+    assert_eq!(errors, [Some(DecodeError::ExtrinsicFormat), Some(DecodeError::ExtrinsicTooLong(32_768))]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    Error,
+    GenesisError,
     ledger::{identities, locks},
     query,
 };
@@ -49,7 +49,7 @@ fn the_name_of_a_network_has_1_to_64_characters() {
         genesis.id = "x".repeat(length);
 
         let hint = "Use 1 to 64 letters, digits, dots, dashes or underscores.";
-        let error = Error::genesis("id", format!("invalid network name {:?}", genesis.id), hint);
+        let error = GenesisError::new("id", format!("invalid network name {:?}", genesis.id), hint);
         assert_eq!(genesis.build().err(), (!is_valid).then_some(error));
     }
 }

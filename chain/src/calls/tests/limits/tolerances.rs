@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{
-    Error,
+    Violation,
     ledger::{collateral, invariants},
 };
 use taonet_subnets::{
@@ -26,8 +26,8 @@ fn check(chain: &mut Bare, pool: &SharePool, [first, second]: [u64; 2]) -> Resul
 
     match &invariants::violations(&chain.state)[..] {
         [] => Ok(()),
-        [Error::Shares { .. }] => Err("too much"),
-        [Error::Short { .. }] => Err("too little"),
+        [Violation::Shares { .. }] => Err("too much"),
+        [Violation::Short { .. }] => Err("too little"),
         others => panic!("{others:?}"),
     }
 }

@@ -33,7 +33,7 @@ use super::types::{
     },
 };
 use crate::{
-    Error::{self, NotText, Unavailable},
+    DecodeError::{self, NotText, Unavailable},
     call::{
         AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity,
     },
@@ -59,7 +59,7 @@ type MechId = u8;
 pub(super) const SUDO: u8 = 12;
 
 /// A decoded call, translated into a call of this network, or the reason why it cannot be translated.
-pub struct RuntimeCall(pub(super) Result<Call, Error>);
+pub struct RuntimeCall(pub(super) Result<Call, DecodeError>);
 
 /// Declares the pallets with their calls. A row has one of two forms:
 ///
@@ -79,13 +79,13 @@ macro_rules! pallets {
         )*}
     )*) => {
         #[allow(unreachable_code, unused_variables)]
-        fn read_call(input: &mut impl Input) -> Result<Call, Error> {
+        fn read_call(input: &mut impl Input) -> Result<Call, DecodeError> {
             Ok(match read::<[u8; 2]>(input)? {
                 $($([$index, $number] => {
                     $(let $field: $type = read(input)?;)*
                     pallets!(@call [$($field)*] $(sets $param)? $(=> $native)?)
                 })*)*
-                other => return Err(not_modelled::name(other).map_or(Error::UndecodableCall, Unavailable)),
+                other => return Err(not_modelled::name(other).map_or(DecodeError::UndecodableCall, Unavailable)),
             })
         }
 
@@ -129,7 +129,7 @@ macro_rules! pallets {
 impl Decode for RuntimeCall {
     fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, parity_scale_codec::Error> {
         match read_call(input) {
-            Err(Error::UndecodableCall) => Err("invalid call".into()),
+            Err(DecodeError::UndecodableCall) => Err("invalid call".into()),
             Err(refusal) => {
                 // The arguments of a refused call may be unread. The rest of the extrinsic no longer matters.
                 while input.read_byte().is_ok() {}
@@ -141,14 +141,14 @@ impl Decode for RuntimeCall {
 }
 
 /// Reads the call with which `input` begins. All readers limit the depth in this way, so `read_call` is compiled once.
-fn first_call(input: &mut &[u8]) -> Result<Call, Error> {
-    RuntimeCall::decode_with_depth_limit(super::MAX_DEPTH, input).map_err(|_| Error::UndecodableCall)?.0
+fn first_call(input: &mut &[u8]) -> Result<Call, DecodeError> {
+    RuntimeCall::decode_with_depth_limit(super::MAX_DEPTH, input).map_err(|_| DecodeError::UndecodableCall)?.0
 }
 
 /// Reads an argument. It is not inlined, which keeps the build short.
 #[inline(never)]
-fn read<T: Decode>(input: &mut impl Input) -> Result<T, Error> {
-    T::decode(input).map_err(|_| Error::UndecodableCall)
+fn read<T: Decode>(input: &mut impl Input) -> Result<T, DecodeError> {
+    T::decode(input).map_err(|_| DecodeError::UndecodableCall)
 }
 
 pallets! {
@@ -293,7 +293,7 @@ pallets! {
         } => {
             let lengths = [uids_list.len(), values_list.len(), salts_list.len()];
             if lengths != [version_keys.len(); 3] {
-                return Err(Error::UnequalLists);
+                return Err(DecodeError::UnequalLists);
             }
             let rows = uids_list.into_iter().zip(values_list).zip(salts_list.into_iter().zip(version_keys));
             let reveal = |((uids, values), (salt, version_key))| Reveal { uids, values, salt, version_key };
@@ -596,8 +596,8 @@ pub(super) const ONLY_IN_EXTRINSICS: [[u8; 2]; 8] = [
 ];
 
 /// The call with which root acts for an account.
-fn impersonated(account: AccountId, call: Call) -> Result<Call, Error> {
-    Ok(Call::DevImpersonate { account, call: Inner::nested(call).ok_or(Error::NestedBatch)? })
+fn impersonated(account: AccountId, call: Call) -> Result<Call, DecodeError> {
+    Ok(Call::DevImpersonate { account, call: Inner::nested(call).ok_or(DecodeError::NestedBatch)? })
 }
 
 /// Unwraps a list of compact numbers.
@@ -605,7 +605,7 @@ fn plain<T>(numbers: Vec<Compact<T>>) -> Vec<T> {
     numbers.into_iter().map(|number| number.0).collect()
 }
 
-fn text(bytes: Vec<u8>) -> Result<String, Error> {
+fn text(bytes: Vec<u8>) -> Result<String, DecodeError> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
@@ -624,18 +624,18 @@ fn signed(value: FixedU128) -> i128 {
     i128::try_from(value.bits).unwrap_or(i128::MAX)
 }
 
-fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, Error> {
+fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, DecodeError> {
     let mut inner = Vec::new();
     for RuntimeCall(call) in calls {
-        inner.push(Inner::nested(call?).ok_or(Error::NestedBatch)?);
+        inner.push(Inner::nested(call?).ok_or(DecodeError::NestedBatch)?);
     }
     Ok(Call::Batch { calls: inner, mode })
 }
 
 impl TryFrom<SubnetIdentityV3> for SubnetIdentity {
-    type Error = Error;
+    type Error = DecodeError;
 
-    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, Error> {
+    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, DecodeError> {
         Ok(SubnetIdentity {
             subnet_name: text(identity.subnet_name)?,
             github_repo: text(identity.github_repo)?,

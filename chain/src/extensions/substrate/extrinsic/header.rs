@@ -71,7 +71,7 @@ pub(crate) fn marked(mut root: Hash, has_substrate_hash: bool) -> Hash {
 mod tests {
     use super::{SETTING, SubstrateHeader, marked};
     use crate::{
-        Error, Genesis, Hash, block::evidence_root, execute::execute, memory::MemoryChain,
+        BlockError, Genesis, GenesisError, Hash, block::evidence_root, execute::execute, memory::MemoryChain,
         testing::dev_genesis,
     };
 
@@ -107,7 +107,7 @@ mod tests {
             }
         }
         let error = genesis(Some("perhaps")).build().expect_err("neither true nor false");
-        assert!(matches!(error, Error::Genesis { field, .. } if field == "params.substrate_hashes"));
+        assert!(matches!(error, GenesisError { field, .. } if field == "params.substrate_hashes"));
     }
 
     #[test]
@@ -128,7 +128,7 @@ mod tests {
                 |block: &_| execute(&chain.network, &chain.head, &chain.state, &chain.tree, block).err();
             assert_eq!(run(&block), None);
             block.header.evidence_root = marked(evidence_root(&[]), !is_on);
-            assert_eq!(run(&block), Some(Error::BlockLists));
+            assert_eq!(run(&block), Some(BlockError::BlockLists));
         }
     }
 }

@@ -2,7 +2,7 @@
 //! (compared.md).
 
 use crate::{
-    Error,
+    BlockError,
     call::ProxyType,
     calls::tests::*,
     extensions::substrate::free_failures::{MAX_PER_BLOCK, MAX_PER_SIGNER},
@@ -186,6 +186,8 @@ fn a_block_has_few_free_failures_and_voters_refuse_more() {
         assert!(start.clone().apply(&block).is_ok());
         block.header.transactions_root = crate::block::transactions_root(&flood);
         block.transactions = flood;
-        assert!(matches!(start.clone().apply(&block), Err(Error::Transaction(index, _)) if index == most));
+        assert!(
+            matches!(start.clone().apply(&block), Err(BlockError::Transaction(index, _)) if index == most)
+        );
     }
 }

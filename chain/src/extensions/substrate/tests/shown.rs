@@ -1,7 +1,7 @@
 //! Transactions as blocks show them, and the two forms of extrinsics.
 
 use crate::{
-    Call, Error, Extrinsic, InvalidTransaction, Proof, Signature, Transaction,
+    Call, DecodeError, Extrinsic, InvalidTransaction, Proof, Signature, Transaction,
     admit::admit,
     call::Field,
     calls::tests::draw::{CALLS, Rng},
@@ -94,16 +94,16 @@ fn every_call_is_shown_as_the_metadata_describes_it_and_means_the_same() {
             assert!(skip(&types, root, &mut bytes).is_some() && bytes.is_empty(), "{call:?}");
             match extrinsic.parts().and_then(|parts| parts.decode_call()) {
                 Ok(decoded) => assert_eq!(decoded, public_part(call)),
-                Err(Error::Unavailable(name)) if matches!(call, Call::DevRestrict { .. }) => {
+                Err(DecodeError::Unavailable(name)) if matches!(call, Call::DevRestrict { .. }) => {
                     assert!(name.ends_with(".dev_set_param"), "{name}");
                 }
-                Err(Error::Unavailable(name)) => {
+                Err(DecodeError::Unavailable(name)) => {
                     assert!(
                         name.ends_with(&format!(".{}", call.name())) || call.inner_calls().is_some(),
                         "{name}"
                     );
                 }
-                Err(Error::StorageKey(_) | Error::StorageValue(_)) => {
+                Err(DecodeError::StorageKey(_) | DecodeError::StorageValue(_)) => {
                     assert_eq!(call.name(), "dev_set_storage");
                 }
                 Err(error) => assert!(matches!(call, Call::Ethereum { .. }), "{call:?}: {error}"),
@@ -143,7 +143,7 @@ fn only_a_corrected_network_takes_the_public_form() {
             let content = ([0x84u8, 0], key.account(), 0u8, signature.0, extensions, EMPTY_REMARK);
             Transaction::from_extrinsic(received(&chain, Form::Public, content.encode().encode()))
         };
-        assert_eq!(with_mode(2), Err(Error::ExtrinsicFormat));
+        assert_eq!(with_mode(2), Err(DecodeError::ExtrinsicFormat));
         assert!(!with_mode(1).expect("well-formed").verify(), "the hash of the metadata is not signed");
         let transaction = with_mode(0).expect("well-formed");
         assert!(transaction.verify());

@@ -1,7 +1,7 @@
 //! `System.set_storage`.
 
 use crate::{
-    Call, CallError, Error,
+    Call, CallError, DecodeError,
     extrinsic::{
         calls::stored::{prefix, writes},
         codec::Encode,
@@ -65,11 +65,11 @@ fn several_items_are_written_together_or_not_at_all() {
 #[test]
 fn a_refusal_names_the_item() {
     for (item, error) in [
-        (item("TotalIssuance", (), 1u64), Error::StorageKey(hex::encode(prefix("TotalIssuance")))),
-        ((vec![7], Vec::new()), Error::StorageKey("07".into())),
-        (item("Tempo", 1u16, 5u8), Error::StorageValue("Tempo")),
-        (item("Tempo", (), 5u16), Error::StorageValue("Tempo")),
-        (item("TransferToggle", 1u16, 2u8), Error::StorageValue("TransferToggle")),
+        (item("TotalIssuance", (), 1u64), DecodeError::StorageKey(hex::encode(prefix("TotalIssuance")))),
+        ((vec![7], Vec::new()), DecodeError::StorageKey("07".into())),
+        (item("Tempo", 1u16, 5u8), DecodeError::StorageValue("Tempo")),
+        (item("Tempo", (), 5u16), DecodeError::StorageValue("Tempo")),
+        (item("TransferToggle", 1u16, 2u8), DecodeError::StorageValue("TransferToggle")),
     ] {
         assert_eq!(writes(&[item]).err(), Some(error));
     }

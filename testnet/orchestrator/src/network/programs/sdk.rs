@@ -127,7 +127,7 @@ pub(crate) fn add_to(
     genesis: &mut Genesis,
     neurons: &[NeuronRecord],
     in_scenario: bool,
-) -> Result<(), taonet_chain::Error> {
+) -> Result<(), taonet_chain::KeyError> {
     let mut copies = Vec::new();
     let mut changes = Vec::new();
     if !in_scenario {

@@ -340,7 +340,7 @@ impl NetworkSpec {
     }
 }
 
-fn placeholder_owner() -> Result<AccountId, taonet_chain::Error> {
+fn placeholder_owner() -> Result<AccountId, taonet_chain::KeyError> {
     Ok(Keypair::from_uri("//market//others")?.account())
 }
 

@@ -11,7 +11,7 @@
 
 use super::{Document, HarnessError, Names, NetworkSpec, Value, lints::number};
 use crate::harness::{SubnetSpec, keys::set_param, spec::Refusal};
-use taonet_chain::{Error, ledger::accounts::EXISTENTIAL_DEPOSIT, text::places};
+use taonet_chain::{GenesisError, ledger::accounts::EXISTENTIAL_DEPOSIT, text::places};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
 
 /// An invalid part of a file, and what is wrong with it.
@@ -113,7 +113,7 @@ pub(super) fn of_genesis_error(setup: &NetworkSpec, Refusal { error, key }: &Ref
         HarnessError::Number { subnet, .. } => {
             setup.subnet(subnet).map(|index| format!("subnet.{index}.{key}"))
         }
-        HarnessError::Genesis(Error::Genesis { field, sentence, remedy, .. }) => {
+        HarnessError::Genesis(GenesisError { field, sentence, remedy, .. }) => {
             if let Some(index) = invalid_balance(setup, field) {
                 let sentence = format!("account `{}`: {sentence}. {remedy}", setup.accounts[index].name);
                 return Invalid(At::Value(format!("account.{index}.balance")), sentence);

@@ -3,7 +3,7 @@
 
 use super::RuntimeCall;
 use crate::{
-    Error::{self, Unavailable},
+    DecodeError::{self, Unavailable},
     crypto::AccountId,
     extensions::substrate::extrinsic::types,
 };
@@ -12,7 +12,7 @@ use parity_scale_codec::{Compact, Decode, Input};
 use scale_info::{Type, TypeInfo};
 
 /// An account, unless it is given in another form of address.
-pub(super) struct MultiAddress(pub(super) Result<AccountId, Error>);
+pub(super) struct MultiAddress(pub(super) Result<AccountId, DecodeError>);
 
 impl Decode for MultiAddress {
     fn decode<I: Input>(input: &mut I) -> Result<MultiAddress, codec::Error> {

@@ -2,7 +2,7 @@
 
 use super::{SUDO, first_call};
 use crate::{
-    Error,
+    DecodeError,
     call::{Call, Inner, ProxyType},
     extensions::substrate::extrinsic::types::{FieldInfo, enum_type},
 };
@@ -22,8 +22,8 @@ impl TypeInfo for ProxyType {
 }
 
 /// The call that a proxy makes.
-pub(super) fn proxied(call: Result<Call, Error>) -> Result<Inner, Error> {
-    Inner::nested(call?).ok_or(Error::NestedBatch)
+pub(super) fn proxied(call: Result<Call, DecodeError>) -> Result<Inner, DecodeError> {
+    Inner::nested(call?).ok_or(DecodeError::NestedBatch)
 }
 
 impl ProxyType {

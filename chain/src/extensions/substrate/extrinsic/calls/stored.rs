@@ -12,7 +12,7 @@
 //!    Bytes after the end of a value are ignored, as they are by subtensor.
 
 use crate::{
-    Error,
+    DecodeError,
     call::Call,
     params::{Param, ParamId, Scope, Setting},
 };
@@ -75,7 +75,7 @@ pub(crate) fn prefix(name: &str) -> Vec<u8> {
 }
 
 /// Translates `System.set_storage`. A single owner or price becomes its own call, as it does in stored blocks.
-pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
+pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
     match (items, writes(items)?.as_slice()) {
         ([_], [Write::Call(call)]) => Ok(call.clone()),
         _ => Ok(Call::DevSetStorage { items: items.to_vec() }),
@@ -83,15 +83,15 @@ pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
 }
 
 /// What these keys and values change, in their order.
-pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Vec<Write>, Error> {
+pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Vec<Write>, DecodeError> {
     let mut all = Vec::new();
     let drand = xxhash_128("Drand");
 
     for (key, value) in items.iter().filter(|(key, _)| !key.starts_with(&drand)) {
         // The first 32 bytes of a key are the hashes of the pallet's and the item's names.
         let (start, rest) = key.split_at(key.len().min(32));
-        let (name, content) = ITEMS.get(start).ok_or_else(|| Error::StorageKey(hex::encode(start)))?;
-        all.extend(content.read(rest, value).ok_or(Error::StorageValue(name))?);
+        let (name, content) = ITEMS.get(start).ok_or_else(|| DecodeError::StorageKey(hex::encode(start)))?;
+        all.extend(content.read(rest, value).ok_or(DecodeError::StorageValue(name))?);
     }
     Ok(all)
 }
