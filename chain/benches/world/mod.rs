@@ -9,7 +9,7 @@
 
 use taonet_chain::{
     AccountId, BlockContext, Call, Domain, Genesis, Hash, MainnetOptions, dispatch,
-    genesis::{GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText},
+    genesis::{CopiedEmission, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText},
     memory::MemoryChain,
     params::revisions::Revision,
     state::{Changes, Overlay, StateRead, tree::Tree},
@@ -136,6 +136,7 @@ fn subnet(netuid: u16) -> GenesisSubnet {
         neurons: (0..UIDS).map(seat).collect(),
         stakes: (0..VALIDATORS).map(stake).collect(),
         history: None,
+        emission: CopiedEmission::default(),
     }
 }
 

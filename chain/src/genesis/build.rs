@@ -4,8 +4,7 @@
 //! state. Some steps are in other files: `check_runtime` and `add_emission` in `runtime.rs`, `add_neurons` in
 //! `neurons.rs`, `restore_params` and `restore` in `history.rs`, and `restore_fork` in `fork/restore.rs`.
 //!
-//! The maps of parameters also hold *extras*: data that is not a parameter, such as the revision and the record of a
-//! fork (`extras.rs`). A *dump* is a table of parameters that was pasted from the output of the SDK or `btcli`.
+//! A *dump* is a table of parameters that was pasted from the output of the SDK or `btcli`.
 //!
 //! Rules:
 //! 1. A hotkey belongs to the first coldkey that the genesis lists with it.
@@ -15,13 +14,14 @@
 //! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
 //!    history instead ([`super::history`]).
 
-use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, dumps, extras};
+use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, RUNTIME, Timing, dumps};
 use crate::{
     GenesisError,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
     block::Head,
     calls::{MAX_UIDS, create_subnet, free_symbol},
     crypto::AccountId,
+    extensions::substrate::extrinsic::header,
     ledger::{
         accounts,
         added_params::{self, Place},
@@ -43,6 +43,7 @@ use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY, Tao},
     pool::Pool,
+    values,
 };
 
 /// The maximum number of characters in a network's name. The name is used in file names and in every handshake.
@@ -56,7 +57,7 @@ impl Genesis {
     pub fn build(&self) -> Result<(Head, Changes), GenesisError> {
         let empty = MemoryState::default();
         let mut state = Overlay::new(&empty);
-        params::init_revision(&mut state, extras::REVISION.read(&self.params, "params")?);
+        params::init_revision(&mut state, self.revision());
 
         self.check_id()?;
         self.check_timing()?;
@@ -88,7 +89,7 @@ impl Genesis {
 
         // With baskets, only the members of root earn root dividends, so the hotkeys with the most root stake get its
         // slots. A fork copies the members of root instead.
-        if !extras::FORK.is_in(&self.params) {
+        if self.fork.is_none() {
             crate::ledger::baskets::seat_validators(&mut state);
         }
         crate::ledger::burned::start(&mut state);
@@ -196,11 +197,19 @@ impl Genesis {
 
     /// Stores the parameters of the network, and those with which every new subnet starts.
     fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
-        let mut network = NetworkParams::fresh();
-        if extras::SUBSTRATE_HASHES.read(&self.params, "params")? {
-            blocks::init_substrate_hashes(state);
+        let mut texts = self.params.clone();
+        if let Some(ParamText(text)) = texts.remove(header::SETTING) {
+            let field = format!("params.{}", header::SETTING);
+            let invalid = |_| GenesisError::new(field, format!("invalid value {text}"), "Use true or false.");
+            if values::boolean(&text).map_err(invalid)? {
+                blocks::init_substrate_hashes(state);
+            }
         }
-        set_params(state, Place::Network, "params", &self.params, |id, value| network.set(id, value))?;
+
+        // In the state, the runtime is a parameter.
+        texts.extend(self.runtime.map(|runtime| (RUNTIME.to_owned(), runtime.number.into())));
+        let mut network = NetworkParams::fresh();
+        set_params(state, Place::Network, "params", &texts, |id, value| network.set(id, value))?;
         params::put_network(state, &network);
 
         let mut defaults = SubnetParams::fresh();
@@ -429,7 +438,7 @@ fn set_params(
     mut set: impl FnMut(ParamId, i128) -> bool,
 ) -> Result<(), GenesisError> {
     let texts = dumps::settings(texts, added_params::runtime(state));
-    for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !extras::is_extra(place, name)) {
+    for (name, ParamText(text)) in &texts {
         let field = format!("{field}.{name}");
 
         // The file may use another name for the parameter, such as subtensor's.

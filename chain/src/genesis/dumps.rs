@@ -22,7 +22,7 @@
 
 use crate::{
     genesis::{
-        extras,
+        entries,
         param_text::{ParamText, ParamTexts},
     },
     params::{Param, ParamId, WhoMaySet, names, runtimes::Runtime, unused},
@@ -110,7 +110,7 @@ pub fn usable(mut params: ParamTexts) -> ParamTexts {
 fn is_unknown(name: &str) -> bool {
     let is_snake_case = name.contains('_') && !name.contains(ends_a_name);
     let is_near = |known: &str| known.len().abs_diff(name.len()) <= 1;
-    let is_known = name == USER_LIQUIDITY || extras::OF_SUBNET.contains(&name) || name == "yuma_version";
+    let is_known = name == USER_LIQUIDITY || entries::OF_SUBNET.contains(&name) || name == "yuma_version";
     is_snake_case && !is_known && !names::similar(name).is_some_and(is_near)
 }
 

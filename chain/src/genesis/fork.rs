@@ -3,30 +3,24 @@
 //! and neurons ([`super::history`]) have no field.
 //!
 //! Rules:
-//! 1. In memory, the table is one entry of [`Genesis::params`]: the hex of its Borsh encoding (`extras.rs`).
-//! 2. The file of a fork begins with a comment that announces its last line. If that last line is missing, the file was
+//! 1. The file of a fork begins with a comment that announces its last line. If that last line is missing, the file was
 //!    truncated.
-//! 3. State that the genesis's runtime does not have is not restored. So a fork can run under another runtime.
+//! 2. State that the genesis's runtime does not have is not restored. So a fork can run under another runtime.
 //!
-//! `node/runtime/src/fork.rs` fills a `ForkRecord` and stores it with `set_fork`. `fork_to_toml` and `parse` convert
-//! between that entry and the readable table of the file. When the state is built, `fork/restore.rs` writes the record
-//! into it. The genesis hash covers the record's Borsh encoding, so adding or reordering a field of `records!` changes
-//! the identity of existing forks. The names of the fields are the keys of the file.
+//! `node/runtime/src/fork.rs` fills a `ForkRecord`. When the state is built, `fork/restore.rs` writes the record into
+//! it. The genesis hash covers the record's Borsh encoding, so adding or reordering a field of `records!` changes the
+//! identity of existing forks. The names of the fields are the keys of the file.
 
 mod restore;
 
 use super::{
     Genesis, GenesisAccount,
-    extras::{FORK, FORKED_NETUID},
     history::{is_default, text},
-    runtime,
-    spellings::{self, located},
 };
 use crate::{
     GenesisError,
     call::Field,
     crypto::AccountId,
-    encoding::{expect_serialized, to_borsh},
     extensions::substrate::extrinsic::{codec::DecodeAll, types::Data},
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
@@ -36,11 +30,7 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
-use std::ops::Range;
 use taonet_subnets::{amount::Alpha, yuma::Row};
-
-/// The name of the table, and of its entry in [`Genesis::params`].
-pub const KEY: &str = FORK.key;
 
 // The comments that begin and end the file of a fork.
 const FIRST_LINE: &str =
@@ -64,7 +54,7 @@ records! {
     ForkRecord {
         /// The subnet that was forked.
         netuid: u16,
-        /// The runtime of the source. The fork's own is the parameter `runtime`.
+        /// The runtime of the source. The fork's own is [`Genesis::runtime()`].
         source_runtime: u32,
         /// What the fork has changed or left out.
         notes: Vec<String>,
@@ -215,20 +205,12 @@ impl ForkRecord {
 }
 
 impl Genesis {
-    /// The table `[fork]`; `None` if this is no fork, or a fork of version 0.1.0.
-    pub fn fork(&self) -> Option<ForkRecord> {
-        let text = FORK.read(&self.params, "params").ok()?;
-        let bytes = hex::decode(text).ok()?;
-        borsh::from_slice(&bytes).ok()
-    }
-
     /// The subnet that was forked; `None` if this is no fork.
     pub fn forked_netuid(&self) -> Option<u16> {
-        // `--netuid` overrides the table. The entry reads as 0 if it is absent.
-        if let Ok(netuid @ 1..) = FORKED_NETUID.read(&self.params, "params") {
+        if let netuid @ 1.. = self.source.netuid.get() {
             return Some(netuid);
         }
-        if let Some(record) = self.fork() {
+        if let Some(record) = &self.fork {
             return Some(record.netuid);
         }
 
@@ -237,11 +219,6 @@ impl Genesis {
             return None;
         }
         self.subnets.iter().find(|subnet| !subnet.neurons.is_empty()).map(|subnet| subnet.netuid)
-    }
-
-    /// Sets the table `[fork]`.
-    pub fn set_fork(&mut self, record: &ForkRecord) {
-        FORK.write(&mut self.params, hex::encode(to_borsh(record)));
     }
 
     /// Adds an account to a fork, unless it is there. Its TAO comes out of the burn account while that has enough, so
@@ -259,36 +236,11 @@ impl Genesis {
         }
         self.accounts.push(new);
     }
+}
 
-    /// The file of a fork; `None` if the genesis has no table `[fork]`.
-    pub(super) fn fork_to_toml(&self) -> Option<String> {
-        #[derive(Serialize)]
-        struct Table {
-            fork: ForkRecord,
-        }
-
-        // The file has a readable table instead of the hex entry.
-        let fork = self.fork()?;
-        let mut rest = self.clone();
-        FORK.remove(&mut rest.params);
-
-        let table = expect_serialized(toml::to_string(&Table { fork }));
-        Some(format!("{FIRST_LINE}\n{}\n{table}\n{LAST_LINE}\n", rest.to_toml()))
-    }
-
-    /// Parses a genesis file, with or without the table `[fork]`. An error is a message and its place in the file.
-    pub(super) fn parse(text: &str) -> Result<Genesis, (String, Option<Range<usize>>)> {
-        let mut file = toml::de::DeTable::parse(text).map_err(located)?;
-
-        // `Genesis` has no field for the table, so it is taken out first, and stored among the parameters
-        // afterwards.
-        let record: Option<ForkRecord> = file.get_mut().remove(KEY).map(spellings::read).transpose()?;
-        let mut genesis: Genesis = spellings::read(runtime::as_parameter(text, file, &["params"])?)?;
-        if let Some(record) = &record {
-            genesis.set_fork(record);
-        }
-        Ok(genesis)
-    }
+/// Puts the opening and the closing comment around the file of a fork.
+pub(super) fn between_marks(text: &str) -> String {
+    format!("{FIRST_LINE}\n{text}\n{LAST_LINE}\n")
 }
 
 /// Checks that the file of a fork was not truncated: if it has the opening comment, it must have the closing one.

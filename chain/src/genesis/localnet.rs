@@ -9,8 +9,8 @@
 //! `Genesis::localnet`. Parameters are raw integers, so amounts are in RAO. All values are part of the genesis hash.
 
 use super::{
-    Genesis, GenesisAccount, GenesisNeuron, GenesisOwner, GenesisRoot, GenesisStake, GenesisSubnet,
-    ParamTexts, Timing,
+    CopiedEmission, ForkSource, Genesis, GenesisAccount, GenesisNeuron, GenesisOwner, GenesisRoot,
+    GenesisStake, GenesisSubnet, ParamTexts, Timing,
     presets::{DevOptions, dev_account, sr25519_account, texts},
 };
 use crate::{
@@ -69,6 +69,10 @@ impl Genesis {
             accounts: accounts(),
             subnets: vec![first_subnet()],
             chain_id: Some(LOCALNET_CHAIN_ID),
+            runtime: None,
+            revision: None,
+            source: ForkSource::default(),
+            fork: None,
             ..Genesis::dev(DevOptions { id, authorities, ..DevOptions::default() })
         };
 
@@ -137,6 +141,7 @@ fn first_subnet() -> GenesisSubnet {
         neurons: vec![GenesisNeuron { hotkey, coldkey, permit: false, history: None }],
         stakes: vec![GenesisStake { hotkey, coldkey, alpha: Alpha::whole(1) }],
         history: None,
+        emission: CopiedEmission::default(),
     }
 }
 

@@ -17,12 +17,12 @@
 //! and makes the state of block 0.
 //!
 //! The genesis hash is computed in `substrate_header` from the Borsh encoding of `Genesis`, so the order and the types
-//! of all fields below are fixed. Fields with `borsh(skip)` are not exempt: `Genesis::history` adds them to the hash.
-//! New settings go into the maps of parameters instead of new fields (`extras.rs`).
+//! of all fields below are fixed. Fields with `borsh(skip)` are not exempt: `Genesis::history` adds some to the hash,
+//! and the others enter the file and the hash as entries of the maps of parameters (`entries.rs`).
 
 mod build;
 pub mod dumps;
-pub mod extras;
+mod entries;
 pub mod fork;
 pub mod history;
 mod localnet;
@@ -37,18 +37,20 @@ use crate::{
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
     encoding::expect_serialized,
-    extensions::substrate::extrinsic::header::SubstrateHeader,
+    extensions::substrate::extrinsic::header::{self, SubstrateHeader},
     ledger::params::{Limits, decimal},
-    params::revisions::Revision,
+    params::{revisions::Revision, runtimes::Runtime},
 };
 use borsh::BorshSerialize;
-use serde::{Deserialize, Serialize};
+use fork::ForkRecord;
+use serde::{Deserialize, Serialize, Serializer};
 use std::{io, ops::Range};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     values,
 };
 
+pub use entries::{REVISION, RUNTIME, Spelled};
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
 pub use param_text::{ParamText, ParamTexts};
@@ -59,13 +61,22 @@ pub use presets::{DEV_MINERS, DEV_NETUID, DEV_VALIDATORS, DevOptions, MainnetOpt
 /// The initial configuration and state of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An
 /// integer without quotes is in base units, such as RAO.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+// With `remote`, serde derives methods instead of its traits. These know nothing of `entries.rs`.
+#[serde(deny_unknown_fields, remote = "Self")]
 pub struct Genesis {
     /// The name of the network.
     pub id: String,
     /// Whether this is a development network, which allows development calls and axons with loopback addresses.
     #[serde(default)]
     pub dev: bool,
+    /// The runtime, if the genesis names one. Without it, the network follows the first.
+    #[serde(skip)]
+    #[borsh(skip)]
+    pub runtime: Option<&'static Runtime>,
+    /// The revision, if the genesis names one. Without it, the network follows the first.
+    #[serde(skip)]
+    #[borsh(skip)]
+    pub revision: Option<Revision>,
     /// The timestamp of block 0 in milliseconds since the Unix epoch. If it is 0, block 1 sets the starting time.
     #[serde(default)]
     pub timestamp_ms: u64,
@@ -112,6 +123,47 @@ pub struct Genesis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(serialize_with = "if_set")]
     pub chain_id: Option<u64>,
+    /// What a fork knows about its source, besides `fork`.
+    #[serde(skip)]
+    #[borsh(skip)]
+    pub source: ForkSource,
+    /// The table `[fork]`; `None` if this is no fork, or a fork of version 0.1.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[borsh(skip)]
+    pub fork: Option<ForkRecord>,
+}
+
+impl Serialize for Genesis {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Genesis::serialize(&self.with_entries(), serializer)
+    }
+}
+
+/// A genesis that was just parsed, and whose parameters still have the entries.
+#[derive(Deserialize)]
+#[serde(transparent)]
+struct Parsed(#[serde(with = "Genesis")] Genesis);
+
+/// Facts about the network from which a fork was made.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ForkSource {
+    /// The hash of the block after which the fork was made. [`Genesis::height`] is its number.
+    pub block_hash: Option<String>,
+    /// The forked subnet, if `--netuid` has chosen another one than the table `[fork]` names; otherwise 0.
+    pub netuid: Spelled<u16>,
+    /// The bar of the emission gate, with 64 fraction bits.
+    pub gate_bar: Spelled<u128>,
+}
+
+/// What the emission had stored for a subnet on the network from which it was copied, in base units.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CopiedEmission {
+    /// The TAO that waits to enter the pool.
+    pub tao_reservoir: Spelled<u64>,
+    /// The alpha that waits to enter the pool.
+    pub alpha_reservoir: Spelled<u64>,
+    /// All alpha that the subnet has set aside for its owner.
+    pub owner_cut: Spelled<u64>,
 }
 
 fn is_zero(number: &u64) -> bool {
@@ -264,6 +316,10 @@ pub struct GenesisSubnet {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[borsh(skip)]
     pub history: Option<SubnetHistory>,
+    /// The state of its emission on that network.
+    #[serde(skip)]
+    #[borsh(skip)]
+    pub emission: CopiedEmission,
 }
 
 /// A neuron.
@@ -301,16 +357,19 @@ impl Genesis {
     /// The TOML is invalid, or a field has an invalid value. The error names the line or the field.
     pub fn from_toml(text: &str) -> Result<Genesis, GenesisError> {
         fork::check_whole(text)?;
-        let genesis = Genesis::parse(text).map_err(|(message, span)| syntax_error(text, message, span))?;
+        let Parsed(mut genesis) = runtime::read_toml(text, &["params"])
+            .map_err(|(message, span)| syntax_error(text, message, span))?;
 
-        // Building block 0 checks the values. Its error names only a field, so the line is added here.
-        genesis.build().map_err(|error| GenesisError { line: line_of_field(text, &error.field), ..error })?;
+        // Building block 0 checks the values. An error names only a field, so the line is added here.
+        let checked = genesis.take_entries().and_then(|()| genesis.build());
+        checked.map_err(|error| GenesisError { line: line_of_field(text, &error.field), ..error })?;
         Ok(genesis)
     }
 
     /// Serializes the genesis as TOML, which [`Genesis::from_toml`] can read back.
     pub fn to_toml(&self) -> String {
-        self.fork_to_toml().unwrap_or_else(|| expect_serialized(toml::to_string(self)))
+        let text = expect_serialized(toml::to_string(self));
+        if self.fork.is_some() { fork::between_marks(&text) } else { text }
     }
 
     /// The genesis hash, which identifies the network.
@@ -319,10 +378,16 @@ impl Genesis {
         if self.has_substrate_hashes() { header.hash() } else { header.state_root }
     }
 
+    /// The revision of the rules that the network follows.
+    pub fn revision(&self) -> Revision {
+        self.revision.unwrap_or(Revision::FIRST)
+    }
+
     /// The same network under another revision of the rules.
     #[must_use]
     pub fn with_revision(mut self, revision: Revision) -> Genesis {
-        extras::REVISION.write(&mut self.params, revision);
+        // Stored chains of the first revision do not name it, and naming it would change their hash.
+        self.revision = (revision != Revision::FIRST).then_some(revision);
         self
     }
 
@@ -334,13 +399,13 @@ impl Genesis {
 
     /// Whether the ids of blocks are [in Substrate's form](crate::extrinsic::header).
     pub fn has_substrate_hashes(&self) -> bool {
-        extras::SUBSTRATE_HASHES.read(&self.params, "params") == Ok(true)
+        self.params.get(header::SETTING).is_some_and(|text| values::boolean(&text.0) == Ok(true))
     }
 
     /// The header that Substrate's tools read for the genesis. The state contains the genesis hash, so this header
     /// cannot contain the real state root. It has the hash of the genesis data instead.
     pub fn substrate_header(&self) -> SubstrateHeader {
-        let hash = Hash::of_value(Domain::GENESIS, self);
+        let hash = Hash::of_value(Domain::GENESIS, &self.as_hashed());
         let state_root =
             self.history().map_or(hash, |history| Hash::of_value(Domain::GENESIS, &(hash, history)));
         SubstrateHeader { parent: Hash::ZERO, number: self.height, state_root, extrinsics_root: Hash::ZERO }
@@ -358,20 +423,13 @@ impl Genesis {
 
     /// The kind of network that this genesis starts. Governance can open or restrict it later.
     pub fn kind(&self) -> NetworkKind {
-        NetworkKind::at_genesis(self.dev, &self.params)
+        let restrict_dev = self.params.get("restrict_dev").and_then(|text| values::boolean(&text.0).ok());
+        NetworkKind::new(self.dev, restrict_dev == Some(true))
     }
 
     /// The slot time and the timeouts of consensus.
     pub fn timing(&self) -> Timing {
         self.timing
-    }
-}
-
-impl NetworkKind {
-    /// The kind of a network whose genesis has this flag `dev` and these parameters.
-    pub fn at_genesis(dev: bool, params: &ParamTexts) -> NetworkKind {
-        let restrict_dev = params.get("restrict_dev").and_then(|text| values::boolean(&text.0).ok());
-        NetworkKind::new(dev, restrict_dev == Some(true))
     }
 }
 
@@ -389,7 +447,7 @@ fn syntax_error(text: &str, message: String, span: Option<Range<usize>>) -> Gene
 fn line_of_field(text: &str, field: &str) -> Option<usize> {
     let line_of = |path: &str| crate::text::places::line_of(text, path);
     match field.strip_prefix("params.").unwrap_or(field) {
-        key if key == runtime::KEY || key == extras::REVISION.key => {
+        key if key == RUNTIME || key == REVISION => {
             line_of(key).or_else(|| line_of(&format!("params.{key}")))
         }
         _ => line_of(&field.replace('[', ".").replace(']', "")),

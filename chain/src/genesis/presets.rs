@@ -6,8 +6,8 @@
 //! `Genesis::localnet_image` and `Genesis::continuing` start from `Genesis::dev`, and inherit what they do not replace.
 
 use super::{
-    Genesis, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisRoot, GenesisRootStake, GenesisStake,
-    GenesisSubnet, ParamText, ParamTexts, Timing,
+    CopiedEmission, ForkSource, Genesis, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisRoot,
+    GenesisRootStake, GenesisStake, GenesisSubnet, ParamText, ParamTexts, Timing,
 };
 use crate::{
     authority::ConsensusMode,
@@ -136,6 +136,10 @@ impl Genesis {
             subnets: vec![dev_subnet()],
             root_owner: None,
             chain_id: None,
+            runtime: None,
+            revision: None,
+            source: ForkSource::default(),
+            fork: None,
         }
     }
 
@@ -161,6 +165,10 @@ impl Genesis {
             accounts: options.accounts.into_iter().map(account).collect(),
             root_owner: None,
             chain_id: None,
+            runtime: None,
+            revision: None,
+            source: ForkSource::default(),
+            fork: None,
         }
     }
 }
@@ -220,6 +228,7 @@ fn dev_subnet() -> GenesisSubnet {
         neurons: validators.chain(miners).collect(),
         stakes: validator_stakes.chain([stake(delegate, nominator, alpha)]).collect(),
         history: None,
+        emission: CopiedEmission::default(),
     }
 }
 

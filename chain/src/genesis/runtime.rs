@@ -3,21 +3,21 @@
 //! A *runtime* is a release of subtensor's rules, known by its number, such as 425 or 495.
 //!
 //! Rules:
-//! 1. The runtime is the parameter `runtime`. A file may also have that key at its top. Without it, a genesis has the
-//!    first runtime, and its hash is the same as before other runtimes were added.
+//! 1. A file has the key `runtime` at its top, or among its parameters. Without it, a genesis has the first runtime,
+//!    and its hash is the same as before other runtimes were added.
 //! 2. Setting a parameter that the runtime lacks is an error, because it would silently do nothing.
 //! 3. In newer runtimes, a *split* divides a subnet's alpha among burning, recycling, the owner, validators and miners.
 //!    A subnet that names no part of its split gets the one that equals its owner's cut. Mainnet converted its subnets
 //!    in the same way.
-//! 4. A copy of another network also has the values that the emission had stored there (`extras.rs`).
+//! 4. A copy of another network also has the values that the emission had stored there.
 //!
 //! The file has three parts. The `with_` methods edit a genesis before it is used, which can change its hash.
 //! `Genesis::build` calls `check_runtime` before it stores any parameter, and `add_emission` once the subnets exist.
-//! `read_toml` and `as_parameter` serve the parsers of genesis, network and other files.
+//! `read_toml` serves the parsers of genesis, network and other files.
 
 use super::{
-    Genesis, GenesisSubnet, ParamText, ParamTexts, dumps,
-    extras::{ALPHA_RESERVOIR, GATE_BAR, OF_SUBNET, OWNER_CUT, REVISION, TAO_RESERVOIR},
+    CopiedEmission, Genesis, GenesisSubnet, ParamTexts, Spelled, dumps,
+    entries::{GATE_BAR, OF_SUBNET, REVISION, RUNTIME, TAO_RESERVOIR},
     spellings::{self, Located, located},
 };
 use crate::{
@@ -29,7 +29,7 @@ use crate::{
         issuance, params, subnets,
     },
     old_rules,
-    params::{Param, ParamId, names, revisions::Revision, runtimes::Runtime},
+    params::{Param, ParamId, names, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -44,57 +44,47 @@ use toml::{
     de::{DeTable, DeValue},
 };
 
-/// The name of the parameter, and of the key in a file.
-pub const KEY: &str = "runtime";
-
 impl Runtime {
-    /// The runtime that the parameters of a network name; the first one if they name no valid one.
-    pub fn of_params(params: &ParamTexts) -> &'static Runtime {
-        params.get(KEY).and_then(|text| Runtime::parse(&text.0).ok()).unwrap_or(Runtime::FIRST)
-    }
-
-    /// Makes this the runtime in the parameters of a network. Removes the parameters that this runtime lacks, both from
-    /// `network` and from `subnets`.
-    pub fn replace_in<'a>(
-        &self,
-        network: &mut ParamTexts,
-        subnets: impl IntoIterator<Item = &'a mut ParamTexts>,
-    ) {
-        network.retain(|name, _| name != KEY && self.has_name(name));
-        // Stored chains of the first runtime do not name it, and naming it would change their hash.
-        if self != Runtime::FIRST {
-            network.insert(KEY.to_owned(), self.number.into());
-        }
-
-        for params in subnets {
+    /// Removes the parameters that this runtime lacks.
+    pub fn remove_lacking<'a>(&self, tables: impl IntoIterator<Item = &'a mut ParamTexts>) {
+        for params in tables {
             params.retain(|name, _| self.has_name(name));
         }
     }
 
-    /// Whether this runtime has the parameter or the extra entry `name`. Unknown names pass, because they get an error
-    /// of their own later.
+    /// Whether this runtime has the parameter `name`. Unknown names pass, because they get an error of their own later.
     fn has_name(&self, name: &str) -> bool {
-        if name == GATE_BAR.key {
-            self.emission_gate
-        } else if OF_SUBNET.contains(&name) {
-            self.reservoirs && self.owner_split
-        } else {
-            Param::by_name(name).is_none_or(|param| self.has(param.id))
-        }
+        Param::by_name(name).is_none_or(|param| self.has(param.id))
+    }
+
+    /// Whether this runtime has the values of [`CopiedEmission`].
+    fn has_copied_emission(&self) -> bool {
+        self.reservoirs && self.owner_split
     }
 }
 
 impl Genesis {
     /// The runtime whose rules the network follows.
     pub fn runtime(&self) -> &'static Runtime {
-        Runtime::of_params(&self.params)
+        self.runtime.unwrap_or(Runtime::FIRST)
     }
 
-    /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
+    /// The same network under the rules of `runtime`. What this runtime lacks is left out.
     #[must_use]
     pub fn with_runtime(mut self, runtime: &Runtime) -> Genesis {
-        let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
-        runtime.replace_in(&mut self.params, subnets.chain([&mut self.new_subnet, &mut self.root.params]));
+        // Stored chains of the first runtime do not name it, and naming it would change their hash.
+        self.runtime = Runtime::by_number(runtime.number).filter(|runtime| *runtime != Runtime::FIRST);
+
+        runtime.remove_lacking([&mut self.params, &mut self.new_subnet, &mut self.root.params]);
+        if !runtime.emission_gate {
+            self.source.gate_bar = Spelled::default();
+        }
+        for subnet in &mut self.subnets {
+            runtime.remove_lacking([&mut subnet.params]);
+            if !runtime.has_copied_emission() {
+                subnet.emission = CopiedEmission::default();
+            }
+        }
         self
     }
 
@@ -102,15 +92,9 @@ impl Genesis {
     /// Committed weights count when the official SDK's do, unless it sets another timing.
     #[must_use]
     pub fn for_new_network(mut self) -> Genesis {
-        // Each entry but the last says what its absence means.
-        let entries = [
-            (KEY, ParamText::from(Runtime::FIRST.number)),
-            (REVISION.key, Revision::FIRST.into()),
-            (ParamId::sdk_reveal_timing.name(), true.into()),
-        ];
-        for (key, value) in entries {
-            self.params.entry(key.to_owned()).or_insert(value);
-        }
+        self.runtime = Some(self.runtime());
+        self.revision = Some(self.revision());
+        self.params.entry(ParamId::sdk_reveal_timing.name().to_owned()).or_insert(true.into());
         self
     }
 
@@ -123,30 +107,29 @@ impl Genesis {
         }
 
         // Old revisions of the rules did not have the following settings, and must keep their genesis hash.
-        let revision = REVISION.read(&self.params, "params");
-        if revision.is_ok_and(|revision| !old_rules::settings::has_fewer_live_settings(revision)) {
+        if !old_rules::settings::has_fewer_live_settings(self.revision()) {
             add_missing(&mut self.params, runtime.corrected_settings);
             add_missing(&mut self.root.params, runtime.root_settings);
         }
         self
     }
 
-    /// Checks that the runtime and the revision are named by their numbers, and that the runtime has all parameters
-    /// that the genesis names.
+    /// Checks that the runtime has all parameters and copied values that the genesis names.
     pub(super) fn check_runtime(&self) -> Result<(), GenesisError> {
         let runtime = self.runtime();
-        let revision = REVISION.read(&self.params, "params")?.to_string();
+        let lacking = |table: &str, name: &str| {
+            let sentence = format!("runtime {} does not have this parameter", runtime.number);
+            let remedy = "Set a newer runtime at the top of the file, or remove the parameter.";
+            Err(GenesisError::new(format!("{table}.{name}"), sentence, remedy))
+        };
 
-        // A stored chain needs the same genesis under the next release, in which `latest` means something else.
-        if self.params.get(REVISION.key).is_some_and(|text| text.0 != revision) {
-            let sentence = format!("a genesis must specify its revision by number; the latest is {revision}");
-            return Err(GenesisError::new(REVISION.key, sentence, "Set `revision` to that number."));
+        // Only a program can get here, because reading a file moves the entry into the field.
+        if self.params.contains_key(RUNTIME) {
+            let remedy = "Call `Genesis::with_runtime` instead.";
+            return Err(GenesisError::new(format!("params.{RUNTIME}"), "the runtime is a field", remedy));
         }
-        if let Some(ParamText(text)) = self.params.get(KEY)
-            && *text != runtime.number.to_string()
-        {
-            let sentence = format!("`{text}` is not a runtime number; {}", Runtime::choices());
-            return Err(GenesisError::new(KEY, sentence, "Use one of these numbers."));
+        if self.source.gate_bar.is_set() && !runtime.emission_gate {
+            return lacking("params", GATE_BAR);
         }
 
         // Every table of parameters, with its path in the file.
@@ -156,16 +139,22 @@ impl Genesis {
             ("root.params".to_owned(), &self.root.params),
         ];
         for (index, subnet) in self.subnets.iter().enumerate() {
-            tables.push((format!("subnets[{index}].params"), &subnet.params));
+            let table = format!("subnets[{index}].params");
+            let CopiedEmission { tao_reservoir, alpha_reservoir, owner_cut } = &subnet.emission;
+            let mut copied = OF_SUBNET.into_iter().zip([tao_reservoir, alpha_reservoir, owner_cut]);
+            if let Some((name, _)) =
+                copied.find(|(_, value)| value.is_set() && !runtime.has_copied_emission())
+            {
+                return lacking(&table, name);
+            }
+            tables.push((table, &subnet.params));
         }
 
         for (field, params) in tables {
             // `dumps::settings` leaves out what a pasted dump of hyperparameters may list without effect, such as a
             // newer runtime's parameter with its default value.
             if let Some(name) = dumps::settings(params, runtime).keys().find(|name| !runtime.has_name(name)) {
-                let sentence = format!("runtime {} does not have this parameter", runtime.number);
-                let remedy = "Set a newer runtime at the top of the file, or remove the parameter.";
-                return Err(GenesisError::new(format!("{field}.{name}"), sentence, remedy));
+                return lacking(&field, name);
             }
         }
         Ok(())
@@ -173,7 +162,7 @@ impl Genesis {
 
     /// Gives each subnet its split, and restores the emission's stored values. The subnets must be in the state.
     pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
-        emission::set_gate_bar(state, U64F64::from_bits(GATE_BAR.read(&self.params, "params")?));
+        emission::set_gate_bar(state, U64F64::from_bits(self.source.gate_bar.get()));
 
         let has_splits = self.runtime().owner_split;
         if has_splits && !names_split(&self.new_subnet) {
@@ -212,14 +201,14 @@ impl GenesisSubnet {
     /// Restores the subnet's reservoir and the total of its owner's cuts.
     fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), GenesisError> {
         // The reservoir holds emission that waits to enter the pool. Its TAO is kept in the subnet's account.
-        let tao = Tao::new(TAO_RESERVOIR.read(&self.params, field)?);
-        let alpha = Alpha::new(ALPHA_RESERVOIR.read(&self.params, field)?);
+        let tao = Tao::new(self.emission.tao_reservoir.get());
+        let alpha = Alpha::new(self.emission.alpha_reservoir.get());
         let reservoir = Reservoir { tao, alpha };
         if reservoir != Reservoir::default() {
             let account = accounts::subnet_account(self.netuid);
             let is_minted = issuance::mint(state, reservoir.tao) == reservoir.tao;
             if !is_minted || accounts::deposit(state, &account, reservoir.tao).is_err() {
-                let field = format!("{field}.{}", TAO_RESERVOIR.key);
+                let field = format!("{field}.{TAO_RESERVOIR}");
                 let sentence = "the issuance would exceed its cap";
                 return Err(GenesisError::new(field, sentence, "Use a smaller amount."));
             }
@@ -227,7 +216,7 @@ impl GenesisSubnet {
         }
 
         // The file's total includes the cut that is still pending, which the state keeps separately.
-        let owner_cut = Alpha::new(OWNER_CUT.read(&self.params, field)?);
+        let owner_cut = Alpha::new(self.emission.owner_cut.get());
         let pending = subnets::state_of(state, self.netuid).unwrap_or_default().pending.owner;
         emission::count_owner_cut(state, self.netuid, owner_cut.saturating_sub(pending));
         Ok(())
@@ -276,13 +265,13 @@ pub fn read_toml<T: DeserializeOwned>(
 }
 
 /// Moves the keys `runtime` and `revision` into the table at `path`.
-pub(super) fn as_parameter<'t>(
+fn as_parameter<'t>(
     text: &str,
     mut file: Spanned<DeTable<'t>>,
     path: &[&'static str],
 ) -> Result<Spanned<DeValue<'t>>, Located> {
-    move_key(text, file.get_mut(), path, KEY)?;
-    move_key(text, file.get_mut(), path, REVISION.key)?;
+    move_key(text, file.get_mut(), path, RUNTIME)?;
+    move_key(text, file.get_mut(), path, REVISION)?;
     Ok(Spanned::new(file.span(), DeValue::Table(file.into_inner())))
 }
 

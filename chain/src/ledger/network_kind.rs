@@ -8,7 +8,7 @@ use super::{added_params::ADDED_NETWORK_PARAMS, params};
 use crate::{params::ParamId, state::StateRead};
 
 /// Whom a network trusts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum NetworkKind {
     /// A development network on which everybody can make development calls, and its owner controls time and faults.
     Open,

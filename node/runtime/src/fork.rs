@@ -44,7 +44,6 @@ use taonet_api::api_error::{ApiError, ErrorName};
 use taonet_chain::{
     Code, Genesis,
     extrinsic::codec::{Decode, Encode},
-    genesis::extras::SOURCE_HASH,
 };
 use taonet_node::substrate::{Progress, Reader};
 
@@ -149,7 +148,7 @@ impl Download {
         self.is_complete = true;
         self.draft = source.draft.take();
         for copy in genesis.iter_mut().chain(&mut self.draft) {
-            SOURCE_HASH.write(&mut copy.params, node.block().to_owned());
+            copy.source.block_hash = Some(node.block().to_owned());
         }
 
         Ok((genesis?, source))
@@ -273,9 +272,8 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
     };
 
     // The genesis is faulty. Keep it as a draft, with a note on what is wrong, so that the user can correct it.
-    let mut record = genesis.fork().unwrap_or_default();
+    let record = genesis.fork.get_or_insert_default();
     record.notes.insert(0, format!("This fork is incomplete: {}.", error.sentence.trim_end_matches('.')));
-    genesis.set_fork(&record);
     source.draft.set(Some(genesis));
     Err(error)
 }

@@ -36,8 +36,7 @@ const FORMATS: &str = "
 
 /// The files that fill the first state, read the state for clients and tests, or keep the rules of old revisions.
 const AROUND: &str = "
-    genesis/build.rs: baskets burned evm null
-    genesis/extras.rs: substrate
+    genesis/build.rs: baskets burned evm null substrate
     genesis/fork.rs: substrate
     genesis/fork/restore.rs: baskets burned collateral liquid null suspension
     genesis/localnet.rs: evm

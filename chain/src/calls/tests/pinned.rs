@@ -380,7 +380,7 @@ fn batches(run: &mut Run) {
 #[test]
 fn the_extensions_of_0_2_0_have_its_results() {
     let mut genesis = released_genesis();
-    genesis.params.insert("runtime".to_owned(), ParamText::from(495));
+    genesis.runtime = Some(Runtime::up_to(495));
     genesis.params.insert(header::SETTING.to_owned(), ParamText("true".to_owned()));
     genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
     let parts = [

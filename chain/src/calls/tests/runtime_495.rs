@@ -4,8 +4,8 @@ use super::{properties::Bare, *};
 use crate::{
     call::Field,
     extensions::baskets::tests::genesis_495,
-    genesis::ParamText,
     ledger::{baskets, burned, epochs::Earnings, subnets::Pending, suspension},
+    params::runtimes::Runtime,
     step::step_observed,
     testing::extrinsic,
 };
@@ -17,7 +17,7 @@ const TAO: u64 = 1_000_000_000;
 fn chains() -> [MemoryChain; 2] {
     [425, 495].map(|runtime| {
         let mut genesis = genesis_495();
-        genesis.params.insert("runtime".to_owned(), ParamText::from(runtime));
+        genesis.runtime = Some(Runtime::up_to(runtime));
         MemoryChain::new(&genesis).expect("the genesis builds")
     })
 }

@@ -2,19 +2,20 @@
 
 use crate::{
     calls::tests::{draw::Rng, properties::Bare, *},
-    genesis::{GenesisSubnet, ParamText},
+    genesis::GenesisSubnet,
     ledger::{
         baskets::{self, ESCROW},
         burned,
         subnets::Dissolution,
     },
+    params::runtimes::Runtime,
 };
 use taonet_subnets::pool::DEFAULT_SELL_LIMIT;
 
 /// The genesis of a dev network with runtime 495 and two equal subnets.
 pub(crate) fn genesis_495() -> Genesis {
     let mut genesis = dev_genesis_with(DevOptions { tempo: 5, ..DevOptions::default() });
-    genesis.params.insert("runtime".to_owned(), ParamText::from(495));
+    genesis.runtime = Some(Runtime::up_to(495));
     genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
     genesis
 }

@@ -4,6 +4,7 @@
 use crate::{
     calls::tests::{properties::Bare, *},
     genesis::{GenesisNeuron, ParamText},
+    params::runtimes::Runtime,
 };
 use CallError::*;
 
@@ -12,7 +13,7 @@ pub(crate) const OWNER: &str = "//Charlie";
 
 pub(crate) fn genesis(runtime: u16, values: &[(&str, &str)]) -> Genesis {
     let mut genesis = dev_genesis();
-    genesis.params.insert("runtime".into(), ParamText::from(runtime));
+    genesis.runtime = Some(Runtime::up_to(u32::from(runtime)));
     let subnet = &mut genesis.subnets[0];
     (subnet.owner, subnet.owner_hotkey) = (account(OWNER), account("//owner-hotkey"));
     subnet.params.extend(values.iter().map(|(name, value)| ((*name).into(), ParamText((*value).into()))));

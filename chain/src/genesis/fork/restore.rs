@@ -7,11 +7,12 @@
 //! what their histories say (`history.rs`). The table holds the rest. Start reading at `ForkRecord::restore`.
 
 use super::{
-    ForkBallot, ForkBasket, ForkCollateral, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember, KEY,
+    ForkBallot, ForkBasket, ForkCollateral, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember,
 };
 use crate::{
     Genesis, GenesisError,
     crypto::AccountId,
+    genesis::entries::FORK,
     ledger::{
         added_params::runtime,
         baskets::{self, Basket, ESCROW},
@@ -40,7 +41,7 @@ use taonet_subnets::{
 
 /// The error for an invalid `field` of the table.
 fn invalid(field: &str, sentence: impl Into<String>) -> GenesisError {
-    GenesisError::new(format!("{KEY}.{field}"), sentence, "Fix the [fork] table, or fork the subnet again.")
+    GenesisError::new(format!("{FORK}.{field}"), sentence, "Fix the [fork] table, or fork the subnet again.")
 }
 
 /// The coldkey that owns a hotkey. If there is none, the error blames `field`.
@@ -68,12 +69,7 @@ fn resized<T: Copy + Default>(vector: &[T], count: usize) -> Vec<T> {
 impl Genesis {
     /// Restores the state of the table, if there is one. Call this after adding the subnets and the root stakes.
     pub(in crate::genesis) fn restore_fork(&self, state: &mut Overlay<'_>) -> Result<(), GenesisError> {
-        // `fork` returns `None` both if there is no table and if the table cannot be decoded.
-        match self.fork() {
-            Some(record) => record.restore(state),
-            None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "failed to parse [fork]")),
-            None => Ok(()),
-        }
+        self.fork.as_ref().map_or(Ok(()), |record| record.restore(state))
     }
 }
 

@@ -24,7 +24,7 @@ use super::dumps;
 use crate::{
     Genesis,
     genesis::{
-        extras,
+        entries,
         param_text::{ParamText, ParamTexts},
     },
     params::{Param, Unit, names},
@@ -206,10 +206,10 @@ fn refusal(keys: &[String], written: &str) -> Option<String> {
 
     let units = written.parse().ok().filter(|units| could_be_whole_tokens(*units))?;
     let (as_tokens, as_units) = match key.as_str() {
-        "locked" if first == extras::FORK.key => return None,
+        "locked" if first == entries::FORK => return None,
         key if HOLDINGS.contains(&key) || PRICES.contains(&key) => (units, values::show_amount(units)),
         // No overflow: these tokens are within the maximum supply.
-        key if extras::OF_SUBNET.contains(&key) => (units * RAO_PER_TAO, units.to_string()),
+        key if entries::OF_SUBNET.contains(&key) => (units * RAO_PER_TAO, units.to_string()),
         _ => return None,
     };
     Some(format!(
@@ -241,11 +241,11 @@ fn remark(keys: &[String], value: &DeValue<'_>) -> Option<String> {
     }
 
     let units = positive_integer(&written)?;
-    if extras::OF_SUBNET.contains(&key.as_str()) {
+    if entries::OF_SUBNET.contains(&key.as_str()) {
         return (is_bare || units < SMALL_RESERVOIR).then(|| base_units_remark(key, units, false));
     }
 
-    let is_of_fork = keys[0] == extras::FORK.key;
+    let is_of_fork = keys[0] == entries::FORK;
     let is_doubtful = if (is_of_fork && BASE_UNITS.contains(&key.as_str())) || table == "pending" {
         // Such an integer is usually taonet's own, unless it could be a number of whole tokens.
         could_be_whole_tokens(units)
@@ -275,7 +275,7 @@ fn base_units_remark(key: &str, units: u64, takes_whole: bool) -> String {
 
 /// Remarks on the `holdings` of a fork's baskets, which are pairs of a netuid and an amount.
 fn remarks_on_holdings(file: &DeTable<'_>) -> Option<Vec<Remark>> {
-    let baskets = file.get(extras::FORK.key)?.get_ref().get("baskets")?.get_ref().as_array()?;
+    let baskets = file.get(entries::FORK)?.get_ref().get("baskets")?.get_ref().as_array()?;
     let pairs = baskets.iter().filter_map(|basket| basket.get_ref().get("holdings")?.get_ref().as_array());
 
     let of_pair = |pair: &Spanned<DeValue<'_>>| {

@@ -2,7 +2,7 @@
 
 use crate::{
     Call, CallError, Event, Genesis,
-    genesis::{DEV_VALIDATORS, GenesisSubnet},
+    genesis::{DEV_VALIDATORS, GenesisSubnet, Spelled},
     ledger::{
         added_params, emission, epochs, params,
         subnets::{self, Pending},
@@ -24,6 +24,13 @@ const OWNER: &str = "//Alice";
 
 fn with(genesis: &mut Genesis, values: &[(&str, &str)]) {
     genesis.params.extend(values.iter().map(|(name, value)| ((*name).to_owned(), value.into())));
+}
+
+fn with_reservoir(tao: u64, alpha: u64) -> Genesis {
+    let mut genesis = of_subnet(&[]);
+    genesis.subnets[0].emission.tao_reservoir = Spelled::new(tao);
+    genesis.subnets[0].emission.alpha_reservoir = Spelled::new(alpha);
+    genesis
 }
 
 fn of_subnet(values: &[(&str, &str)]) -> Genesis {
@@ -322,7 +329,7 @@ fn the_gate_shares_the_tao_and_keeps_its_bar() {
 
 #[test]
 fn a_reservoir_enters_the_pool_or_is_paid_out() {
-    let base = start(&of_subnet(&[("tao_reservoir", "5000000000"), ("alpha_reservoir", "7000000000")]));
+    let base = start(&with_reservoir(5_000_000_000, 7_000_000_000));
     assert_eq!(violations(&base), []);
     let waiting = emission::reservoir(&base, 1);
     assert_eq!((waiting.tao, waiting.alpha), (Tao::whole(5), Alpha::whole(7)));
@@ -343,7 +350,7 @@ fn a_reservoir_enters_the_pool_or_is_paid_out() {
 fn the_stored_root_proportion_counts_a_reservoir_once_that_is_corrected() {
     // Root weighs 5,268 alpha. The subnet has 20,000, and a million that do not fit its pool.
     for (revision, thousandths) in [(Revision::FIRST, 208), (Revision::LATEST, 5)] {
-        let base = start(&of_subnet(&[("alpha_reservoir", "1000000000000000")]).with_revision(revision));
+        let base = start(&with_reservoir(0, 1_000_000_000_000_000).with_revision(revision));
         let mut state = Overlay::new(&base);
         step(&mut state, &block(1));
         assert_eq!((subnet(&state, 1).root_proportion.to_bits() * 1_000) >> 32, thousandths);

@@ -171,7 +171,7 @@ impl Download {
         let mut check =
             read(node, url, &mut source, |source| compare::all(source, &replay, &earlier)).await?;
 
-        let record = genesis.fork().unwrap_or_default();
+        let record = genesis.fork.clone().unwrap_or_default();
         check.block = block;
         check.hash = node.block().to_owned();
         check.source_runtime = record.source_runtime;

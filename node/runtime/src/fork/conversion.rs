@@ -19,7 +19,7 @@ use super::{
 use crate::ApiError;
 use taonet_chain::{
     AccountId, Genesis,
-    genesis::{Continued, GenesisRootStake, GenesisSubnet},
+    genesis::{Continued, GenesisRootStake, GenesisSubnet, Spelled},
     ledger::{accounts::EXISTENTIAL_DEPOSIT, subnets::ROOT},
     params::{ParamId, SubnetParams, revisions::Revision},
 };
@@ -66,6 +66,8 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
 
     // The parameters of the network and of root must leave room for what was copied.
     genesis.params.extend(params::of_network(source, record.mechanisms.len() + 1));
+    let gate_bar = source.find_if(|rules| rules.emission_gate, "EmissionGateBar", &());
+    genesis.source.gate_bar = Spelled::new(gate_bar.unwrap_or(0));
     if record.root_members.len() > SubnetParams::ROOT.max_allowed_uids.into() {
         genesis
             .root
@@ -77,7 +79,7 @@ pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError>
     supply::fit_alpha(source, &mut genesis, &mut record);
 
     record.notes = source.notes.borrow().iter().map(|note| note.sentence.clone()).collect();
-    genesis.set_fork(&record);
+    genesis.fork = Some(record);
     Ok(genesis.with_revision(Revision::LATEST).for_new_network())
 }
 

@@ -3,7 +3,7 @@
 
 use super::{effect::Effect, params::texts, source::Source};
 use taonet_chain::{
-    genesis::{GenesisSubnet, extras},
+    genesis::{GenesisSubnet, Spelled},
     params::{AddedSubnetParams, ParamId},
 };
 use taonet_subnets::{
@@ -11,16 +11,16 @@ use taonet_subnets::{
     values,
 };
 
-/// Adds the values to the subnet's parameters.
+/// Adds the values to the subnet.
 pub(super) fn add(source: &Source, subnet: &mut GenesisSubnet) {
     let netuid = subnet.netuid;
     let tao = source.find_if(|rules| rules.reservoirs, "Swap.BalancerTaoReservoir", &netuid);
     let alpha = source.find_if(|rules| rules.reservoirs, "Swap.BalancerAlphaReservoir", &netuid);
     let cut = source.find_if(|rules| rules.owner_split, "SubnetOwnerCutAccrued", &netuid);
 
-    extras::TAO_RESERVOIR.write(&mut subnet.params, tao.unwrap_or(0));
-    extras::ALPHA_RESERVOIR.write(&mut subnet.params, alpha.unwrap_or(0));
-    extras::OWNER_CUT.write(&mut subnet.params, cut.unwrap_or(0));
+    subnet.emission.tao_reservoir = Spelled::new(tao.unwrap_or(0));
+    subnet.emission.alpha_reservoir = Spelled::new(alpha.unwrap_or(0));
+    subnet.emission.owner_cut = Spelled::new(cut.unwrap_or(0));
 
     add_split(source, subnet);
 }

@@ -4,7 +4,7 @@ use super::{effect::Effect, source::Source};
 use taonet_chain::{
     call::SubnetIdentity,
     extrinsic::types::SubnetIdentityV3,
-    genesis::{GenesisSubnet, ParamTexts, SubnetHistory},
+    genesis::{CopiedEmission, GenesisSubnet, ParamTexts, SubnetHistory},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -61,6 +61,7 @@ pub(super) fn market(source: &Source, netuid: u16) -> GenesisSubnet {
         neurons: Vec::new(),
         stakes: Vec::new(),
         history: Some(history),
+        emission: CopiedEmission::default(),
     }
 }
 

@@ -17,7 +17,6 @@ use taonet_chain::{
     calls::MAX_UIDS,
     genesis::{
         ParamTexts,
-        extras::GATE_BAR,
         history::{UNBOUNDED, changed},
     },
     params::{
@@ -69,10 +68,7 @@ pub(super) fn of_network(source: &Source, mechanisms: usize) -> ParamTexts {
         );
     }
 
-    let mut params = texts(source, None, &values);
-    let gate_bar = source.find_if(|rules| rules.emission_gate, "EmissionGateBar", &());
-    GATE_BAR.write(&mut params, gate_bar.unwrap_or(0));
-    params
+    texts(source, None, &values)
 }
 
 /// The parameters of root that baskets use.

@@ -14,7 +14,7 @@
 use super::{effect::Effect, source::Source};
 use taonet_chain::{
     Genesis,
-    genesis::{Continued, GenesisRootStake, GenesisSubnet, extras::TAO_RESERVOIR, fork::ForkRecord},
+    genesis::{Continued, GenesisRootStake, GenesisSubnet, Spelled, fork::ForkRecord},
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
         subnets::ROOT,
@@ -83,13 +83,13 @@ impl Budget {
             "the TAO waiting to enter its pool",
             reservoir(subnet).units(),
         );
-        TAO_RESERVOIR.write(&mut subnet.params, waiting);
+        subnet.emission.tao_reservoir = Spelled::new(waiting);
     }
 }
 
 /// The TAO in a subnet's reservoir.
 fn reservoir(subnet: &GenesisSubnet) -> Tao {
-    Tao::new(TAO_RESERVOIR.read(&subnet.params, "").unwrap_or(0))
+    Tao::new(subnet.emission.tao_reservoir.get())
 }
 
 /// Makes all TAO fit into the maximum supply, adds the root stake of the hotkeys that are not copied, and sets the

@@ -207,7 +207,7 @@ fn the_next_epochs_of_a_fork_pay_the_same_under_the_newest_runtime() {
     for consensus in ["yuma", "null"] {
         let mut original = newest(consensus);
         let genesis = fork(&original);
-        let record = genesis.fork().expect("the table");
+        let record = genesis.fork.clone().expect("the table");
         assert_eq!(
             (record.source_runtime, genesis.runtime()),
             (Runtime::LATEST.number.into(), Runtime::LATEST)
@@ -351,7 +351,8 @@ fn a_fork_notes_what_it_cannot_copy() {
     ] {
         known.values.insert(storage::raw_key("SubtensorModule", item, &key), Some(value));
     }
-    let notes = read(&original(), &mut known, NETUID).expect("a genesis").fork().expect("the table").notes;
+    let notes =
+        read(&original(), &mut known, NETUID).expect("a genesis").fork.clone().expect("the table").notes;
     for part in [
         "subnet_moving_alpha is -1.0",
         "root_claim_threshold is -1",

@@ -3,8 +3,8 @@
 use super::{Builder, NetworkSettings, NetworkSpec, Preset};
 use std::fmt;
 use taonet_chain::{
-    Genesis,
-    genesis::{ParamText, ParamTexts, extras::REVISION, runtime::KEY},
+    Genesis, GenesisError,
+    genesis::{ParamText, ParamTexts, REVISION, RUNTIME},
     params::{revisions::Revision, runtimes::Runtime},
 };
 
@@ -13,7 +13,7 @@ impl NetworkSettings {
     pub fn chain_params(&self) -> ParamTexts {
         let mut params = self.params.clone();
         if let Some(runtime) = self.preset.runtime() {
-            params.entry(KEY.to_owned()).or_insert_with(|| runtime.number.into());
+            params.entry(RUNTIME.to_owned()).or_insert_with(|| runtime.number.into());
         }
         params
     }
@@ -22,46 +22,48 @@ impl NetworkSettings {
 impl NetworkSpec {
     /// The runtime whose rules the network follows.
     pub fn runtime(&self) -> &'static Runtime {
-        let params = self.network.chain_params();
-        if params.contains_key(KEY) { Runtime::of_params(&params) } else { self.network.defaults.runtime() }
+        // An unknown name is an error once the genesis is made.
+        self.checked_runtime().unwrap_or(Runtime::FIRST)
+    }
+
+    fn checked_runtime(&self) -> Result<&'static Runtime, GenesisError> {
+        Ok(Runtime::named_in(&self.network.chain_params())?.unwrap_or(self.network.defaults.runtime()))
     }
 
     /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
     #[must_use]
     pub fn with_runtime(mut self, runtime: &Runtime) -> NetworkSpec {
         let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
-        runtime.replace_in(&mut self.network.params, subnets.chain([&mut self.network.new_subnet]));
-
-        // `replace_in` leaves the first runtime unnamed, and the default would then apply.
-        self.network.params.insert(KEY.to_owned(), runtime.number.into());
+        runtime.remove_lacking(subnets.chain([&mut self.network.params, &mut self.network.new_subnet]));
+        self.network.params.insert(RUNTIME.to_owned(), runtime.number.into());
         self
     }
 
     /// The revision that the description names, or else the newest.
-    pub(crate) fn revision(&self) -> Result<Revision, taonet_chain::GenesisError> {
-        let params = &self.network.params;
-        if REVISION.is_in(params) { REVISION.read(params, "params") } else { Ok(Revision::LATEST) }
+    pub(crate) fn revision(&self) -> Result<Revision, GenesisError> {
+        Ok(Revision::named_in(&self.network.params)?.unwrap_or(Revision::LATEST))
     }
 
-    /// Writes the runtime in `genesis` as its number. The first runtime is left out, as in stored chains. An invalid
-    /// name stays, so that building the genesis reports it. The preset `mainnet` also gets the runtime's live settings.
-    pub(super) fn under_runtime(&self, mut genesis: Genesis) -> Genesis {
-        let named = genesis.params.get(KEY).map(|text| Runtime::parse(&text.0));
-        if let Ok(runtime) = named.unwrap_or(Ok(self.network.defaults.runtime())) {
-            genesis.params.remove(KEY);
-            if runtime != Runtime::FIRST {
-                genesis.params.insert(KEY.to_owned(), runtime.number.into());
-            }
-        }
+    /// The parameters of the network, without the runtime and the revision.
+    pub fn other_params(&self) -> ParamTexts {
+        let mut params = self.network.params.clone();
+        params.retain(|name, _| ![RUNTIME, REVISION].contains(&name.as_str()));
+        params
+    }
 
-        if self.network.preset == Preset::Mainnet { genesis.with_live_settings() } else { genesis }
+    /// Gives `genesis` the network's parameters, its revision and its runtime. The preset `mainnet` also gets the
+    /// runtime's live settings.
+    pub(super) fn with_rules(&self, genesis: Genesis) -> Result<Genesis, GenesisError> {
+        let mut genesis = genesis.with_revision(self.revision()?).with_runtime(self.checked_runtime()?);
+        genesis.params.extend(self.other_params());
+        Ok(if self.network.preset == Preset::Mainnet { genesis.with_live_settings() } else { genesis })
     }
 }
 
 impl Builder {
     /// Sets the runtime whose rules the network follows: a number such as 425, or `"latest"`, which is the default.
     pub fn runtime(mut self, runtime: impl fmt::Display) -> Builder {
-        self.setup.network.params.insert(KEY.to_owned(), ParamText::from(runtime));
+        self.setup.network.params.insert(RUNTIME.to_owned(), ParamText::from(runtime));
         self
     }
 }
@@ -96,17 +98,17 @@ mod tests {
             for name in ["495", "\"495\"", "\"latest\""] {
                 assert_eq!(genesis(&format!("{table}runtime = {name}\n")), expected);
             }
-            assert_eq!(genesis(&format!("{table}runtime = 425\n")).params[KEY], 425.into());
+            assert_eq!(genesis(&format!("{table}runtime = 425\n")).runtime, Some(Runtime::FIRST));
         }
         assert_eq!(genesis("runtime = 495\n[network]\nruntime = 495\n"), expected);
     }
 
     #[test]
     fn a_file_has_the_newest_revision_unless_it_names_one() {
-        assert_eq!(REVISION.read(&genesis("").params, ""), Ok(Revision::LATEST));
+        assert_eq!(genesis("").revision(), Revision::LATEST);
         for table in ["", "[network]\n", "[network.params]\n"] {
             let text = format!("{table}revision = 1\n");
-            assert_eq!(genesis(&text).params[REVISION.key], 1.into());
+            assert_eq!(genesis(&text).revision, Some(Revision::FIRST));
             assert_eq!(through_scenario(&text).genesis(), Ok(genesis(&text)));
         }
     }
@@ -121,7 +123,10 @@ mod tests {
         }
         let file = genesis("revision = 1").to_toml().replace("revision = \"1\"", "revision = \"latest\"");
         let error = Genesis::from_toml(&file).expect_err("a genesis must not change").to_string();
-        assert!(error.contains(&format!("by number; the latest is {}", Revision::LATEST)), "{error}");
+        assert!(
+            error.contains(&format!("by number, and `latest` now means {}", Revision::LATEST)),
+            "{error}"
+        );
     }
 
     #[test]

@@ -54,8 +54,8 @@ use std::{
 use taonet_chain::{
     AccountId, ConsensusMode, DevOptions, Genesis, MainnetOptions, Timing,
     genesis::{
-        GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamTexts,
-        SubnetHistory,
+        CopiedEmission, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet,
+        ParamTexts, SubnetHistory,
     },
     keys::DEV_ACCOUNTS,
     params::names,
@@ -560,8 +560,7 @@ impl NetworkSpec {
         let mut genesis = self.preset();
         genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);
-        genesis.params.extend(self.network.chain_params());
-        genesis = self.under_runtime(genesis.with_revision(self.revision()?));
+        genesis = self.with_rules(genesis)?;
 
         // The file may have the SDK's name for a parameter that the preset sets too.
         genesis
@@ -740,6 +739,7 @@ impl SubnetSpec {
             neurons,
             stakes,
             history: self.shares_per_unit.map(history),
+            emission: CopiedEmission::default(),
         })
     }
 }

@@ -47,7 +47,8 @@ use places::{At, Invalid, Valid, invalid, located};
 use syntax::{check_syntax, deserialize};
 use taonet_chain::{
     encoding::expect_serialized,
-    genesis::{ParamText, ParamTexts, dumps, extras, history::unbounded, runtime::KEY},
+    extrinsic::header,
+    genesis::{ParamText, ParamTexts, dumps, history::unbounded},
     params::{Param, Scope, WhoMaySet, names, runtimes::Runtime},
 };
 use taonet_subnets::neurons::{MinerPolicy, WeightSource, registry::AnyTask};
@@ -388,11 +389,9 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         return invalid("network.slot_ms", format!("invalid slot time {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
 
-    let mut params = setup.network.params.clone();
-    params.remove(KEY);
-    // The genesis checks these settings, which are no parameters.
-    extras::SUBSTRATE_HASHES.remove(&mut params);
-    extras::REVISION.remove(&mut params);
+    let mut params = setup.other_params();
+    // The genesis checks this setting, which is no parameter.
+    params.remove(header::SETTING);
     let defaults = setup.network.defaults;
     check_params("network.params", &params, true, defaults)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false, defaults)?;

@@ -5,7 +5,7 @@
 use super::document::Document;
 use crate::harness::{HarnessError, NetworkSpec};
 use taonet_chain::{
-    genesis::{dumps, extras::REVISION, runtime::KEY},
+    genesis::{REVISION, RUNTIME, dumps},
     params::{Param, runtimes::Runtime},
     text::places,
 };
@@ -14,11 +14,11 @@ use toml::{Table, Value};
 /// Checks that the runtime and the revision of `setup` exist, and that the runtime has all parameters of `file`.
 pub(super) fn check(file: &Document, setup: &NetworkSpec) -> Result<(), HarnessError> {
     let text = file.text();
-    if let Some(Err(sentence)) = setup.network.params.get(KEY).map(|name| Runtime::parse(&name.0)) {
-        return Err(at_key(file, KEY, sentence));
+    if let Some(Err(sentence)) = setup.network.params.get(RUNTIME).map(|name| Runtime::parse(&name.0)) {
+        return Err(at_key(file, RUNTIME, sentence));
     }
     if let Err(taonet_chain::GenesisError { sentence, remedy, .. }) = setup.revision() {
-        return Err(at_key(file, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
+        return Err(at_key(file, REVISION, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
     }
 
     // Look for parameters that only a newer runtime has, in every table of parameters.
@@ -61,7 +61,7 @@ fn at_key(file: &Document, key: &str, sentence: String) -> HarnessError {
 
 /// Moves the keys from the top of a file into `[network]`, so that they stay in force when the tables are copied.
 pub(super) fn move_to_network(file: &mut Table) {
-    for key in [KEY, REVISION.key] {
+    for key in [RUNTIME, REVISION] {
         let Some(value) = file.remove(key) else { continue };
         if let Value::Table(network) = file.entry("network").or_insert_with(|| Table::new().into()) {
             network.insert(key.to_owned(), value);
@@ -73,10 +73,10 @@ pub(super) fn move_to_network(file: &mut Table) {
 pub fn name_runtime(text: &str, runtime: &Runtime) -> String {
     let start = places::of(text, "name").key;
     let (before, after) = text.split_at(text[..start].rfind('\n').map_or(0, |end| end + 1));
-    if text.contains(&format!("\n{KEY} = ")) {
+    if text.contains(&format!("\n{RUNTIME} = ")) {
         return text.to_owned();
     }
 
     // Insert the key before the line with `name`.
-    format!("{before}{KEY} = {}\n{after}", runtime.number)
+    format!("{before}{RUNTIME} = {}\n{after}", runtime.number)
 }

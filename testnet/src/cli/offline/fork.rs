@@ -21,13 +21,7 @@ use std::{cell::RefCell, convert::Infallible, path::Path, process::ExitCode};
 use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{
     Genesis,
-    genesis::{
-        GenesisSubnet,
-        extras::{FORK, REVISION},
-        fork::check_whole_subnets,
-        runtime,
-        spellings::check_integers,
-    },
+    genesis::{GenesisSubnet, REVISION, RUNTIME, fork::check_whole_subnets, spellings::check_integers},
     params::{revisions::Revision, runtimes::Runtime},
     text::places::line_at,
 };
@@ -70,11 +64,7 @@ impl ForkCommand {
         let genesis = block_on(read(&self.url, self.netuid, self.block, &mut output.screen(), output))?;
         warn(&genesis, output);
 
-        // In JSON, the description of the fork is a field of its own, and not one of the parameters.
-        let mut plain = genesis.clone();
-        FORK.remove(&mut plain.params);
-        let mut value = json!(plain);
-        value[FORK.key] = json!(genesis.fork());
+        let value = json!(genesis);
         output.verbatim(&value, || toml_strings::escaped(genesis.with_units().to_toml()));
 
         // The downloaded pages are kept until the genesis is known to have been printed.
@@ -253,8 +243,8 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
 fn with_numbers(text: &str) -> String {
     let Ok(text) = toml_strings::replace(text, |found| {
         Ok::<_, Infallible>(match found.path.trim_start_matches("params.") {
-            runtime::KEY => Runtime::parse(found.value).ok().map(|runtime| runtime.number.to_string()),
-            key if key == REVISION.key => found.value.parse().ok().as_ref().map(Revision::to_string),
+            RUNTIME => Runtime::parse(found.value).ok().map(|runtime| runtime.number.to_string()),
+            REVISION => found.value.parse().ok().as_ref().map(Revision::to_string),
             _ => None,
         })
     });
@@ -270,7 +260,7 @@ fn warn(genesis: &Genesis, output: Output) {
 /// What is known to differ between a fork and its source, as sentences.
 fn warnings(genesis: &Genesis) -> Vec<String> {
     let own = genesis.runtime().number;
-    let Some(record) = genesis.fork() else {
+    let Some(record) = &genesis.fork else {
         let unknown = format!(
             "This file does not record the source chain's runtime. The fork follows runtime {own}. To get the \
              source's rules, fork the subnet again."
@@ -309,7 +299,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         sentences.push(format!("These storage items of the source are not modelled: {named}{more}."));
     }
 
-    sentences.extend(record.notes);
+    sentences.extend(record.notes.clone());
     let forked = genesis.subnets.iter().find(|subnet| subnet.netuid == record.netuid);
     for (param, value) in forked.map(GenesisSubnet::out_of_range).unwrap_or_default() {
         sentences.push(format!(

@@ -68,8 +68,9 @@ fn a_new_genesis_names_its_rules() {
 
     for (name, options, expected) in table {
         run(&home, &format!("{UP} --name {name} {options}"));
-        let params = genesis_in(&home, name).params;
-        assert_eq!(["runtime", "revision"].map(|key| &*params[key].0), expected, "{name}");
+        let Genesis { runtime, revision, params, .. } = genesis_in(&home, name);
+        let named = [runtime.expect(name).number.to_string(), revision.expect(name).to_string()];
+        assert_eq!(named, expected, "{name}");
         assert_eq!(params["sdk_reveal_timing"], true.into(), "{name}");
     }
 }

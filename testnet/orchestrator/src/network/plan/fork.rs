@@ -24,7 +24,7 @@ use taonet_chain::{
     ConsensusMode, Genesis,
     genesis::{
         DEV_NETUID, DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts,
-        extras::{FORKED_NETUID, REVISION},
+        REVISION, RUNTIME, Spelled,
     },
     params::names,
 };
@@ -161,7 +161,7 @@ impl Fork {
         let account = |uri: &str| key::account(uri).map_err(|error| error.to_string());
         let mut genesis = self.genesis.clone();
         if genesis.forked_netuid().unwrap_or(DEV_NETUID) != self.netuid {
-            FORKED_NETUID.write(&mut genesis.params, self.netuid);
+            genesis.source.netuid = Spelled::new(self.netuid);
         }
 
         genesis.authorities.clear();
@@ -208,19 +208,17 @@ impl Fork {
     /// The genesis with the parameters of a network file, whose own genesis is `described`.
     fn with_params(
         &self,
-        genesis: Genesis,
+        mut genesis: Genesis,
         setup: &NetworkSpec,
         described: &Genesis,
     ) -> Result<Genesis, String> {
-        let names_runtime = setup.network.chain_params().contains_key("runtime");
-        let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
-
-        // The description may say `latest`. Its genesis has the numbers.
-        let mut of_network = setup.network.chain_params();
-        for key in ["runtime", REVISION.key] {
-            if let Some(text) = of_network.get_mut(key).filter(|text| text.0.parse::<u16>().is_err()) {
-                *text = described.params.get(key).unwrap_or(text).clone();
-            }
+        let named = setup.network.chain_params();
+        if named.contains_key(RUNTIME) {
+            genesis = genesis.with_runtime(described.runtime());
+            genesis.runtime = Some(described.runtime());
+        }
+        if named.contains_key(REVISION) {
+            genesis.revision = Some(described.revision());
         }
 
         // Replace the old value even if the file uses another name for the parameter.
@@ -231,7 +229,7 @@ impl Fork {
             params.append(&mut new);
         };
 
-        set(&mut genesis.params, &of_network);
+        set(&mut genesis.params, &setup.other_params());
         set(&mut genesis.new_subnet, &setup.network.new_subnet);
         let subnet = genesis.subnets.iter_mut().find(|subnet| subnet.netuid == self.netuid);
         if let (Some(subnet), Some(_), Some(own)) = (subnet, only_subnet(setup)?, described.subnets.first()) {

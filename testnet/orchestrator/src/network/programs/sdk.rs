@@ -166,13 +166,10 @@ pub(crate) fn change_keys(genesis: &mut Genesis, changes: &[(Keys, Keys)]) {
         }
     };
 
-    if let Some(mut record) = genesis.fork()
-        && !changes.is_empty()
-    {
+    if let Some(record) = &mut genesis.fork {
         for (old, new) in changes {
             record.change_hotkey(&old.hot, &new.hot);
         }
-        genesis.set_fork(&record);
     }
 
     for stake in &mut genesis.root.stakes {

@@ -4,21 +4,20 @@
 use super::{layout::NetworkDir, record::NetworkRecord};
 use serde::{Deserialize, Serialize};
 use std::{fs, io, time::SystemTime};
-use taonet_chain::{
-    Genesis, NetworkKind,
-    genesis::{DEV_NETUID, ParamTexts},
-};
+use taonet_chain::{Genesis, NetworkKind, genesis::DEV_NETUID};
 use taonet_node::config::load_genesis;
 use taonet_support::files;
 
 #[derive(Serialize, Deserialize)]
 pub struct GenesisSummary {
     source: Stamp,
-    is_dev: bool,
+    kind: NetworkKind,
+    pub(crate) runtime: u16,
+    /// As text, because a later version may have stored a revision that this one does not know.
+    pub(crate) revision: String,
     pub(crate) forked_netuid: Option<u16>,
     /// Subnet 1 if the genesis has it, and otherwise its first subnet.
     pub(crate) first_netuid: Option<u16>,
-    pub(crate) params: ParamTexts,
 }
 
 /// Tells the versions of the genesis file apart.
@@ -41,10 +40,11 @@ impl GenesisSummary {
         let netuids = genesis.subnets.iter().map(|subnet| subnet.netuid);
         let summary = GenesisSummary {
             source: Stamp::of(folder)?,
-            is_dev: genesis.is_dev(),
+            kind: genesis.kind(),
+            runtime: genesis.runtime().number,
+            revision: genesis.revision().to_string(),
             forked_netuid: genesis.forked_netuid(),
             first_netuid: netuids.min_by_key(|netuid| *netuid != DEV_NETUID),
-            params: genesis.params.clone(),
         };
 
         // Without the file, later commands are only slower.
@@ -56,7 +56,7 @@ impl GenesisSummary {
 
     /// The kind that the network had at its start.
     pub fn kind(&self) -> NetworkKind {
-        NetworkKind::at_genesis(self.is_dev, &self.params)
+        self.kind
     }
 
     fn read(folder: &NetworkDir) -> io::Result<GenesisSummary> {
@@ -92,10 +92,10 @@ mod tests {
         // Nobody could parse this, but it has the same stamp.
         fs::write(folder.genesis(), "?".repeat(text.len()))?;
         fs::File::open(folder.genesis())?.set_modified(first.source.modified)?;
-        assert_eq!(GenesisSummary::read(&folder)?.params, genesis.params);
+        assert_eq!(GenesisSummary::read(&folder)?.revision, genesis.revision().to_string());
 
         fs::write(folder.genesis(), text.replace("dev = true", "dev = false"))?;
-        assert!(first.is_dev && !GenesisSummary::read(&folder)?.is_dev);
+        assert!(first.kind.is_development() && !GenesisSummary::read(&folder)?.kind.is_development());
         Ok(())
     }
 }

@@ -37,7 +37,7 @@ use std::{
 use taonet_api::{ApiError, Client, client::Access, network_id::NetworkId};
 use taonet_chain::{
     AccountId,
-    genesis::{DEV_NETUID, extras::REVISION},
+    genesis::DEV_NETUID,
     params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::config::Settings;
@@ -289,12 +289,12 @@ impl NetworkRecord {
 
     /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
     pub fn runtime(&self) -> Option<&'static Runtime> {
-        Some(Runtime::of_params(&self.genesis_summary().ok()?.params))
+        Some(Runtime::up_to(self.genesis_summary().ok()?.runtime.into()))
     }
 
     /// The revision of the network's rules; `None` if its genesis cannot be read, or names an unknown one.
     pub fn revision(&self) -> Option<Revision> {
-        REVISION.read(&self.genesis_summary().ok()?.params, "params").ok()
+        self.genesis_summary().ok()?.revision.parse().ok()
     }
 
     /// The subnet that a command means if it names none: the forked one, or else subnet 1, or else the first of the

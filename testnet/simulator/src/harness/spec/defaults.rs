@@ -4,7 +4,7 @@
 use super::{HarnessError, NetworkSpec};
 use crate::harness::keys::check_unambiguous;
 use taonet_chain::{
-    genesis::{ParamText, ParamTexts, dumps, extras::REVISION},
+    genesis::{ParamText, ParamTexts, REVISION, dumps},
     params::{Param, names, revisions::Revision, runtimes::Runtime},
 };
 
@@ -40,7 +40,7 @@ impl NetworkSpec {
     pub fn readings(&self) -> Vec<NetworkSpec> {
         // A chain that was started under `latest` keeps the revision of that time.
         let is_number = |text: &ParamText| text.0.parse::<u16>().is_ok();
-        let names_revision = self.network.params.get(REVISION.key).is_some_and(is_number);
+        let names_revision = self.network.params.get(REVISION).is_some_and(is_number);
 
         let with = |defaults| {
             let mut reading = self.clone();
@@ -60,7 +60,7 @@ impl NetworkSpec {
             }
 
             for revision in Revision::all() {
-                reading.network.params.insert(REVISION.key.to_owned(), revision.into());
+                reading.network.params.insert(REVISION.to_owned(), revision.into());
                 readings.push(reading.clone());
             }
         }

@@ -22,7 +22,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
 use taonet_chain::{
     AccountId, Genesis, Keypair,
-    genesis::{GenesisAccount, GenesisSubnet, ParamTexts, SubnetHistory},
+    genesis::{CopiedEmission, GenesisAccount, GenesisSubnet, ParamTexts, SubnetHistory},
     params::{names, revisions::Correction},
 };
 use taonet_subnets::{
@@ -362,6 +362,7 @@ fn placeholder_subnet(netuid: u16, name: &str, price: f64, owner: AccountId) -> 
         neurons: Vec::new(),
         stakes: Vec::new(),
         history: Some(SubnetHistory { first_emission_block: 1, moving_price, ..Default::default() }),
+        emission: CopiedEmission::default(),
     }
 }
 

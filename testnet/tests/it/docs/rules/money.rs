@@ -2,10 +2,9 @@
 
 use taonet_chain::{
     BlockContext, Body, Call, DevOptions, Genesis, Keypair, dispatch, fees,
-    genesis::ParamText,
     ledger::{baskets, params::settings},
     memory::MemoryChain,
-    params::NetworkParams,
+    params::{NetworkParams, runtimes::Runtime},
     state::Overlay,
 };
 use taonet_subnets::{
@@ -245,7 +244,7 @@ fn a_watermark_excludes_earlier_dividends() -> Result<(), &'static str> {
 #[test]
 fn a_claim_turns_shares_of_a_basket_into_root_stake() -> Result<(), Box<dyn std::error::Error>> {
     let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
-    genesis.params.insert("runtime".to_owned(), ParamText::from(495));
+    genesis.runtime = Some(Runtime::up_to(495));
     let chain = MemoryChain::new(&genesis)?;
     let mut state = Overlay::new(&chain.state);
     let block = BlockContext { number: 1, author: None, parent_hash: Default::default() };

@@ -4,7 +4,7 @@ use super::{ME, World, n};
 use crate::{
     AccountId, Call, CallError,
     ethereum::Address,
-    genesis::extras::{ALPHA_RESERVOIR, TAO_RESERVOIR},
+    genesis::Spelled,
     ledger::{contracts, epochs, records, subnets, swaps},
     memory::MemoryChain,
     params::revisions::Revision,
@@ -16,8 +16,8 @@ use taonet_subnets::{amount::Alpha, pool::QuoteWeight};
 
 fn world(revision: Revision) -> World {
     let mut genesis = latest_genesis().with_live_settings().with_revision(revision);
-    TAO_RESERVOIR.write(&mut genesis.subnets[0].params, 5_000);
-    ALPHA_RESERVOIR.write(&mut genesis.subnets[0].params, 7_000);
+    genesis.subnets[0].emission.tao_reservoir = Spelled::new(5_000);
+    genesis.subnets[0].emission.alpha_reservoir = Spelled::new(7_000);
     let chain = MemoryChain::new(&genesis).expect("it builds");
     World { chain, precompile: 0x808, checked: BTreeSet::new() }
 }

@@ -7,7 +7,7 @@ use crate::{
     ethereum::Address,
     ledger::{baskets, children, commits, contracts, epochs, locks, stakes, subnets, swaps},
     memory::MemoryChain,
-    params::ParamId as Id,
+    params::{ParamId as Id, runtimes::Runtime},
     query,
     state::Overlay,
     testing::{account, change, dev_genesis},
@@ -198,7 +198,7 @@ fn delegation(world: &mut World) {
 fn moves_and_baskets(world: &mut World) {
     let mut genesis = dev_genesis();
     genesis.params.insert("all_precompiles".to_owned(), true.into());
-    genesis.params.insert("runtime".to_owned(), 495.into());
+    genesis.runtime = Some(Runtime::up_to(495));
     world.chain = MemoryChain::new(&genesis).expect("it builds");
     let (hotkey, other, me, bob) = (account("//val-b"), account("//val-a"), ME.account(), account("//Bob"));
     world.native("//Bob", &Call::Transfer { to: me, amount: Tao::whole(1_000) });
