@@ -340,11 +340,11 @@ fn claim_automatically(
         // The coldkey gets a part of the budget, and gives back what it has not used.
         let mut room = left.min(MAX_CLAIM_ENTRIES / 5);
         left = left.saturating_sub(room);
-        let claimed = claims::claim(state, &coldkey, None, &mut room);
+        let claimed = claims::pay::claim(state, &coldkey, None, &mut room);
         left = left.saturating_add(room);
 
         if let Ok(paid) = claimed {
-            events.push(claims::Claimed::event(coldkey, &paid));
+            events.push(claims::pay::Claimed::event(coldkey, &paid));
             observer.note(StepEvent::Claimed { coldkey, paid });
         }
         if payout.claimants_need_stake() {

@@ -22,7 +22,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Deserializer, Serialize, de};
 
 /// Base units in one whole TAO or one whole alpha (RAO per TAO).
-pub const RAO_PER_TAO: u64 = 1_000_000_000;
+pub const RAO_PER_TAO: u64 = 10_u64.pow(values::DECIMALS);
 
 /// The maximum number of base units of TAO, or of one subnet's alpha, that can be issued: 21 million whole units.
 pub const MAX_SUPPLY: u64 = 21_000_000 * RAO_PER_TAO;

@@ -6,8 +6,11 @@
 //! 2. A form with two meanings is refused, and the message shows a spelling for each.
 //! 3. A number is read from its digits, without floating point.
 
-use crate::{Error, amount::RAO_PER_TAO};
+use crate::Error;
 use ruint::aliases::U256;
+
+/// The decimal places of TAO and of alpha.
+pub(crate) const DECIMALS: u32 = 9;
 
 /// An exact decimal number, as it was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -254,7 +257,7 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
 
 /// Base units as whole TAO or alpha, without needless zeros: `0.0005`.
 pub fn show_amount(units: u64) -> String {
-    show_decimal(units.into(), RAO_PER_TAO.ilog10())
+    show_decimal(units.into(), DECIMALS)
 }
 
 /// `digits / 10^places`, without needless zeros.
@@ -383,6 +386,7 @@ pub fn list(text: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::amount::RAO_PER_TAO;
 
     /// Checks that each text is refused with a message that contains the given words.
     #[track_caller]

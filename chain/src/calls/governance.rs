@@ -26,7 +26,12 @@
 //!    hotkey or its coldkey signs these calls. Changes to the authorities take effect in the next era. There is one
 //!    exception: in authority mode, a newly appointed list takes effect at the next height.
 
-use super::{bounds::Change, owner::authorize_change, prelude::*, stake::clear_all_small};
+use super::{
+    bounds::Change,
+    owner::{authorize_change, check_owner_rate},
+    prelude::*,
+    stake::clear_all_small,
+};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     extensions::choices,
@@ -34,7 +39,7 @@ use crate::{
         added_params::Place,
         emission::{self, SPLIT_PARAMS},
         null::is_null,
-        params::{check_owner_rate, is_frozen, set_owner_clock},
+        params::{is_frozen, set_owner_clock},
     },
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };

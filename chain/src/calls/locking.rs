@@ -79,8 +79,8 @@ pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &
     claims::enter_by_call(state, origin);
     // A claim by call has no limit on its work, because the signer pays for it.
     let mut room = usize::MAX;
-    let paid = claims::claim(state, origin, Some(subnets), &mut room)?;
-    Ok(vec![claims::Claimed::event(*origin, &paid)])
+    let paid = claims::pay::claim(state, origin, Some(subnets), &mut room)?;
+    Ok(vec![claims::pay::Claimed::event(*origin, &paid)])
 }
 
 /// Sets what happens to the root dividends of `origin`.

@@ -29,7 +29,7 @@ use super::{
 use crate::{
     ledger::{
         identities::SubnetIdentity,
-        params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, check_owner_rate, is_frozen, set_owner_clock},
+        params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, is_frozen, set_owner_clock},
         registration,
     },
     params::{ParamId, Rate, Setting},
@@ -172,6 +172,27 @@ pub(super) fn set_owner_hotkey(
     subnets::put_subnet(state, netuid, &subnet);
     events.push(Event::SubnetOwnerHotkeySet { netuid, hotkey: *hotkey });
     Ok(events)
+}
+
+/// Checks the owner's rate limit. `clock` identifies the parameter or action, and `rate` says how long the owner must
+/// wait between two changes.
+pub(super) fn check_owner_rate(
+    state: &dyn StateRead,
+    netuid: u16,
+    (clock, rate): (ParamId, Rate),
+    now: u64,
+) -> Result<(), CallError> {
+    let tempo = u64::from(params::subnet(state, netuid).tempo);
+    let interval = match rate {
+        Rate::Free => 0,
+        Rate::Setting => u64::from(params::network(state).owner_hyperparam_rate_limit).saturating_mul(tempo),
+        Rate::Tempos(tempos) => tempos.saturating_mul(tempo),
+        Rate::Blocks(blocks) => blocks,
+        Rate::Mechanisms => added_params::network(state).mechanisms_rate_limit,
+    };
+
+    let last = params::owner_clock(state, netuid, clock);
+    ensure(params::has_waited(last, now, interval), CallError::TxRateLimitExceeded)
 }
 
 /// Checks that `origin` may change a setting of a subnet in block `now`. If `origin` is the owner, this also checks and

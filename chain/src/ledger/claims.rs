@@ -25,10 +25,7 @@
 //! changes a root stake must also call `root_stake_added` or `root_stake_removed`. Otherwise the new stake could claim
 //! past dividends. In this file, `claims::` is the arithmetic in `taonet_subnets::claims`.
 
-mod pay;
-
-pub use pay::Claimed;
-pub(crate) use pay::claim;
+pub mod pay;
 
 use super::{
     added_params::runtime,

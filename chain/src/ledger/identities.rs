@@ -192,11 +192,11 @@ pub(crate) fn replace_commitment(
 ) {
     let owner = (netuid, *hotkey);
     if let Some(old) = COMMITMENTS.get(state, &owner) {
-        timelocks::set_queued(state, owner, &old, false);
+        timelocks::set_queued(state, owner, old.block, &old.fields, false);
         COMMITMENTS.remove(state, &owner);
     }
     if let Some(new) = new {
-        timelocks::set_queued(state, owner, new, true);
+        timelocks::set_queued(state, owner, new.block, &new.fields, true);
         COMMITMENTS.put(state, &owner, new);
     }
 }

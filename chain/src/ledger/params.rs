@@ -1,4 +1,4 @@
-//! The genesis settings, the values of all parameters, and the rate limits on changes by subnet owners.
+//! The genesis settings, the values of all parameters, and when the owners of subnets last changed them.
 //!
 //! The parameters are declared in `params/table.rs`. The structs that this file stores have only the original ones;
 //! those that were added later are in `added_params.rs`. The `put_` functions check neither ranges nor rights.
@@ -12,10 +12,9 @@ use super::{
 };
 use crate::{
     crypto::{AccountId, Hash},
-    error::{CallError, ensure},
     extensions::evm::ethereum::GAS_PER_COST,
     params::{
-        NetworkParams, ParamId, Rate, SubnetParams,
+        NetworkParams, ParamId, SubnetParams,
         revisions::{Correction, Revision},
     },
     state::{Overlay, StateRead, table::tables},
@@ -170,27 +169,6 @@ pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, 
 /// never happened.
 pub(crate) const fn has_waited(last: u64, now: u64, interval: u64) -> bool {
     last == 0 || now.saturating_sub(last) >= interval
-}
-
-/// Checks the owner's rate limit. `clock` identifies the parameter or action, and `rate` says how long the owner must
-/// wait between two changes.
-pub(crate) fn check_owner_rate(
-    state: &dyn StateRead,
-    netuid: u16,
-    (clock, rate): (ParamId, Rate),
-    now: u64,
-) -> Result<(), CallError> {
-    let tempo = u64::from(subnet(state, netuid).tempo);
-    let interval = match rate {
-        Rate::Free => 0,
-        Rate::Setting => u64::from(network(state).owner_hyperparam_rate_limit).saturating_mul(tempo),
-        Rate::Tempos(tempos) => tempos.saturating_mul(tempo),
-        Rate::Blocks(blocks) => blocks,
-        Rate::Mechanisms => super::added_params::network(state).mechanisms_rate_limit,
-    };
-
-    let last = OWNER_CLOCKS.read(state, &(netuid, clock.0));
-    ensure(has_waited(last, now, interval), CallError::TxRateLimitExceeded)
 }
 
 /// The block in which the owner of a subnet last made the change that `clock` stands for; 0 if it never did.

@@ -15,11 +15,9 @@
 //! that is large enough for a recent round of drand means that round's time. A key in `QUEUE` is computed from the
 //! commitment, so `identities::replace_commitment` must dequeue the old commitment before it stores a new one.
 
-use super::{
-    added_params,
-    identities::{Commitment, Field},
-};
+use super::added_params;
 use crate::{
+    call::Field,
     crypto::AccountId,
     error::{CallError, ensure},
     extensions::drand::{Ciphertext, Due},
@@ -119,16 +117,17 @@ fn entry(((clock, at, owner), ()): ((u8, u64, (u16, AccountId)), ())) -> (Due, (
     (due, owner)
 }
 
-/// Adds the timelocked fields of a commitment to the queue, or removes them from it.
+/// Adds the timelocked fields of a commitment from `block` to the queue, or removes them from it.
 pub(super) fn set_queued(
     state: &mut Overlay<'_>,
     owner: (u16, AccountId),
-    commitment: &Commitment,
+    block: u64,
+    fields: &[Field],
     is_queued: bool,
 ) {
-    for field in &commitment.fields {
+    for field in fields {
         if let Field::Timelocked { round, .. } = field {
-            let key = match Due::of(*round, commitment.block) {
+            let key = match Due::of(*round, block) {
                 Due::Height(height) => (BY_HEIGHT, height, owner),
                 Due::Time(time) => (BY_TIME, time, owner),
             };

@@ -5,7 +5,7 @@
 
 use crate::{
     crypto::AccountId,
-    ledger::{claims::Claimed, subnets::Pending},
+    ledger::{claims::pay::Claimed, subnets::Pending},
     state::StateRead,
 };
 use borsh::{BorshDeserialize, BorshSerialize};

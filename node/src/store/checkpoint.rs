@@ -22,9 +22,10 @@ use super::{
     columns::{Column, Database, FORMAT, FORMAT_4, Syncs, classify, encode, meta},
     format2,
     lock::Lock,
-    open::{open_to_read, remove, with_suffix},
+    open::{open_to_read, remove},
     progress::Progress,
     reader::View,
+    with_suffix,
 };
 use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};

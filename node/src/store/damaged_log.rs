@@ -11,10 +11,9 @@
 use super::{
     columns::{Column, FORMAT, meta},
     lock::Lock,
-    open::{
-        database_options, is_log, open_to_read, open_to_read_with, open_with, present_columns, with_suffix,
-    },
+    open::{database_options, is_log, open_to_read, open_to_read_with, open_with, present_columns},
     progress::Progress,
+    with_suffix,
 };
 use crate::Error;
 use rocksdb::DBRecoveryMode;

@@ -28,8 +28,9 @@ use super::{
     BATCH_BYTES, Reader,
     columns::{Column, Database, FORMAT_4 as NEW_FORMAT, encode, meta},
     lock::Lock,
-    open::{self, open_files, open_to_read, remove, stored_format, with_suffix},
+    open::{self, open_files, open_to_read, remove, stored_format},
     progress::Progress,
+    with_suffix,
 };
 use crate::Error;
 use rocksdb::{IteratorMode, WriteBatch};

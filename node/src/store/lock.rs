@@ -1,6 +1,6 @@
 //! The lock that keeps a second process from opening a database.
 
-use super::open::with_suffix;
+use super::with_suffix;
 use crate::Error;
 use std::{
     fs::{File, TryLockError},

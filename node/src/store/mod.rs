@@ -88,7 +88,7 @@ use std::{
     borrow::Cow,
     cell::{OnceCell, RefCell},
     panic,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, Once},
 };
 use taonet_chain::{
@@ -606,4 +606,11 @@ impl Store for RocksStore {
             self.prepare_history().unwrap_or_else(|error| fatal(error));
         }
     }
+}
+
+/// `dir` with `suffix` appended to its name.
+fn with_suffix(dir: &Path, suffix: &str) -> PathBuf {
+    let mut name = dir.as_os_str().to_owned();
+    name.push(suffix);
+    PathBuf::from(name)
 }

@@ -16,7 +16,8 @@ use super::{
     RocksStore, Saved,
     checkpoint::{copy_with_log, sync},
     columns::{Column, meta},
-    open::{remove, with_suffix},
+    open::remove,
+    with_suffix,
 };
 use crate::Error;
 use std::{

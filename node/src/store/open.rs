@@ -23,6 +23,7 @@ use super::{
     empty,
     kept::Kept,
     lock::Lock,
+    with_suffix,
 };
 use crate::Error;
 use rocksdb::{
@@ -32,7 +33,7 @@ use rocksdb::{
 use std::{
     fs::{self, File},
     io,
-    path::{Path, PathBuf},
+    path::Path,
     sync::{Arc, Mutex, RwLock},
 };
 use taonet_chain::{Genesis, Hash, Head};
@@ -371,13 +372,6 @@ fn column_options(column: Column, cache: &Cache, expiry: &Arc<Mutex<Kept>>) -> O
         ]);
     }
     options
-}
-
-/// `dir` with `suffix` appended to its name.
-pub(super) fn with_suffix(dir: &Path, suffix: &str) -> PathBuf {
-    let mut name = dir.as_os_str().to_owned();
-    name.push(suffix);
-    PathBuf::from(name)
 }
 
 /// Removes a directory, if it exists.

@@ -3,7 +3,7 @@
 //! A node answers no request during such work. So each report goes to the log, and to the file `<dir>.progress`, from
 //! which the command that waits for the node reads it.
 
-use super::open::with_suffix;
+use super::with_suffix;
 use serde::{Deserialize, Serialize};
 use std::{
     fmt, fs,

@@ -692,7 +692,7 @@ fn a_log_with_damage_in_its_middle_is_copied_and_keeps_its_beginning() {
     drop(store);
     assert_eq!(fixture.open().head().height, height);
 
-    let copy = |number| super::open::with_suffix(&fixture.database(), &format!(".log-{number}"));
+    let copy = |number| super::with_suffix(&fixture.database(), &format!(".log-{number}"));
     assert_eq!(wal(&copy(1)).metadata().expect("a copy").len(), length);
     assert!(!copy(2).exists());
 }

@@ -7,8 +7,8 @@ use crate::{is_test, sources};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// These numbers may only fall. The files count too, because joining two rings would leave one ring fewer.
-const RINGS: usize = 12;
-const FILES_IN_RINGS: usize = 63;
+const RINGS: usize = 6;
+const FILES_IN_RINGS: usize = 49;
 
 /// The folder of a crate, and the modules below it.
 type Module<'a> = Vec<&'a str>;

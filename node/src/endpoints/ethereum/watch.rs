@@ -7,16 +7,12 @@
 
 use super::{
     Endpoint,
-    arguments::{Block, number, require, take},
+    arguments::{Block, number, require},
     blocks::{Chain, waiting},
-    filters::Filter,
     logs::Query,
     submission::Accepted,
 };
-use crate::{
-    endpoints::json_rpc::{Answer, RpcError, hex_text},
-    store::View,
-};
+use crate::endpoints::json_rpc::{Answer, hex_text};
 use serde_json::Value;
 use std::sync::{Arc, Mutex};
 use taonet_chain::Hash;
@@ -135,40 +131,5 @@ impl Endpoint {
             "pass true for full transactions, or false for hashes",
         )?;
         Ok(Topic::Accepted { next: locked(&self.filters.accepted).next, is_full: is_full == true })
-    }
-
-    /// Starts what an `eth_subscribe` request asks for. The connection keeps the result.
-    pub(crate) async fn subscribe(self: &Arc<Self>, request: &Value) -> Answer<Filter> {
-        let [name, option] = take(&request["params"])?;
-        let topic = match name.as_str() {
-            Some("newHeads") => {
-                require(option.is_null(), "newHeads takes no options")?;
-                Topic::Headers
-            }
-            Some("logs") if option.is_null() => Topic::logs(&Value::Object(Default::default()))?,
-            Some("logs") => Topic::logs(option)?,
-            Some("newPendingTransactions") => self.accepted(option)?,
-            _ => return Err(RpcError::params("expected newHeads, logs or newPendingTransactions")),
-        };
-
-        let endpoint = Arc::clone(self);
-        let read = move |view: &View<'_>| Ok(endpoint.chain(view).map(|chain| endpoint.watch(&chain, topic)));
-        self.reader.read(read).await?.map(Filter::new)
-    }
-
-    /// The next notifications of a subscription.
-    pub(crate) async fn news(self: &Arc<Self>, watch: &mut Filter) -> Answer<Vec<Value>> {
-        let endpoint = Arc::clone(self);
-
-        // The read runs on another thread, so it advances a copy of the filter and hands that back.
-        let mut copy = watch.clone();
-        let read = move |view: &View<'_>| {
-            let chain = Chain { view, context: &endpoint.context, head: view.head()? };
-            Ok((copy.changes(&chain), copy))
-        };
-
-        let (news, advanced) = self.reader.read_for_stream(read).await?;
-        *watch = advanced;
-        news
     }
 }

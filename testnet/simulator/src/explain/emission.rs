@@ -27,7 +27,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, BlockContext, Hash,
-    ledger::{claims::Claimed, epochs, identities, issuance::issuance},
+    ledger::{claims::pay::Claimed, epochs, identities, issuance::issuance},
     params::rules::Share,
     query,
     state::{Overlay, StateRead},
