@@ -186,7 +186,6 @@ impl Saved {
         bytes.extend(Sha256::digest(&bytes));
 
         check_size(file, bytes.len())?;
-        files::remove_abandoned(file);
         files::write(file, &bytes).and_then(|()| files::sync_name(file)).map_err(|error| {
             let remedy = "Check that its folder exists, is writable, and has free space.";
             Error::config(file, format!("failed to write the file: {error}"), remedy)

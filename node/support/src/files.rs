@@ -12,9 +12,8 @@
 mod text;
 mod write;
 
-pub use text::{FileError, MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
-pub use write::{create, write};
-pub use write::{remove_abandoned, sync_name};
+pub use text::{FileError, MAX_DATA_BYTES, MAX_FILE_BYTES, read_bytes, read_text};
+pub use write::{create, sync_name, write};
 
 use rustix::{fs::OFlags, process::geteuid};
 use std::{
@@ -52,10 +51,8 @@ pub fn read_own(path: &Path) -> io::Result<String> {
 /// `InvalidData` if it is too long or not a regular file.
 pub fn read(path: &Path) -> io::Result<String> {
     let bytes = read_regular(&open(path, OFlags::empty())?, MAX_FILE_BYTES)?;
-    text::text_of(&bytes).map_err(|(line, sentence)| match line {
-        Some(line) => invalid(&format!("line {line}: {sentence}")),
-        None => invalid(&sentence),
-    })
+    text::decode(path, &bytes)
+        .map_err(|error| invalid(&format!("line {}: {}", error.line.unwrap_or(1), error.sentence)))
 }
 
 /// Opens a file for reading. `NONBLOCK` keeps this from hanging if the path is a pipe.
@@ -81,13 +78,11 @@ pub fn check_own_folder(path: &Path) -> io::Result<()> {
 
 /// Replaces a file in one step, or creates it. Several processes may do so at once.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let (mut file, temporary) = write::temporary(path, 0o600)?;
-
-    let written = file.write_all(bytes).and_then(|()| fs::rename(&temporary, path));
-    if written.is_err() {
-        let _ = fs::remove_file(&temporary);
-    }
-    written
+    // The name is hidden, so that a file which a killed process has left does not pass for the user's.
+    let mut new = tempfile::Builder::new().prefix(".taonet-").tempfile_in(path.with_file_name("."))?;
+    new.write_all(bytes)?;
+    new.persist(path)?;
+    Ok(())
 }
 
 /// Opens a file to append to it; refuses a symbolic link.

@@ -1,6 +1,6 @@
 //! How a process reports the error that ends it.
 
-use crate::{log_marks, text::printable};
+use crate::{layout, log_marks, text::printable};
 
 /// A call, a query or a command failed.
 pub const EXIT_FAILED: u8 = 1;
@@ -11,10 +11,7 @@ pub const EXIT_IN_USE: u8 = 75;
 /// The settings, the genesis or the directory are wrong.
 pub const EXIT_CONFIG: u8 = 78;
 
-/// The longest line of an error message, in characters.
-const WIDTH: usize = 100;
-
-/// An error message for people: what is wrong, then what to try, wrapped at `WIDTH` characters.
+/// An error message for people: what is wrong, then what to try, wrapped at [`layout::WIDTH`] columns.
 pub fn report(what: &str, remedy: &str) -> String {
     wrap(log_marks::ERROR, 7, what) + &wrap(log_marks::HINT, 7, remedy)
 }
@@ -41,38 +38,10 @@ pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
     )
 }
 
-/// Wraps a text into lines of at most 100 columns. The first line begins with `start`, and the other lines are
-/// indented. Control characters become escapes. A command in backticks stays on one line, even if it is longer.
-pub fn wrap(start: &str, indent: usize, text: &str) -> String {
-    let mut lines = String::new();
-    let mut line = start.to_owned();
-    let mut is_first_word = true;
-
-    for word in unbreakable_words(text) {
-        if !is_first_word && line.chars().count() + word.chars().count() >= WIDTH {
-            lines = lines + line.trim_end() + "\n";
-            line = " ".repeat(indent);
-        }
-        line = line + &word + " ";
-        is_first_word = false;
-    }
-
-    lines + line.trim_end() + "\n"
-}
-
-/// The words of a text. A command in backticks counts as one word.
-fn unbreakable_words(text: &str) -> Vec<String> {
-    let is_open_command =
-        |word: &str| (word.contains("`taonet") || word.starts_with("`sed")) && word.matches('`').count() == 1;
-
-    let mut words = Vec::<String>::new();
-    for word in text.split_whitespace().map(printable) {
-        match words.last_mut() {
-            Some(last) if is_open_command(last) => *last += &format!(" {word}"),
-            _ => words.push(word.into_owned()),
-        }
-    }
-    words
+/// Wraps a text behind its label, whatever the width of the terminal. Control characters become escapes.
+pub fn wrap(label: &str, indent: usize, text: &str) -> String {
+    let words = Vec::from_iter(text.split_whitespace().map(printable));
+    layout::without_terminal(|| layout::paragraph(label, indent, &words.join(" ")))
 }
 
 #[cfg(test)]

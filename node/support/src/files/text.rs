@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Every file has a size limit. A regular file is refused by its size, before it is read. A pipe or a device is
 //!    read only up to the limit.
-//! 2. The text is UTF-8 or UTF-16, with or without a byte order mark. Anything else is refused, and named if possible.
+//! 2. The text is UTF-8, or UTF-16 with a byte order mark. Anything else is refused.
 //! 3. Lines may end with LF, CR LF or CR. The text that is returned has LF.
 
 use std::{
@@ -33,21 +33,6 @@ pub struct FileError {
     /// What to try.
     pub remedy: String,
 }
-
-const SAVE_AS: &str = "Save the file as plain text in UTF-8.";
-
-/// Formats that are not plain text, each with the bytes that it begins with.
-const FORMATS: [(&[u8], &str); 9] = [
-    (b"\xff\xfe\0\0", "text in UTF-32"),
-    (b"\0\0\xfe\xff", "text in UTF-32"),
-    (b"PK\x03\x04", "a zip archive, such as an .xlsx, .ods or .docx file"),
-    (b"\xd0\xcf\x11\xe0", "an .xls or .doc file"),
-    (b"\x1f\x8b", "compressed with gzip"),
-    (b"%PDF-", "a PDF file"),
-    (b"{\\rtf", "rich text (RTF)"),
-    (b"PAR1\x15", "a Parquet file"),
-    (b"$NACL", "an encrypted wallet"),
-];
 
 /// Reads a text file of at most `limit` bytes. The file may be a pipe, such as `/dev/stdin`.
 pub fn read_text(path: &Path, limit: u64) -> Result<String, FileError> {
@@ -89,60 +74,21 @@ pub(super) fn at_most(file: &File, limit: u64) -> io::Result<Vec<u8>> {
     if read as u64 > limit { Err(too_long(String::new())) } else { Ok(bytes) }
 }
 
-/// Decodes the bytes of a text file, as [`read_text`] does. `path` is only for errors.
-pub fn decode(path: &Path, bytes: &[u8]) -> Result<String, FileError> {
-    text_of(bytes).map_err(|(line, sentence)| FileError {
-        file: path.into(),
-        line,
-        sentence,
-        remedy: SAVE_AS.into(),
-    })
-}
-
-/// Decodes bytes as text. The error has the number of the line, if the problem is in one, and what is wrong.
-pub(super) fn text_of(bytes: &[u8]) -> Result<String, (Option<usize>, String)> {
-    if let Some((_, format)) = FORMATS.iter().find(|(start, _)| bytes.starts_with(start)) {
-        return Err((None, format!("the file is {format}")));
-    }
-
-    // Without a byte order mark, UTF-16 shows in the zero byte of each ASCII character.
-    let (text, fault) = match bytes {
-        [0xff, 0xfe, ..] | [1..=127, 0, ..] => utf16(bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=127, ..] => utf16(bytes, u16::from_be_bytes),
-        _ => utf8(bytes),
-    };
-
+/// Decodes the bytes of a text file. `path` is only for errors.
+pub(super) fn decode(path: &Path, bytes: &[u8]) -> Result<String, FileError> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
     // Files that were joined with `cat` have a byte order mark at the start of each part.
-    let text =
-        text.replace("\r\r\n", "\n").replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n");
-    let text = text.trim_start_matches('\u{feff}');
+    let text = text.replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n");
 
-    let line_at = |byte: usize| Some(text[..byte].matches('\n').count() + 1);
-    match (text.find('\0'), fault) {
-        (Some(byte), _) => Err((line_at(byte), "the file contains a NUL byte, so it is not text".to_owned())),
-        (None, Some(fault)) => Err((line_at(text.len()), fault)),
-        (None, None) => Ok(text.to_owned()),
-    }
-}
-
-/// Decodes UTF-8. Returns the text up to the first invalid byte, and an error message if there is such a byte.
-fn utf8(bytes: &[u8]) -> (String, Option<String>) {
-    let Some(chunk) = bytes.utf8_chunks().next() else { return (String::new(), None) };
-    let fault = chunk.invalid().first().map(|byte| {
-        format!(
-            "the byte 0x{byte:02x} is not UTF-8; the file may use a legacy encoding such as Windows-1252 or \
-             Latin-1"
-        )
-    });
-    (chunk.valid().to_owned(), fault)
-}
-
-/// Like [`utf8`], for UTF-16. `unit` reads two bytes in the file's byte order.
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (String, Option<String>) {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let text: String = char::decode_utf16(pairs.iter().copied().map(unit)).map_while(Result::ok).collect();
-    let is_whole = rest.is_empty() && text.encode_utf16().count() == pairs.len();
-    (text, (!is_whole).then(|| "the file appears to be UTF-16, but this line is not valid UTF-16".to_owned()))
+    let is_wrong =
+        |character| character == '\0' || (is_malformed && character == char::REPLACEMENT_CHARACTER);
+    let Some(at) = text.find(is_wrong) else { return Ok(text) };
+    Err(FileError {
+        file: path.into(),
+        line: Some(text[..at].matches('\n').count() + 1),
+        sentence: "this is not text in UTF-8".to_owned(),
+        remedy: "Save the file as plain text in UTF-8.".to_owned(),
+    })
 }
 
 #[cfg(test)]
@@ -157,30 +103,37 @@ mod tests {
         [text.as_bytes().to_vec(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)]
     }
 
+    fn text_of(bytes: &[u8]) -> Result<String, String> {
+        decode("f".as_ref(), bytes).map_err(|error| error.to_string())
+    }
+
     #[test]
     fn marks_line_ends_and_utf_16_give_the_same_text() {
-        for mark in ["", "\u{feff}"] {
-            for end in ["\n", "\r\n", "\r", "\r\r\n"] {
-                for bytes in encodings(&format!("{mark}{}", TEXT.replace('\n', end))) {
-                    assert_eq!(text_of(&bytes).as_deref(), Ok(TEXT), "{bytes:?}");
-                }
+        for end in ["\n", "\r\n", "\r"] {
+            let text = TEXT.replace('\n', end);
+            for bytes in encodings(&format!("\u{feff}{text}")).into_iter().chain([text.into_bytes()]) {
+                assert_eq!(text_of(&bytes).as_deref(), Ok(TEXT), "{bytes:?}");
             }
         }
     }
 
     #[test]
-    fn other_encodings_are_named_with_their_line() {
-        let table: [(&[u8], &str); 5] = [
-            (b"a\r\nZo\xeb\r\n", "f, line 2: the byte 0xeb is not UTF-8"),
-            (b"\xff\xfea\0\n\0b", "f, line 2: the file appears to be UTF-16"),
-            (b"\xff\xfe\0\0a\0\0\0", "f: the file is text in UTF-32"),
-            (b"PK\x03\x04", "f: the file is a zip archive"),
-            (b"ab\n\n\0", "f, line 3: the file contains a NUL byte"),
+    fn other_encodings_are_refused_with_their_line() {
+        let table: [(&str, &[u8], usize); 5] = [
+            ("Latin-1", b"a\r\nZo\xeb\r\n", 2),
+            ("UTF-16 that is cut short", b"\xff\xfea\0\n\0b", 2),
+            ("UTF-16 without a mark", b"a\0\n\0", 1),
+            ("UTF-32", b"\xff\xfe\0\0a\0\0\0", 1),
+            ("a NUL", b"ab\n\n\0", 3),
         ];
-        for (bytes, says) in table {
-            let error = decode("f".as_ref(), bytes).expect_err(says);
-            assert!(error.to_string().starts_with(says) && error.remedy.contains("UTF-8"), "{error}");
+        for (case, bytes, line) in table {
+            assert_eq!(text_of(bytes), Err(format!("f, line {line}: this is not text in UTF-8")), "{case}");
         }
+    }
+
+    #[test]
+    fn a_replacement_character_that_was_saved_is_text() {
+        assert_eq!(text_of("a\u{fffd}".as_bytes()).as_deref(), Ok("a\u{fffd}"));
     }
 
     #[test]
@@ -201,7 +154,7 @@ mod tests {
             for bytes in encodings(&text) {
                 for cut in [0, 1, bytes.len() / 2] {
                     let Ok(read) = text_of(bytes.get(cut..).unwrap_or_default()) else { continue };
-                    assert!(!read.contains(['\r', '\0']) && !read.starts_with('\u{feff}'), "{read:?}");
+                    assert!(!read.contains(['\r', '\0']), "{read:?}");
                 }
             }
         });

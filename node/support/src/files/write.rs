@@ -1,15 +1,15 @@
 //! Writes a file atomically: it has all of its new contents, or it is as it was before.
 //!
 //! The contents go into a temporary file in the same folder, which is then renamed. After a failure, the temporary file
-//! is removed. Its writer locks it, so one without a lock was left by a process that was killed.
+//! is removed. A process that is killed leaves it, under a name that shows what it is: `NAME.XXXXXX.tmp`.
 
 use std::{
-    fs::{self, File},
+    fs::{self, File, Permissions},
     io::{self, Write},
-    os::unix::fs::{MetadataExt, OpenOptionsExt},
-    path::{Path, PathBuf},
-    sync::atomic::{AtomicU64, Ordering},
+    os::unix::fs::{MetadataExt, PermissionsExt},
+    path::Path,
 };
+use tempfile::NamedTempFile;
 
 /// Writes a file that the user has named. An existing file keeps its permissions, and a symbolic link its target.
 /// A device or a pipe, such as `/dev/stdout`, is written directly.
@@ -24,15 +24,19 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
         return fs::write(path, bytes);
     }
 
-    let Some(old) = old else { return write_via_temporary(path, bytes, 0o666, |new| fs::rename(new, path)) };
+    let Some(old) = old else {
+        temporary(path, bytes, 0o666)?.persist(path)?;
+        return Ok(());
+    };
 
     // A rename could replace a file that this user may not write, so check that permission first.
     File::options().write(true).open(path)?;
 
     let target = fs::canonicalize(path)?;
-    let replaced = write_via_temporary(&target, bytes, old.mode() & 0o777, |new| {
-        fs::set_permissions(new, old.permissions())?;
-        fs::rename(new, &target)
+    let replaced = temporary(&target, bytes, old.mode() & 0o777).and_then(|new| {
+        new.as_file().set_permissions(old.permissions())?;
+        new.persist(&target)?;
+        Ok(())
     });
     match replaced.as_ref().map_err(io::Error::kind) {
         // The file is in a folder that this user may not change, or it is mounted into a container.
@@ -46,19 +50,8 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 /// # Errors
 /// `AlreadyExists` if the name is taken; that file stays as it is.
 pub fn create(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
-    let is_taken = || fs::symlink_metadata(path).is_ok();
-    let taken = || io::Error::new(io::ErrorKind::AlreadyExists, "the file already exists");
-    if is_taken() {
-        return Err(taken());
-    }
-
-    // Unlike a rename, a hard link fails if another process has taken the name meanwhile.
-    write_via_temporary(path, bytes, mode, |new| match fs::hard_link(new, path) {
-        Ok(()) => fs::remove_file(new),
-        Err(_) if is_taken() => Err(taken()),
-        // Some file systems have no hard links.
-        Err(_) => fs::rename(new, path),
-    })
+    temporary(path, bytes, mode)?.persist_noclobber(path)?;
+    Ok(())
 }
 
 /// Syncs the folder of a file that was just written, so that its name survives a power failure too.
@@ -77,58 +70,20 @@ pub fn sync_name(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Writes a temporary file beside `path` to the disk, and calls `publish` with its path.
-fn write_via_temporary(
-    path: &Path,
-    bytes: &[u8],
-    mode: u32,
-    publish: impl FnOnce(&Path) -> io::Result<()>,
-) -> io::Result<()> {
-    let (mut file, new) = temporary(path, mode)?;
+/// Writes a temporary file beside `path` to the disk. It is removed when it is dropped.
+fn temporary(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NamedTempFile> {
+    // A long name is cut, so that the additions fit into the 255 bytes of a name.
+    let prefix = format!("{:.50}.", path.file_name().unwrap_or_default().to_string_lossy());
+    let mut new = tempfile::Builder::new()
+        .prefix(&prefix)
+        .suffix(".tmp")
+        .permissions(Permissions::from_mode(mode))
+        .tempfile_in(path.with_file_name("."))?;
 
     // Network file systems report a full disk only when the file is synced.
-    let written = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| publish(&new));
-    if written.is_err() {
-        let _ = fs::remove_file(&new);
-    }
-    written
-}
-
-/// Creates a file that no other writer uses. It neither opens an existing file nor follows a link.
-pub(super) fn temporary(beside: &Path, mode: u32) -> io::Result<(File, PathBuf)> {
-    static COUNT: AtomicU64 = AtomicU64::new(0);
-
-    loop {
-        let name = format!(".taonet-{}-{}.new", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let path = beside.with_file_name(name);
-        match File::options().write(true).create_new(true).mode(mode).open(&path) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-            opened => {
-                let file = opened?;
-                // Until it is locked, it may be removed as abandoned. That never happens where locks do not work.
-                if file.lock().is_err() || path.exists() {
-                    return Ok((file, path));
-                }
-            }
-        }
-    }
-}
-
-/// Removes the temporary files that killed processes have left beside a file. One that cannot be removed does no harm.
-pub fn remove_abandoned(beside: &Path) {
-    let folder = fs::canonicalize(beside).unwrap_or_else(|_| beside.into()).with_file_name(".");
-
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-        let name = entry.file_name();
-        let numbers = name.to_str().and_then(|name| name.strip_prefix(".taonet-")?.strip_suffix(".new"));
-        if numbers.is_some_and(|numbers| numbers.split('-').all(|number| number.parse::<u64>().is_ok()))
-            && entry.file_type().is_ok_and(|kind| kind.is_file())
-            && let Ok(file) = File::open(entry.path())
-            && file.try_lock().is_ok()
-        {
-            let _ = fs::remove_file(entry.path());
-        }
-    }
+    new.write_all(bytes)?;
+    new.as_file().sync_all()?;
+    Ok(new)
 }
 
 #[cfg(test)]
@@ -156,8 +111,8 @@ mod tests {
     #[test]
     fn a_failure_is_an_error_and_leaves_nothing() {
         let folder = tempfile::tempdir().expect("a folder");
-        let full = |_: &Path| Err(io::ErrorKind::StorageFull.into());
-        write_via_temporary(&folder.path().join("file"), b"text", 0o600, full).expect_err("the disk is full");
+        let long = folder.path().join("x".repeat(256));
+        write(&long, b"text").expect_err("the temporary file cannot get this name");
         write(folder.path(), b"text").expect_err("a folder");
         assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
     }

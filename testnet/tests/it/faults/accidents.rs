@@ -123,17 +123,12 @@ fn exhaustive_the_mode_returns_after_a_killed_command_and_a_revert_reunites_the_
 
 #[test]
 #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
-fn exhaustive_a_chain_is_saved_while_it_grows_and_abandoned_files_are_removed() {
+fn exhaustive_a_chain_is_saved_while_it_grows() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "instant", "--nodes", "1"]);
-    let files =
-        [".taonet-7-0.new", ".taonet-8-0.new", ".taonet-mine.new"].map(|name| home.0.path().join(name));
-    let open = files.each_ref().map(|file| File::create(file).expect("created"));
-    open[1].lock().expect("locked, as by its writer");
     let miner = mining(&home);
     (0..3).for_each(|_| ends(spawn(&home, "save s"), 0, &[]));
     kill(miner);
-    assert_eq!(files.map(|file| file.exists()), [false, true, true]);
     run(&home, "down");
     ends(spawn(&home, "up -d --state s"), 0, &[]);
     assert_eq!(run(&home, "status")["blocks"], "instant", "not the mode in which blocks are mined");

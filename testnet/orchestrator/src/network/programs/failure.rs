@@ -137,12 +137,9 @@ pub(crate) fn last_words(neuron: &NeuronRecord) -> String {
     line.map(|line| format!(" · {}: {line:.200}", neuron.name)).unwrap_or_default()
 }
 
-/// Removes ANSI color codes (`ESC [ numbers m`). The SDK colors its log even in a file.
+/// Removes escape codes. The SDK colors its log even in a file.
 pub(crate) fn without_colors(line: &str) -> String {
-    let mut parts = line.split("\x1b[");
-    let first = parts.next().unwrap_or_default();
-    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
-    [first].into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
+    anstream::adapter::strip_str(line).to_string()
 }
 
 /// Adds the most specific advice that the error, the neuron and its refused transactions allow.

@@ -209,8 +209,8 @@ fn encoded(value: &impl Serialize) -> String {
 
 /// Reads a number from the request's query string.
 fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
-    let value =
-        request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());
+    let mut pairs = form_urlencoded::parse(request.query.as_bytes());
+    let value = pairs.find(|(key, _)| key == name).and_then(|(_, text)| text.parse().ok());
     value.ok_or_else(|| {
         ApiError::invalid(
             format!("`{name}` is missing or invalid"),

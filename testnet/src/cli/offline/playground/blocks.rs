@@ -14,7 +14,7 @@ const MAX_SEED: u64 = 999_999;
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let seed = inputs.number("seed", 1, 0..=MAX_SEED)?;
     let nodes = inputs.number("nodes", *NODES.start(), NODES)?;
-    let actions = inputs.text("actions", NO_ACTIONS);
+    let actions = &*inputs.text("actions", NO_ACTIONS);
     let script = Script::parse(seed, nodes, actions)
         .map_err(|error| ApiError::invalid(error.sentence, &error.hint))?;
 

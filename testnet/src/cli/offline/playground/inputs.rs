@@ -3,7 +3,7 @@
 //! The page sends a number as it was typed, and the readers of the command line decide what it means.
 
 use serde_json::{Map, Value, json};
-use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
+use std::{borrow::Cow, collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 use taonet_api::ApiError;
 use taonet_simulator::explain::whole;
 use taonet_subnets::values::{self, Currency};
@@ -14,7 +14,7 @@ const MAX_QUOTED: usize = 40;
 /// The query of a request. A view reads each input from it once, with a default and a range.
 pub(super) struct Inputs<'a> {
     /// The text of each input in the URL that the view has not asked for yet.
-    unread: BTreeMap<&'a str, &'a str>,
+    unread: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
     /// The value and the limits of each input that it has asked for.
     read: Map<String, Value>,
 }
@@ -22,11 +22,10 @@ pub(super) struct Inputs<'a> {
 impl<'a> Inputs<'a> {
     pub(super) fn new(query: &'a str) -> Result<Inputs<'a>, ApiError> {
         let mut unread = BTreeMap::new();
-        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-            let (name, text) = pair.split_once('=').unwrap_or((pair, ""));
-            if unread.insert(name, text).is_some() {
+        for (name, text) in form_urlencoded::parse(query.as_bytes()) {
+            if unread.insert(name.clone(), text).is_some() {
                 return Err(ApiError::invalid(
-                    format!("the URL contains {} twice", quoted(name)),
+                    format!("the URL contains {} twice", quoted(&name)),
                     "Remove one.",
                 ));
             }
@@ -73,7 +72,7 @@ impl<'a> Inputs<'a> {
         let min = *range.start();
         let max = *range.end();
 
-        let value = match self.unread.remove(name).map(decoded) {
+        let value = match self.unread.remove(name) {
             None => default,
             Some(text) => match parse(&text) {
                 Some(value) if range.contains(&value) => value,
@@ -90,8 +89,8 @@ impl<'a> Inputs<'a> {
     }
 
     /// The text of an input, or `default` if the URL has none. The view must check it.
-    pub(super) fn text(&mut self, name: &str, default: &'a str) -> &'a str {
-        let text = self.unread.remove(name).filter(|text| !text.is_empty()).unwrap_or(default);
+    pub(super) fn text(&mut self, name: &str, default: &'a str) -> Cow<'a, str> {
+        let text = self.unread.remove(name).filter(|text| !text.is_empty()).unwrap_or(default.into());
         self.read.insert(name.to_owned(), json!({ "value": text }));
         text
     }
@@ -106,21 +105,6 @@ impl<'a> Inputs<'a> {
             &format!("Use one of: {known}."),
         ))
     }
-}
-
-/// Undoes the encoding of a query, in which `+` is a space and `%2C` a comma.
-fn decoded(text: &str) -> String {
-    let text = text.replace('+', " ");
-    let mut parts = text.split('%');
-    let mut bytes = Vec::from(parts.next().unwrap_or_default());
-
-    for part in parts {
-        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].into_iter().chain(part[2..].bytes())),
-            None => bytes.extend("%".bytes().chain(part.bytes())),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 fn quoted(text: &str) -> String {
