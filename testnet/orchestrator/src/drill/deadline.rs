@@ -1,8 +1,8 @@
 //! The time limit of a whole check. A check that reaches it is *not tried*: only the limits of single waits
 //! (`trial.rs`) can fail a validator.
 
-use crate::network::waits::MAX_STRETCH;
-use std::{cell::Cell, fs, thread, time::Duration};
+use crate::network::{process::proc_files, waits::MAX_STRETCH};
+use std::{cell::Cell, thread, time::Duration};
 use tokio::time::{Instant, sleep_until};
 
 /// A check may need two waits that use up `--timeout`. It gets this much more for its other steps.
@@ -38,9 +38,7 @@ impl Load {
 
 /// Only Linux tells.
 fn load_per_core() -> Option<f64> {
-    let text = fs::read_to_string("/proc/loadavg").ok()?;
-    let load: f64 = text.split(' ').next()?.parse().ok()?;
-    Some(load / thread::available_parallelism().ok()?.get() as f64)
+    Some(proc_files::load_average()? / thread::available_parallelism().ok()?.get() as f64)
 }
 
 impl Deadline {

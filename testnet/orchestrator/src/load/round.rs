@@ -1,9 +1,9 @@
 //! The plan and the results of a load measurement. The results include the bottleneck that limited the throughput.
 
 use super::mix::{self, sign};
-use crate::network::process::ps;
+use crate::network::process::{proc_files, ps};
 use serde::Serialize;
-use std::{collections::BTreeMap, error::Error, fmt, fs, thread, time::Instant};
+use std::{collections::BTreeMap, error::Error, fmt, thread, time::Instant};
 use taonet_chain::{AccountId, Hash, Keypair, ledger::params::Limits};
 
 /// The measured blocks are divided into this many parts, and the throughput is also computed for each part.
@@ -360,13 +360,7 @@ pub(super) fn seconds_of(pid: u32) -> f64 {
         return ps::stats(&[pid]).get(&pid).map_or(0.0, |stat| stat.ticks as f64 / TICKS_PER_SECOND);
     }
 
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    // The process name may contain spaces and parentheses, so count from the last `)`. From there, user time and system
-    // time have the indices 11 and 12.
-    let Some((_, fields)) = text.rsplit_once(')') else { return 0.0 };
-    let ticks: f64 =
-        fields.split_whitespace().skip(11).take(2).filter_map(|field| field.parse::<f64>().ok()).sum();
-    ticks / TICKS_PER_SECOND
+    proc_files::stat(pid).map_or(0.0, |stat| stat.own_ticks as f64 / TICKS_PER_SECOND)
 }
 
 /// Processor time of all processes since the boot, in seconds. Without `/proc`, ended processes do not count.
@@ -375,12 +369,5 @@ pub(super) fn busy_seconds() -> f64 {
         return ps::all().values().map(|stat| stat.ticks as f64).sum::<f64>() / TICKS_PER_SECOND;
     }
 
-    let text = fs::read_to_string("/proc/stat").unwrap_or_default();
-    let Some(all) = text.lines().next() else { return 0.0 };
-    let ticks: Vec<f64> = all.split_whitespace().skip(1).filter_map(|field| field.parse().ok()).collect();
-    // The first eight fields are user, nice, system, idle, iowait, irq, softirq and steal. Add them up, except idle and
-    // iowait. The later fields are already included in the user time.
-    let busy: f64 =
-        ticks.iter().take(8).enumerate().filter(|(index, _)| ![3, 4].contains(index)).map(|(_, t)| t).sum();
-    busy / TICKS_PER_SECOND
+    proc_files::busy_ticks().unwrap_or(0) as f64 / TICKS_PER_SECOND
 }

@@ -23,6 +23,7 @@
 pub mod list_cache;
 pub mod open_files;
 pub mod pid_files;
+pub mod proc_files;
 mod program;
 pub(crate) mod ps;
 mod tree;
@@ -37,7 +38,7 @@ use std::{
     collections::BTreeMap,
     env,
     fs::{self, File},
-    io::{self, Read},
+    io,
     os::unix::{fs::OpenOptionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -58,12 +59,6 @@ pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The longest pause between two checks of a stopping process.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-
-/// The flag of Linux for a process that has not called `exec` since its `fork`.
-const PF_FORKNOEXEC: u64 = 0x40;
-
-/// More than the length of `/proc/PID/stat`, which has a short name and about fifty numbers.
-const STAT_BYTES: usize = 2_048;
 
 /// A process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -319,6 +314,8 @@ pub(crate) struct Stat {
     is_fork: bool,
     /// The processor time, in ticks of 10 ms.
     pub(crate) ticks: u64,
+    /// The same without the children that have ended.
+    pub(crate) own_ticks: u64,
     threads: u64,
     started: u64,
     /// Only `ps` fills this in.
@@ -339,8 +336,7 @@ fn all_stats() -> BTreeMap<u32, Stat> {
     if !cfg!(target_os = "linux") {
         return ps::all();
     }
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    stats(entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()))
+    stats(proc_files::pids())
 }
 
 /// Reads the state of a process.
@@ -349,33 +345,5 @@ fn stat(pid: u32) -> Option<Stat> {
         return list_cache::stat(pid);
     }
 
-    read_stat(Path::new(&format!("/proc/{pid}/stat")))
-}
-
-/// Reads the file `stat` of a process or a thread. The name in it may contain spaces and parentheses, so the fields are
-/// counted from the last `)`.
-fn read_stat(file: &Path) -> Option<Stat> {
-    // `fs::read_to_string` would take three times as many system calls, because this file reports no size.
-    let mut bytes = [0; STAT_BYTES];
-    let length = File::open(file).ok()?.read(&mut bytes).ok()?;
-    let text = str::from_utf8(&bytes[..length]).ok()?;
-    let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
-    // `index` is the number of the field in proc(5), minus 3.
-    let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
-
-    // The processor time of the process and of its ended children, each in user mode and in the kernel.
-    let ticks = (11..15).filter_map(number).sum();
-    let parent = number(1)?;
-    let group = number(2).unwrap_or(0);
-
-    Some(Stat {
-        state: fields.first()?.chars().next()?,
-        parent,
-        group,
-        is_fork: number(6).is_some_and(|flags| flags & PF_FORKNOEXEC != 0),
-        ticks,
-        threads: number(17)?,
-        started: number(19)?,
-        resident_bytes: 0,
-    })
+    proc_files::stat(pid)
 }

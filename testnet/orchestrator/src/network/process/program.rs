@@ -5,12 +5,14 @@
 //!    wrapper's descendants, and the orphans in their process groups. The wrapper itself does not count.
 //! 2. On Linux, memory that these processes share counts once. Other systems tell only the sum.
 
-use super::{Process, Stat, all_stats, list_cache, read_stat, tree};
+use super::{
+    Process, Stat, all_stats, list_cache,
+    proc_files::{self, threads},
+    tree,
+};
 use rustix::process::Pid;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs,
-    path::{Path, PathBuf},
     time::Duration,
 };
 
@@ -38,7 +40,7 @@ impl Process {
     /// For how long the living threads of a neuron's program have waited for a processor, in all. Only Linux tells.
     pub(crate) fn time_without_processor(&self) -> Duration {
         let threads = self.pids_of_program().into_iter().flat_map(threads);
-        threads.filter_map(|thread| Some(ThreadTimes::read(&thread)?.waiting)).sum()
+        threads.filter_map(|thread| Some(thread.times()?.waiting)).sum()
     }
 
     /// The processor time of a neuron's program, in ticks of 10 ms. It includes threads that have ended. `None` if the
@@ -51,7 +53,7 @@ impl Process {
     /// if the program is awake, or if the system does not tell.
     pub(crate) fn run_time_of_sleeping_program(&self) -> Option<Duration> {
         let threads = self.sleeping_program()?.into_iter().flat_map(|(pid, _)| threads(pid));
-        let total: Option<Duration> = threads.map(|thread| Some(ThreadTimes::read(&thread)?.running)).sum();
+        let total: Option<Duration> = threads.map(|thread| Some(thread.times()?.running)).sum();
 
         // A kernel that keeps no such statistics may report zeros.
         total.filter(|total| !total.is_zero())
@@ -64,8 +66,7 @@ impl Process {
         }
 
         let processes = started_by(self.pid, &tree::of(self.pid).unwrap_or_else(all_stats));
-        let runs = |thread: PathBuf| read_stat(&thread.join("stat")).is_some_and(|stat| stat.state == 'R');
-        let is_awake = processes.iter().flat_map(|(pid, _)| threads(*pid)).any(runs);
+        let is_awake = processes.iter().flat_map(|(pid, _)| threads(*pid)).any(|thread| thread.is_runnable());
         (!processes.is_empty() && !is_awake).then_some(processes)
     }
 
@@ -87,25 +88,6 @@ impl Process {
         // PSS also divides the pages that are shared with other programs, so the sum may be too small. Report at least
         // the size of the largest process. A built-in neuron has no children, and reports its own size.
         sizes().map(|(_, whole)| whole.max(sum)).max().unwrap_or_else(|| self.resident_bytes())
-    }
-}
-
-/// The folders of the threads of a process in `/proc`.
-fn threads(pid: u32) -> impl Iterator<Item = PathBuf> {
-    fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten().map(|thread| thread.path())
-}
-
-/// How long a thread has run on a processor, and how long it has waited for one.
-struct ThreadTimes {
-    running: Duration,
-    waiting: Duration,
-}
-
-impl ThreadTimes {
-    fn read(thread: &Path) -> Option<ThreadTimes> {
-        let text = fs::read_to_string(thread.join("schedstat")).ok()?;
-        let mut fields = text.split(' ').map(|field| field.parse().ok().map(Duration::from_nanos));
-        Some(ThreadTimes { running: fields.next()??, waiting: fields.next()?? })
     }
 }
 
@@ -137,16 +119,14 @@ pub(super) fn resident_bytes(pid: u32, stat: &Stat) -> u64 {
 
 /// Reads a line such as `VmRSS: 120 kB` from a file of `/proc`.
 fn bytes_in(pid: u32, file: &str, label: &str) -> Option<u64> {
-    let text = fs::read_to_string(format!("/proc/{pid}/{file}")).ok()?;
-    let size = text.lines().find_map(|line| line.strip_prefix(label))?;
-    Some(size.trim().strip_suffix(" kB")?.parse::<u64>().ok()? * 1_024)
+    Some(proc_files::field(pid, file, label)?.strip_suffix(" kB")?.parse::<u64>().ok()? * 1_024)
 }
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::{super::wait_until, *};
     use rustix::process::{Signal, kill_process_group};
-    use std::process::Command;
+    use std::{fs, process::Command};
 
     /// Its main thread only waits for a second one, which starts to compute when the file `go` exists.
     const PROGRAM: &str = "

@@ -3,10 +3,10 @@
 //! Linux lists the children of each thread in `/proc/PID/task/TID/children`, if it was built with
 //! `CONFIG_PROC_CHILDREN`. Elsewhere, callers must go through all processes.
 
-use super::{Stat, stat};
+use super::{Stat, proc_files::threads, stat};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs::{self, File},
+    fs::File,
     sync::LazyLock,
 };
 
@@ -44,17 +44,7 @@ fn walk(root: u32, found: &mut BTreeMap<u32, Stat>) {
             && let Some(stat) = stat(pid)
         {
             found.insert(pid, stat);
-            waiting.extend(children(pid));
+            waiting.extend(threads(pid).flat_map(|thread| thread.children()));
         }
     }
-}
-
-fn children(pid: u32) -> Vec<u32> {
-    let mut children = Vec::new();
-    for thread in fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
-        // The thread may have ended.
-        let list = fs::read_to_string(thread.path().join("children")).unwrap_or_default();
-        children.extend(list.split_whitespace().filter_map(|child| child.parse::<u32>().ok()));
-    }
-    children
 }

@@ -5,7 +5,7 @@
 //! they ask about, because asking all is slow. The *notes* (`pid_files.rs`) are files with the PIDs that last had a log
 //! or a lock. A file is *uncertain* if it has no valid note, or may have further writers.
 
-use super::{Process, pid_files::Notes, ps, stat, stats};
+use super::{Process, pid_files::Notes, proc_files, ps, stat, stats};
 use crate::network::stored::layout::ProcessDir;
 use rustix::fs::OFlags;
 use std::{
@@ -83,11 +83,7 @@ impl Writers {
             return Writers(own.into_iter().filter_map(writer).collect());
         }
 
-        let every_pid = || {
-            let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-            entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
-        };
-
+        let every_pid = || proc_files::pids().collect();
         let mut all = Vec::new();
         for process in pids.map_or_else(every_pid, <[u32]>::to_vec).into_iter().filter_map(Process::of) {
             // Only the files of this user's processes are visible.
@@ -132,13 +128,11 @@ impl Writers {
 /// Whether a process has this descriptor only until its program is loaded. A new process has copies of all files of its
 /// parent until then, even if it has nothing to do with the parent's network.
 fn is_inherited_until_exec(pid: u32, descriptor: &OsStr) -> bool {
-    let folder = PathBuf::from(format!("/proc/{pid}"));
-    let about = fs::read_to_string(folder.join("fdinfo").join(descriptor)).unwrap_or_default();
-    let flags =
-        about.lines().find_map(|line| u32::from_str_radix(line.strip_prefix("flags:")?.trim(), 8).ok());
+    let flags = proc_files::field(pid, &format!("fdinfo/{}", descriptor.display()), "flags:");
+    let flags = flags.and_then(|flags| u32::from_str_radix(&flags, 8).ok());
 
     // During `exec`, the process is no longer marked as a fork, and has no command line yet.
-    let is_loading = || fs::read(folder.join("cmdline")).is_ok_and(|line| line.is_empty());
+    let is_loading = || fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| line.is_empty());
     if flags.is_some_and(|flags| flags & OFlags::CLOEXEC.bits() != 0) {
         return stat(pid).is_some_and(|stat| stat.is_fork) || is_loading();
     }

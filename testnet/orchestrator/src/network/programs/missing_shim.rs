@@ -4,8 +4,11 @@
 //! them. Elsewhere, a program is noticed when the chain refuses its timelock, or when it fails (`sdk::remedy`).
 
 use super::shim;
-use crate::network::stored::record::{NetworkRecord, NeuronRecord};
-use std::{env, fs, path::Path};
+use crate::network::{
+    process::proc_files,
+    stored::record::{NetworkRecord, NeuronRecord},
+};
+use std::{env, path::Path};
 
 /// One warning for all such programs of a network.
 pub fn warning(record: &NetworkRecord) -> Option<String> {
@@ -33,7 +36,7 @@ fn lacks_shim(neuron: &NeuronRecord) -> bool {
 
 /// Whether a process loads the shim. `None` if it is no Python program.
 fn loads_shim(pid: u32) -> Option<bool> {
-    let arguments = read_list(pid, "cmdline")?;
+    let arguments = proc_files::list(pid, "cmdline")?;
     let (program, arguments) = arguments.split_first()?;
     if !Path::new(program).file_name()?.to_str()?.starts_with("python") {
         return None;
@@ -45,7 +48,7 @@ fn loads_shim(pid: u32) -> Option<bool> {
         return None;
     }
 
-    let variables = read_list(pid, "environ")?;
+    let variables = proc_files::list(pid, "environ")?;
     let path = variables.iter().find_map(|variable| variable.strip_prefix("PYTHONPATH="));
     let is_on_path = path.into_iter().flat_map(env::split_paths).any(|folder| shim::is_in(&folder));
     Some(is_on_path && !options.contains(['I', 'E', 'S']))
@@ -55,10 +58,4 @@ fn loads_shim(pid: u32) -> Option<bool> {
 fn options(arguments: &[String]) -> String {
     let letters: String = arguments.iter().map_while(|word| word.strip_prefix('-')).collect();
     letters.split_inclusive(['c', 'm', 'W', 'X']).next().unwrap_or_default().to_owned()
-}
-
-/// The entries of a file in `/proc`. It is empty while the process starts or exits.
-fn read_list(pid: u32, file: &str) -> Option<Vec<String>> {
-    let bytes = fs::read(format!("/proc/{pid}/{file}")).ok().filter(|bytes| !bytes.is_empty())?;
-    Some(String::from_utf8_lossy(&bytes).split('\0').map(str::to_owned).collect())
 }

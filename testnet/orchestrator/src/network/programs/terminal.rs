@@ -8,11 +8,12 @@
 //! cannot call it either, because `taonet start` runs it in the foreground, where it must get Ctrl-C. So the wrapper
 //! runs its own command line again as a *launcher*, which calls `setsid` and then replaces itself with the shell.
 
+use crate::network::process::proc_files;
 use rustix::process::{Pid, setsid};
 use std::{
     convert::Infallible,
     env,
-    fs::{self, File},
+    fs::File,
     io,
     os::unix::process::CommandExt,
     process::{Command, Stdio},
@@ -83,9 +84,8 @@ pub fn listen_for_hangup() -> io::Result<Option<unix::Signal>> {
 
 /// Linux shows the ignored signals as a mask, whose lowest bit is SIGHUP.
 fn is_ignored_by_status() -> Option<bool> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
-    Some(u64::from_str_radix(mask.trim(), 16).ok()? & 1 != 0)
+    let mask = proc_files::field("self", "status", "SigIgn:")?;
+    Some(u64::from_str_radix(&mask, 16).ok()? & 1 != 0)
 }
 
 /// Safe Rust cannot ask whether a signal is ignored. But a child inherits that, and can try SIGHUP on itself.

@@ -9,13 +9,10 @@
 //! `taonet status` calls `Processor::of`. The threads are found by the names that `node/src/driver.rs` and
 //! `p2p/src/network.rs` give them, so `THREADS` must follow those.
 
-use std::{
-    fs,
-    path::PathBuf,
-    time::{Duration, UNIX_EPOCH},
-};
+use std::time::{Duration, UNIX_EPOCH};
 use taonet_api::{Client, proto::Status};
 use taonet_orchestrator::network::{
+    process::proc_files::{self, Thread},
     record::{NetworkRecord, NodeRecord},
     time::Productions,
 };
@@ -28,8 +25,8 @@ const RECENT_BLOCKS: u64 = 8;
 const SAMPLES: usize = 20;
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The names of the threads for consensus, as `/proc` shows them.
-const THREADS: [&str; 2] = ["(driver)", "(network)"];
+/// The names of the threads for consensus.
+const THREADS: [&str; 2] = ["driver", "network"];
 
 /// Whether the nodes get enough processor time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,10 +73,7 @@ impl Processor {
         for _ in 0..SAMPLES {
             sleep(SAMPLE_INTERVAL).await;
             for (threads, runnable) in &mut watched {
-                // In a `stat` file, the state follows the name in parentheses. `R` means running or waiting for a
-                // processor.
-                let is_runnable = |file| fs::read_to_string(file).is_ok_and(|stat| stat.contains(") R "));
-                *runnable += usize::from(threads.iter().any(is_runnable));
+                *runnable += usize::from(threads.iter().any(Thread::is_runnable));
             }
         }
 
@@ -129,10 +123,8 @@ async fn is_on_time(client: &Client, status: &Status) -> Option<bool> {
     Some(now.saturating_sub(since) <= status.slot_ms.saturating_mul(blocks + 2))
 }
 
-/// The files in `/proc` with the states of a node's threads for consensus.
-fn threads(node: &NodeRecord) -> Vec<PathBuf> {
-    let tasks = node.process.and_then(|process| fs::read_dir(format!("/proc/{}/task", process.pid)).ok());
-    let files = tasks.into_iter().flatten().flatten().map(|task| task.path().join("stat"));
-    let is_wanted = |stat: String| THREADS.iter().any(|name| stat.contains(name));
-    files.filter(|file| fs::read_to_string(file).is_ok_and(is_wanted)).collect()
+/// A node's threads for consensus.
+fn threads(node: &NodeRecord) -> Vec<Thread> {
+    let all = node.process.into_iter().flat_map(|process| proc_files::threads(process.pid));
+    all.filter(|thread| thread.name().is_some_and(|name| THREADS.contains(&name.as_str()))).collect()
 }
