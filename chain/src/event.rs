@@ -28,14 +28,23 @@ use taonet_subnets::amount::{Alpha, Tao};
 
 /// Generates the enums `Event` and `EventKind`. A row is written like a variant of an enum.
 macro_rules! events {
-    ($($(#[$doc:meta])* $event:ident $({ $($fields:tt)* })? $(($inner:ty))? = $number:literal,)*) => {
+    ($(
+        $(#[$doc:meta])* $event:ident $({ $($(#[$option:meta])* $field:ident: $type:ty),* $(,)? })? $(($inner:ty))?
+        = $number:literal,
+    )*) => {
         /// Something that happened in a block.
         #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
         #[borsh(use_discriminant = true)]
         #[repr(u8)]
         #[allow(missing_docs)]
         pub enum Event {
-            $($(#[$doc])* $event $({ $($fields)* })? $(($inner))? = $number),*
+            $($(#[$doc])* $event $({ $($(#[$option])* $field: $type),* })? $(($inner))? = $number),*
+        }
+
+        impl Event {
+            /// The name of the event, the name of the field and its type, for all named fields of all events.
+            pub const FIELDS: &[[&str; 3]] =
+                &[$($($([stringify!($event), stringify!($field), stringify!($type)],)*)?)*];
         }
 
         /// An event without its fields, for code that gets or requests events by their names or numbers.

@@ -87,3 +87,10 @@ pub fn quoted(word: &str) -> String {
     }
     format!("'{}'", word.replace('\'', r"'\''"))
 }
+
+/// A duration in the largest unit that fits twice, such as `90 s` or `5 minutes`. It is given in milliseconds.
+pub fn duration(ms: u64) -> String {
+    let units = [(86_400_000, "days"), (3_600_000, "hours"), (60_000, "minutes")];
+    let (length, unit) = units.into_iter().find(|(length, _)| ms >= 2 * length).unwrap_or((1_000, "s"));
+    format!("{} {unit}", ms.saturating_add(length / 2) / length)
+}

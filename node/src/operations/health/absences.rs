@@ -11,10 +11,11 @@
 use super::{
     facts::Facts,
     problem::{Kind, Problem},
-    snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, duration, power_of},
+    snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, power_of},
 };
 use taonet_api::ErrorName;
 use taonet_chain::AccountId;
+use taonet_support::text::duration;
 
 /// Returns `2 of 4 authorities reachable, 3 needed`, with percentages if the authorities have different powers. Both
 /// arguments are a number of authorities and their power.

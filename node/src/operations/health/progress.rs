@@ -12,10 +12,11 @@
 use super::{
     facts::Facts,
     problem::{Problem, Verdict},
-    snapshot::{HealthSnapshot, duration},
+    snapshot::HealthSnapshot,
 };
 use taonet_api::ErrorName;
 use taonet_consensus::Production;
+use taonet_support::text::duration;
 
 /// A block must be this late to get a note.
 pub(super) const NOTE_AFTER_MS: u64 = 2_000;

@@ -456,10 +456,3 @@ fn is_plain(name: &str) -> bool {
 pub(super) fn power_of(node: &Facts, accounts: &[AccountId]) -> u128 {
     accounts.iter().map(|account| u128::from(node.authorities.power(account))).sum()
 }
-
-/// A duration in the largest unit that fits twice.
-pub(super) fn duration(ms: u64) -> String {
-    let units = [(86_400_000, "days"), (3_600_000, "hours"), (60_000, "minutes")];
-    let (length, unit) = units.into_iter().find(|(length, _)| ms >= 2 * length).unwrap_or((1_000, "s"));
-    format!("{} {unit}", ms.saturating_add(length / 2) / length)
-}

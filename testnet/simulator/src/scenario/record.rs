@@ -6,16 +6,16 @@
 //!    alpha, not in rao.
 //! 2. Memory use is bounded. When a series is full, it drops every second point and halves its sampling rate.
 //!
-//! `run.rs` fills a `Recording` after each block. `Recording::after_block` does much the same for code that drives a
-//! `Sim` itself. `report.rs` writes the recording as CSV, and gives it to the page's scripts in
-//! `testnet/simulator/page` as JSON. So field names, the order within tuples, and topics such as `neuron 3` must match
-//! those scripts.
+//! `Recording::block` records each block, of a scenario, a `Sim` or a node. `report.rs` writes the recording as CSV,
+//! and gives it to the page's scripts in `testnet/simulator/page` as JSON. So field names, the order within tuples, and
+//! topics such as `neuron 3` must match those scripts.
 //!
 //! `report.rs` pairs the points of `price` with those of `emission`, and those of `height` with those of `behind`.
 //! Always push to both series of a pair, so that they drop the same points.
 
 use super::file::{Action, AlphaAction};
 use crate::{
+    HarnessError,
     explain::{
         epoch::{Epoch, Neuron},
         roles::{NeuronRole, RoleFacts},
@@ -24,14 +24,14 @@ use crate::{
         whole,
     },
     figures::rounded,
-    harness::{NetworkSpec, Sim},
+    harness::{NetworkSpec, Sim, View},
 };
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId, Event,
-    ledger::{added_params, governance::HOLDERS},
-    params::Param,
+    ledger::{added_params, governance::HOLDERS, subnets::ROOT},
+    params::{Param, runtimes::Runtime},
     query::{self, SubnetInfo},
 };
 
@@ -213,8 +213,52 @@ impl Series {
 }
 
 impl Recording {
+    /// Records the subnets after a block, and the epochs that ran in it. Returns the errors of `explain`.
+    pub fn block<E>(
+        &mut self,
+        height: u64,
+        runtime: &Runtime,
+        subnets: &[SubnetInfo],
+        explain: impl Fn(&SubnetInfo) -> Result<Epoch, E>,
+    ) -> Vec<E> {
+        self.runtime = Some(runtime.number);
+
+        let mut errors = Vec::new();
+        for subnet in subnets.iter().filter(|subnet| subnet.netuid != ROOT) {
+            self.subnet(height, subnet);
+            if height > 0 && subnet.epochs.ran > 0 && subnet.epochs.last_block == height {
+                match explain(subnet) {
+                    Ok(epoch) => self.epoch(&epoch),
+                    Err(error) => errors.push(error),
+                }
+            }
+        }
+        errors
+    }
+
+    /// Records the last block of a network that `setup` describes, with the marks of its events and of its policies.
+    pub(super) fn described_block(
+        &mut self,
+        view: &View<'_>,
+        setup: &NetworkSpec,
+        events: &[Event],
+        explain: impl Fn(&str) -> Result<Epoch, HarnessError>,
+    ) {
+        let height = view.height();
+        let runtime = added_params::runtime(view.state());
+
+        // An epoch that cannot be explained is missing from the plots, but fails nothing.
+        for error in
+            self.block(height, runtime, &query::subnets(view.state()), |subnet| explain(&subnet.name))
+        {
+            self.note(height, format!("failed to record an epoch: {error}"));
+        }
+        self.add_marks(marks(height, events, &|account| view.name_of(account)));
+        self.policies(height, setup);
+    }
+
     /// Records a subnet after a block.
-    pub fn subnet(&mut self, height: u64, subnet: &SubnetInfo) {
+    fn subnet(&mut self, height: u64, subnet: &SubnetInfo) {
         let record = self.subnets.entry(subnet.netuid).or_default();
         let new = &subnet.last_block;
         record.name.clone_from(&subnet.name);
@@ -224,7 +268,7 @@ impl Recording {
     }
 
     /// Records an epoch with its explanations.
-    pub fn epoch(&mut self, epoch: &Epoch) {
+    fn epoch(&mut self, epoch: &Epoch) {
         let SubnetRecord { epochs, explanations, .. } = self.subnets.entry(epoch.netuid).or_default();
 
         // Make room for the new epoch in both lists.
@@ -295,7 +339,7 @@ impl Recording {
 
     /// Adds a mark for each neuron that goes offline, comes back or changes its method at `block`. These changes are
     /// scheduled in the neurons' policies.
-    pub(super) fn policies(&mut self, block: u64, setup: &NetworkSpec) {
+    fn policies(&mut self, block: u64, setup: &NetworkSpec) {
         let blocks = [block.saturating_sub(1), block];
         let presence = |name: &str, [was_offline, is_offline]: [bool; 2]| {
             let verb = if is_offline { "goes offline" } else { "is back" };
@@ -347,23 +391,9 @@ impl Recording {
 
     /// Records the last block of a `Sim`, and what its caller did after that block, in a few words for each action.
     pub fn after_block(&mut self, sim: &Sim, actions: Vec<String>) {
-        let view = sim.view();
-        let block = sim.height();
-        self.runtime = Some(added_params::runtime(sim.state()).number);
-        for subnet in query::subnets(sim.state()).iter().filter(|subnet| subnet.netuid != 0) {
-            self.subnet(block, subnet);
-            if block > 0 && subnet.epochs.last_block == block {
-                match sim.epoch(&subnet.name) {
-                    Ok(epoch) => self.epoch(&epoch),
-                    Err(error) => self.note(block, format!("failed to record an epoch: {error}")),
-                }
-            }
-        }
-
-        self.add_marks(marks(block, sim.last_events(), &|account| view.name_of(account)));
-        self.policies(block, sim.setup());
+        self.described_block(&sim.view(), sim.setup(), sim.last_events(), |subnet| sim.epoch(subnet));
         for text in actions {
-            self.note(block, text);
+            self.note(sim.height(), text);
         }
     }
 }

@@ -15,12 +15,12 @@ use super::{
     facts::Current,
     file::{BackendKind, Checked, Until, When},
     read::{MAX_BLOCKS, check_backend},
-    record::{Recording, marks},
+    record::Recording,
 };
 use crate::harness::HarnessError;
 use serde::Serialize;
 use std::{collections::BTreeSet, fmt};
-use taonet_chain::{Hash, ledger::added_params, query};
+use taonet_chain::{Hash, query};
 
 /// The result of an assertion.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -189,21 +189,7 @@ impl<'a> Run<'a> {
         let view = backend.view()?;
         let block = view.height();
         let recording = &mut self.recording;
-        recording.runtime = Some(added_params::runtime(view.state()).number);
-
-        for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
-            recording.subnet(block, subnet);
-            if subnet.epochs.last_block == block {
-                // An epoch that cannot be explained is missing from the plots, but does not fail the scenario.
-                match backend.epoch(&subnet.name) {
-                    Ok(epoch) => recording.epoch(&epoch),
-                    Err(error) => recording.note(block, format!("failed to record an epoch: {error}")),
-                }
-            }
-        }
-
-        recording.add_marks(marks(block, backend.events(), &|account| view.name_of(account)));
-        recording.policies(block, backend.setup());
+        recording.described_block(&view, backend.setup(), backend.events(), |subnet| backend.epoch(subnet));
 
         // Plot every fact that an assertion reads, even in blocks in which it is not checked.
         let mut facts = Vec::new();

@@ -20,8 +20,8 @@ use super::stall_reports::naming_paused_nodes;
 use crate::cli::{
     input::{limits, lookup::find, names::Names},
     output::{
-        CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, counted, duration,
-        prefix, table::Table,
+        CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, counted, prefix,
+        table::Table,
     },
 };
 use clap::{Args, Subcommand};
@@ -56,7 +56,7 @@ use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
     halving::halvings,
 };
-use taonet_support::layout::pastable;
+use taonet_support::{layout::pastable, text::duration};
 
 /// The subcommands of `taonet dev` that control time. The subcommands that send transactions are in
 /// `transactions/governance.rs`.
@@ -610,7 +610,8 @@ impl MiningGoal {
 
     fn progress(&self, mined: &Mined, seconds: f64) -> String {
         let speed = mined.blocks as f64 / seconds.max(0.001);
-        let left = duration(self.blocks.saturating_sub(mined.blocks) as f64 / speed.max(0.001));
+        let left =
+            duration((1_000.0 * self.blocks.saturating_sub(mined.blocks) as f64 / speed.max(0.001)) as u64);
         let height = mined.height;
         let blocks = mined.blocks;
         let all = self.blocks.max(mined.blocks);
@@ -668,7 +669,7 @@ mod tests {
         let goal = MiningGoal { blocks: 8_495_000, minted: 0, epochs: None };
         let mined = Mined { blocks: 1_000, height: 1_100, ..Mined::default() };
         let text = goal.progress(&mined, 10.0);
-        assert_eq!(text, " block 1100 · 1000 of 8495000 mined · 100 blocks a second · 24 h left");
-        assert_eq!([duration(7.0), duration(600.0)], ["7 s", "10 min"]);
+        assert_eq!(text, " block 1100 · 1000 of 8495000 mined · 100 blocks a second · 24 hours left");
+        assert_eq!([duration(7_000), duration(600_000)], ["7 s", "10 minutes"]);
     }
 }

@@ -5,7 +5,7 @@
 //! `will_stop` and `will_depend` forecast the quorum after a change. They only warn, and never prevent the change.
 
 use super::{stall_reports::naming_paused_nodes, status::why_no_blocks, up::listen};
-use crate::cli::output::{CliError, Output, duration, rounded};
+use crate::cli::output::{CliError, Output, rounded};
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
 use std::{
@@ -28,7 +28,7 @@ use taonet_orchestrator::{
     screen::Screen,
 };
 use taonet_subnets::amount::Tao;
-use taonet_support::layout::pastable;
+use taonet_support::{layout::pastable, text::duration};
 use tokio::time::timeout;
 
 #[derive(Debug, Subcommand)]
@@ -166,7 +166,7 @@ fn locked(screen: &Mutex<Screen>) -> MutexGuard<'_, Screen> {
 
 fn announce(screen: &Mutex<Screen>, election: &Election) {
     let mut screen = locked(screen);
-    let time = duration(election.time_left.as_secs_f64().ceil());
+    let time = duration(election.time_left.as_secs_f64().ceil() as u64 * 1_000);
     screen.line(format!("waiting for the election in block {}, in about {time}", election.block));
 
     if let Some(command) = &election.warp {

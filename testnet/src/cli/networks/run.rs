@@ -24,6 +24,7 @@ use taonet_orchestrator::network::{
     programs::{isolation, proxy, sdk, shim, user_home},
     record::{NetworkRecord, NeuronRecord},
 };
+use taonet_support::text::quoted;
 
 /// A loopback address that mainnet's rules accept for an axon.
 const OTHER_LOOPBACK: &str = "127.0.0.2";
@@ -89,8 +90,7 @@ OTHER_LOOPBACK.into() });
         let Some((program, arguments)) = self.command.split_first() else {
             let all: BTreeMap<_, _> =
                 variables.iter().map(|(name, value)| (name, value.to_string_lossy())).collect();
-            let lines =
-                all.iter().map(|(name, value)| format!("export {name}='{}'", value.replace('\'', r"'\''")));
+            let lines = all.iter().map(|(name, value)| format!("export {name}={}", quoted(value)));
             Output::from(global)
                 .verbatim(&json!({ "environment": all }), || lines.collect::<Vec<_>>().join("\n"));
             return Ok(ExitCode::SUCCESS);

@@ -13,7 +13,7 @@ mod download;
 
 use crate::cli::{
     input::{spellings, toml_strings},
-    output::{CliError, CommandResult, Output, block_on, duration, for_stderr, grouped, printable, stdout},
+    output::{CliError, CommandResult, Output, block_on, for_stderr, grouped, printable, stdout},
 };
 use clap::Args;
 use serde_json::json;
@@ -29,7 +29,7 @@ use taonet_node::{config::read_genesis, substrate::Progress};
 use taonet_orchestrator::{network::Fork, screen::Screen};
 use taonet_runtime::Download;
 use taonet_simulator::{harness::NetworkSpec, scenario::pasted};
-use taonet_support::text::toml_error_at;
+use taonet_support::text::{duration, toml_error_at};
 
 /// A warning names this many of the items that are not modelled. The file has all.
 const NAMED: usize = 24;
@@ -110,7 +110,7 @@ async fn download<T>(
         let bar = bar(done, wanted);
         let done = grouped(done);
         let wanted = grouped(wanted);
-        let left = duration(now.left.as_secs_f64());
+        let left = duration(now.left.as_millis() as u64);
         screen.long_progress(&format!(
             " subnet {netuid} {bar} {done} of {wanted} values found so far, {left} left"
         ));

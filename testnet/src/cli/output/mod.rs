@@ -280,15 +280,6 @@ pub(crate) fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Formats a duration with one unit: `45 s`, `12 min`, `22 h`.
-pub(crate) fn duration(seconds: f64) -> String {
-    match seconds {
-        seconds if seconds < 100.0 => format!("{seconds:.0} s"),
-        seconds if seconds < 6_000.0 => format!("{:.0} min", seconds / 60.0),
-        seconds => format!("{:.0} h", seconds / 3_600.0),
-    }
-}
-
 /// Formats `value` / 65,535 as a decimal: `0.5000`.
 pub(crate) fn share(value: u32) -> String {
     figures::share(figures::of_u16(value))

@@ -7,11 +7,7 @@ use crate::cli::{
 };
 use serde_json::{Value, json};
 use taonet_api::{ApiError, Client, client::BlockingClient};
-use taonet_chain::{
-    Code, Hash,
-    ledger::{added_params, subnets::ROOT},
-    query,
-};
+use taonet_chain::{Code, Hash, ledger::added_params, query};
 use taonet_simulator::{
     HarnessError,
     explain::{self, epoch::epoch},
@@ -101,21 +97,18 @@ fn record_block(
     let runtime = added_params::runtime(&state);
     state.finish()?;
 
-    recording.runtime = Some(runtime.number);
-    recording.add_marks(marks(height, &events, &|account| names.of(account)));
-    for subnet in subnets.iter().filter(|subnet| subnet.netuid != ROOT) {
-        recording.subnet(height, subnet);
-        if subnet.epochs.ran > 0 && subnet.epochs.last_block == height {
-            let (before, trace) = execute(client, height).map_err(|error| error.error)?;
-            let explained = epoch(&trace, &before, subnet.netuid, 0, names);
-            before.finish()?;
-            match explained {
-                // The epoch's turn has come, but it did not run.
-                Err(HarnessError::NoEpochInBlock(..)) => {}
-                explained => recording.epoch(&explained.map_err(of_harness)?),
-            }
-        }
-    }
+    let explain = |subnet: &query::SubnetInfo| {
+        let (before, trace) = execute(client, height).map_err(|error| error.error)?;
+        let explained = epoch(&trace, &before, subnet.netuid, 0, names);
+        before.finish()?;
+        explained.map_err(|error| match error {
+            // The epoch's turn has come, but it did not run.
+            HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, "Choose another block."),
+            _ => of_harness(error),
+        })
+    };
 
-    Ok(())
+    recording.add_marks(marks(height, &events, &|account| names.of(account)));
+    let errors = recording.block(height, runtime, &subnets, explain);
+    errors.into_iter().find(|error| error.code != Code::NotFound).map_or(Ok(()), Err)
 }

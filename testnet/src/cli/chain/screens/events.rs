@@ -16,7 +16,7 @@ use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
 use taonet_api::{Client, proto};
 use taonet_chain::{
-    Call,
+    Call, Event,
     ethereum::{Address, keccak},
     event::EventKind,
 };
@@ -221,28 +221,15 @@ fn unit_of_type(kind: &str) -> Option<char> {
 }
 
 /// The token symbol of a field, if the field is an amount. The calls of a proposal are shown like events, so `event`
-/// can also be the name of a call. A test compares the rows for events with the types of all their fields.
+/// can also be the name of a call.
 pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
-    // The fields of calls declare their types. Those of events are listed by hand below.
-    let declared = if field == "limit_price" { "limit" } else { field };
-    // Each row of `Call::FIELDS` begins with the names of a call and of its field, and ends with the field's type.
-    if let Some([.., kind]) = Call::FIELDS.iter().find(|row| row[..2] == [event, declared]) {
-        return unit_of_type(kind);
-    }
+    // This event has a struct in place of named fields.
+    const OF_JAILING: [&str; 3] = ["AuthorityJailed", "burned", "Tao"];
 
-    match (event, field) {
-        ("AlphaRecycled" | "AlphaBurned" | "StakeLocked", "amount")
-        | ("StakeRemoved", "fee")
-        | ("CollateralLocked" | "MinCollateralSet", "locked" | "total_locked" | "min_locked")
-        | (_, "alpha" | "alpha_in" | "alpha_out" | "amounts" | "incentive" | "score") => Some('α'),
-        (
-            _,
-            "tao" | "tao_in" | "tao_out" | "amount" | "fee" | "refund" | "stake" | "burned" | "moving_price",
-        ) => Some('τ'),
-        ("BasketStakedIn", "value")
-        | (_, "deposit" | "free" | "voice" | "quorum" | "ayes" | "nays" | "daily") => Some('τ'),
-        _ => None,
-    }
+    let declared = if field == "limit_price" { "limit" } else { field };
+    let mut rows = Call::FIELDS.iter().chain(Event::FIELDS).chain([&OF_JAILING]);
+    let [.., kind] = rows.find(|row| row[..2] == [event, declared])?;
+    unit_of_type(kind)
 }
 
 /// The token symbol of a call's argument, if it is an amount. Calls declare stake as alpha, but stake on root is TAO.
