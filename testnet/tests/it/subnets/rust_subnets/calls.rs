@@ -74,7 +74,8 @@ fn parameters_can_change(backend: Backend) -> Result<()> {
     assert!(matches!(net.set_param("colours", "kapa", 1), Err(HarnessError::Param(..))));
     assert!(matches!(net.set_param("colors", "kappa", 1), Err(HarnessError::Unknown { .. })));
 
-    // One way to register must stay open.
+    // One way to register must stay open. At the default difficulty, a miner sometimes finds a proof of work.
+    net.set_param("colours", "difficulty", 1_u64 << 56)?;
     net.set_param("colours", "pow_registration_allowed", true)?;
     net.set_param("colours", "registration_allowed", false)?;
     assert!(matches!(net.add_miner("cleo", "red"), Err(HarnessError::Failed { .. })));
