@@ -1,7 +1,8 @@
 //! The fields of a [`Genesis`] that its file and its hash have as entries of the tables of parameters.
 //!
 //! They were added after the format was fixed, and a map can grow without changing the hashes of stored chains. Only
-//! this file converts between the two forms: `take_entries` after parsing, and `with_entries` before writing or hashing.
+//! this file converts between the two forms: `take_entries` after parsing, and `with_entries` before writing or
+//! hashing.
 
 use super::{Genesis, ParamText, ParamTexts};
 use crate::{

@@ -9,9 +9,9 @@
 //! 4. A server with TLS answers every plain HTTP request with an error that asks for TLS.
 //!
 //! `serve` accepts connections, `Server::handle` does the TLS handshake, `serve_http` runs one connection, and
-//! `handle_request` one request. The counting is done by the API's `connections.rs`. A request is in progress for as long
-//! as its `RequestPermit` exists, so the permit moves into the body of the answer, and a stream keeps its connection
-//! from being idle.
+//! `handle_request` one request. The counting is done by the API's `connections.rs`. A request is in progress for as
+//! long as its `RequestPermit` exists, so the permit moves into the body of the answer, and a stream keeps its
+//! connection from being idle.
 
 pub(crate) mod neurons;
 

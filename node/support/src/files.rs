@@ -18,7 +18,7 @@ pub use write::{create, sync_name, write};
 use rustix::{fs::OFlags, process::geteuid};
 use std::{
     fs::{self, File, Metadata},
-    io::{self, Write},
+    io,
     os::unix::fs::{MetadataExt, OpenOptionsExt},
     path::Path,
 };
@@ -79,9 +79,7 @@ pub fn check_own_folder(path: &Path) -> io::Result<()> {
 /// Replaces a file in one step, or creates it. Several processes may do so at once.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     // The name is hidden, so that a file which a killed process has left does not pass for the user's.
-    let mut new = tempfile::Builder::new().prefix(".taonet-").tempfile_in(path.with_file_name("."))?;
-    new.write_all(bytes)?;
-    new.persist(path)?;
+    write::filled(tempfile::Builder::new().prefix(".taonet-"), path, bytes, 0o600)?.persist(path)?;
     Ok(())
 }
 

@@ -78,6 +78,12 @@ impl Questions {
     /// Reads a user's questions for the subnet with this name. `text` is the content of `file`, if that exists.
     pub fn read(text: &str, file: &Path, subnet: &str) -> Result<Questions, Refusal> {
         let text = text.trim_start_matches('\u{feff}');
+        // TextEdit saves this by default, and its markup would pass for questions.
+        if text.starts_with("{\\rtf") {
+            let remedy = "Save the file as plain text.".to_owned();
+            return Err(Refusal { sentence: "this is rich text (RTF)".to_owned(), remedy });
+        }
+
         let reading = Reading { file, subnet, is_copy: false };
         let read = reading.read(text);
 

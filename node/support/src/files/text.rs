@@ -78,7 +78,11 @@ pub(super) fn at_most(file: &File, limit: u64) -> io::Result<Vec<u8>> {
 pub(super) fn decode(path: &Path, bytes: &[u8]) -> Result<String, FileError> {
     let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
     // Files that were joined with `cat` have a byte order mark at the start of each part.
-    let text = text.replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n");
+    let text = text
+        .trim_start_matches('\u{feff}')
+        .replace("\r\n", "\n")
+        .replace('\r', "\n")
+        .replace("\n\u{feff}", "\n");
 
     let is_wrong =
         |character| character == '\0' || (is_malformed && character == char::REPLACEMENT_CHARACTER);
@@ -154,7 +158,7 @@ mod tests {
             for bytes in encodings(&text) {
                 for cut in [0, 1, bytes.len() / 2] {
                     let Ok(read) = text_of(bytes.get(cut..).unwrap_or_default()) else { continue };
-                    assert!(!read.contains(['\r', '\0']), "{read:?}");
+                    assert!(!read.contains(['\r', '\0']) && !read.starts_with('\u{feff}'), "{read:?}");
                 }
             }
         });

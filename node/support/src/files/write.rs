@@ -4,12 +4,12 @@
 //! is removed. A process that is killed leaves it, under a name that shows what it is: `NAME.XXXXXX.tmp`.
 
 use std::{
-    fs::{self, File, Permissions},
+    fs::{self, File},
     io::{self, Write},
-    os::unix::fs::{MetadataExt, PermissionsExt},
+    os::unix::fs::{MetadataExt, OpenOptionsExt},
     path::Path,
 };
-use tempfile::NamedTempFile;
+use tempfile::{Builder, NamedTempFile};
 
 /// Writes a file that the user has named. An existing file keeps its permissions, and a symbolic link its target.
 /// A device or a pipe, such as `/dev/stdout`, is written directly.
@@ -50,6 +50,11 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 /// # Errors
 /// `AlreadyExists` if the name is taken; that file stays as it is.
 pub fn create(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
+    // A taken name is reported even if nothing can be written.
+    if path.symlink_metadata().is_ok() {
+        return Err(io::Error::new(io::ErrorKind::AlreadyExists, "the file already exists"));
+    }
+
     temporary(path, bytes, mode)?.persist_noclobber(path)?;
     Ok(())
 }
@@ -74,15 +79,24 @@ pub fn sync_name(path: &Path) -> io::Result<()> {
 fn temporary(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NamedTempFile> {
     // A long name is cut, so that the additions fit into the 255 bytes of a name.
     let prefix = format!("{:.50}.", path.file_name().unwrap_or_default().to_string_lossy());
-    let mut new = tempfile::Builder::new()
-        .prefix(&prefix)
-        .suffix(".tmp")
-        .permissions(Permissions::from_mode(mode))
-        .tempfile_in(path.with_file_name("."))?;
+    let new = filled(Builder::new().prefix(&prefix).suffix(".tmp"), path, bytes, mode)?;
 
     // Network file systems report a full disk only when the file is synced.
-    new.write_all(bytes)?;
     new.as_file().sync_all()?;
+    Ok(new)
+}
+
+/// Creates a file beside `path`, with a name from `names`. Unlike tempfile's own errors, these do not show that name,
+/// which means nothing to the user.
+pub(super) fn filled(
+    names: &Builder<'_, '_>,
+    path: &Path,
+    bytes: &[u8],
+    mode: u32,
+) -> io::Result<NamedTempFile> {
+    let open = |new: &Path| File::options().write(true).create_new(true).mode(mode).open(new);
+    let new = names.make_in(path.with_file_name("."), open)?;
+    new.as_file().write_all(bytes)?;
     Ok(new)
 }
 
@@ -113,6 +127,8 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let long = folder.path().join("x".repeat(256));
         write(&long, b"text").expect_err("the temporary file cannot get this name");
+        let missing = write(&folder.path().join("no/file"), b"text").expect_err("there is no such folder");
+        assert!(!missing.to_string().contains(".tmp"), "{missing}");
         write(folder.path(), b"text").expect_err("a folder");
         assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
     }

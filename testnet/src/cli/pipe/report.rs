@@ -102,7 +102,6 @@ fn record_block(
         let explained = epoch(&trace, &before, subnet.netuid, 0, names);
         before.finish()?;
         explained.map_err(|error| match error {
-            // The epoch's turn has come, but it did not run.
             HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, "Choose another block."),
             _ => of_harness(error),
         })
@@ -110,5 +109,6 @@ fn record_block(
 
     recording.add_marks(marks(height, &events, &|account| names.of(account)));
     let errors = recording.block(height, runtime, &subnets, explain);
+    // An epoch is left out if it did not run, or if the node no longer has the state before it.
     errors.into_iter().find(|error| error.code != Code::NotFound).map_or(Ok(()), Err)
 }

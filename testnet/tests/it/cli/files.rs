@@ -57,7 +57,7 @@ fn a_network_file_means_the_same_however_it_is_saved() {
     }
     write(&home, "n.toml", b"seed = 1\n# Zo\xeb\n");
     for words in ["up --setup n.toml", "up --fork n.toml", "scenario check n.toml", "compare n.toml"] {
-        refused(&home, words, &["n.toml, line 2", "Latin-1", "UTF-8"]);
+        refused(&home, words, &["n.toml, line 2", "not text in UTF-8", "Save the file"]);
     }
 }
 

@@ -170,6 +170,12 @@ fn fuzzed_questions_are_read_or_refused() {
 }
 
 #[test]
+fn rich_text_is_refused() {
+    let text = "{\\rtf1\\ansi Paris capital of France?\\\nRome capital of Italy?}\n";
+    assert!(read("q.rtf", text).is_err_and(|error| error.contains("rich text")));
+}
+
+#[test]
 fn a_fence_of_markdown_is_named() {
     for (file, text) in FORMS {
         for (open, close) in [("```", "```"), ("```csv", "```"), ("~~~ text", "~~~")] {
