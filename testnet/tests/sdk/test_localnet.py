@@ -152,7 +152,7 @@ def test_an_axon_at_loopback_is_refused_until_taonet_starts_a_program(run, port,
 
     with run("True"), bt.Subtensor(f"ws://127.0.0.1:{port}") as client:
         client.execute(bt.RegisterSubnet(), BOB).raise_for_failure()
-        assert "BT_AXON_EXTERNAL_IP='127.0.0.2'" in taonet("run").stdout
+        assert "BT_AXON_EXTERNAL_IP=127.0.0.2\n" in taonet("run").stdout
         serve = bt.ServeAxon(netuid=2, ip="127.0.0.1", port=8091)
         assert client.execute(serve, BOB).error.name == "InvalidIpAddress"
         assert "now accepts axons at 127.0.0.1" in taonet("run -- true").stderr
