@@ -61,7 +61,7 @@ impl<T: Copy + Default + Display + PartialEq + FromStr<Err = ParseIntError>> Spe
             GenesisError::new(
                 format!("{table}.{key}"),
                 format!("invalid value {text}: {why}"),
-                "Use an integer.",
+                "Use an integer in quotes, without a unit. An amount is in RAO.",
             )
         })?;
         Ok(Spelled { value, text: Some(text) })
