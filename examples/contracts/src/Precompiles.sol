@@ -7,6 +7,8 @@ interface IStaking {
     function addStake(bytes32 hotkey, uint256 rao, uint256 netuid) external;
     function removeStake(bytes32 hotkey, uint256 alpha, uint256 netuid) external;
     function getStake(bytes32 hotkey, bytes32 coldkey, uint256 netuid) external view returns (uint256);
+    function claimRootWithHotkey(bytes32 hotkey) external;
+    function getUnclaimedRootTaoByHotkey(bytes32 coldkey, bytes32 hotkey) external view returns (uint256);
 }
 
 interface IMetagraph {

@@ -5,11 +5,11 @@ import {ERC20, ERC4626, Math} from "@openzeppelin/contracts/token/ERC20/extensio
 import {ACCOUNTS, EXISTENTIAL_DEPOSIT, RAO, STAKING} from "./Precompiles.sol";
 import {WrappedTao} from "./WrappedTao.sol";
 
-/// A vault that stakes its deposits on root with one validator. The chain claims the dividends by itself, and each
-/// claim raises the price of a share. Deposits and withdrawals must be at least the network's `min_stake`.
+/// A vault that stakes its deposits on root with one validator. Each claim of its dividends raises the price of a
+/// share. Deposits and withdrawals must be at least the network's `min_stake`.
 /// Choose a validator that is no authority: after a slash, the vault stops until somebody sends it the loss.
-/// Holders can lose dividends in two ways: a deposit just before a claim gets a part of that claim, and after a hotkey
-/// swap a stranger who gives the vault `lastStake` can make it leave the true stake behind.
+/// Holders can lose dividends in two ways: a deposit gets a part of those that could not be claimed yet, and after a
+/// hotkey swap a stranger who gives the vault `lastStake` can make it leave the true stake behind.
 contract StakedTao is ERC4626 {
     uint256 private constant ROOT = 0;
     /// A stake is a share of a pool, so it can seem a little smaller when others stake.
@@ -26,6 +26,33 @@ contract StakedTao is ERC4626 {
     }
 
     receive() external payable {}
+
+    /// Adds the vault's part of the validator's basket to its stake. Under runtime 425, the chain does this by itself.
+    function claim() public {
+        if (STAKING.getUnclaimedRootTaoByHotkey(coldkey, hotkey) > 0) STAKING.claimRootWithHotkey(hotkey);
+    }
+
+    // Whoever enters or leaves claims first, so that the price of the shares includes the dividends.
+
+    function deposit(uint256 assets, address receiver) public override returns (uint256) {
+        claim();
+        return super.deposit(assets, receiver);
+    }
+
+    function mint(uint256 shares, address receiver) public override returns (uint256) {
+        claim();
+        return super.mint(shares, receiver);
+    }
+
+    function withdraw(uint256 assets, address receiver, address owner) public override returns (uint256) {
+        claim();
+        return super.withdraw(assets, receiver, owner);
+    }
+
+    function redeem(uint256 shares, address receiver, address owner) public override returns (uint256) {
+        claim();
+        return super.redeem(shares, receiver, owner);
+    }
 
     /// Reverts after the validator has swapped its hotkey, so that nobody gets shares of a vault that seems empty.
     function totalAssets() public view override returns (uint256) {
