@@ -109,6 +109,19 @@ fn a_restart_applies_the_users_edits_and_keeps_what_the_program_has_saved() {
 }
 
 #[test]
+fn the_networks_of_another_taonet_home_in_the_project_are_not_copied() {
+    let user = User::new();
+    for line in [&format!("{UP} other"), "down --keep other"] {
+        let done = user.command(line).env("TAONET_HOME", user.original(".taonet")).output();
+        assert!(done.expect("taonet runs").status.success(), "{line}");
+    }
+
+    user.run(&format!("{UP} lab"));
+    assert!(user.original(".taonet/other/genesis.toml").exists());
+    assert!(!user.stored("lab/m/workdir/.taonet/other").exists());
+}
+
+#[test]
 fn an_update_does_not_follow_a_link_that_a_program_has_made() {
     let user = User::with_network();
     let elsewhere = user.home.path().join("elsewhere");

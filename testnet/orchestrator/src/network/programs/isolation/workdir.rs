@@ -29,6 +29,7 @@ use crate::{
         stored::{
             folders::{set_aside, unwritable},
             layout::{IsolationDir, NetworkDir},
+            ownership,
             record::{NetworkRecord, NeuronRecord},
         },
     },
@@ -311,7 +312,8 @@ fn private_paths(record: &NetworkRecord) -> impl Fn(&Path) -> bool {
     move |path| {
         let is_network = path.parent() == networks && NetworkDir::at(path).record().exists();
         let is_wallet = wallets.as_ref().is_some_and(|wallets| path.starts_with(wallets));
-        Some(path) == networks || path == trash || is_network || is_wallet
+        // The project may also hold the networks of another `TAONET_HOME`, since each test has its own.
+        Some(path) == networks || path == trash || is_network || is_wallet || ownership::is_ours(path)
     }
 }
 
