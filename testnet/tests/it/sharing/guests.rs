@@ -4,10 +4,10 @@ mod lost_quorum;
 
 use crate::{
     network::resume::{column, status},
-    sharing::joining::{Background, free_address, level, with_client},
+    sharing::joining::{Background, free_address, level},
     support::{
         clock::Library,
-        home::{Home, nodes, number, ps, refused, run, text, until},
+        home::{Home, nodes, number, ps, refused, run, text, until, with_client},
     },
 };
 use rustix::process::{Pid, Signal, kill_process};

@@ -4,7 +4,7 @@ mod addresses;
 mod exported;
 mod restoring;
 
-use crate::support::home::{Home, TAONET, nodes, number, text, until};
+use crate::support::home::{Home, TAONET, nodes, number, text, until, with_client};
 use serde_json::Value;
 use std::{
     fs::{self, File},
@@ -14,7 +14,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 use taonet_api::{
-    ApiError, Client,
+    ApiError,
     proto::{Production, RevertRequest, mine_request::Until},
     secrets::save_key,
 };
@@ -97,11 +97,6 @@ pub(crate) fn status(rpc: &str) -> Value {
 pub(crate) fn level(owner: &Home, rpc: &str) {
     let is_level = || status(rpc)["hash"] == owner.node_status()["hash"];
     until("the colleague has the owner's block", is_level);
-}
-
-pub(crate) fn with_client<T>(rpc: &str, work: impl AsyncFnOnce(Client) -> T) -> T {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(async { work(Client::connect(rpc).await.expect("it answers")).await })
 }
 
 fn assert_controls_nothing(rpc: &str) {

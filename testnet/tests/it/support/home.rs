@@ -230,3 +230,8 @@ fn has_python() -> bool {
     let new_enough = "import sys; sys.exit(sys.version_info < (3, 9))";
     Command::new("python3").args(["-c", new_enough]).status().is_ok_and(|status| status.success())
 }
+
+pub(crate) fn with_client<T>(rpc: &str, work: impl AsyncFnOnce(Client) -> T) -> T {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    runtime.block_on(async { work(Client::connect(rpc).await.expect("it answers")).await })
+}

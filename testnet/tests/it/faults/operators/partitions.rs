@@ -4,8 +4,7 @@ use super::{FUND, is_one_chain, network, talk};
 use crate::{
     faults::accidents::{ends, spawn},
     network::resume::{column, status},
-    sharing::joining::with_client,
-    support::home::{Home, number, run, text, until},
+    support::home::{Home, number, run, text, until, with_client},
 };
 use serde_json::json;
 use taonet_api::proto::mine_request::Until;

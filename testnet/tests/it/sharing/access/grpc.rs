@@ -1,7 +1,7 @@
 //! The rows for gRPC.
 
 use super::{Network, Role, Row};
-use crate::sharing::joining::{run, with_client};
+use crate::{sharing::joining::run, support::home::with_client};
 use std::{collections::BTreeSet, fs, path::Path};
 use taonet_api::{
     ApiError, Client,

@@ -4,8 +4,8 @@
 use super::{Shared, signal};
 use crate::{
     network::resume::{column, status},
-    sharing::joining::{self, Background, level, with_client},
-    support::home::{Home, nodes, number, refused, run, said, text, until},
+    sharing::joining::{self, Background, level},
+    support::home::{Home, nodes, number, refused, run, said, text, until, with_client},
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};

@@ -2,10 +2,10 @@
 
 use super::{Export, own_hosts};
 use crate::{
-    sharing::joining::{Background, status, with_client},
+    sharing::joining::{Background, status},
     support::{
         clock::Library,
-        home::{number, until},
+        home::{number, until, with_client},
     },
 };
 

@@ -2,8 +2,8 @@
 
 use super::{Export, own_hosts};
 use crate::{
-    sharing::joining::{Background, status, with_client},
-    support::home::{number, said, text, until},
+    sharing::joining::{Background, status},
+    support::home::{number, said, text, until, with_client},
 };
 use serde_json::json;
 use std::{fs, process::Command};
