@@ -68,6 +68,10 @@ if IS_11:
             net = taonet.up("subnet.toml", env={"PATH": PATH})
             net.checkpoint("start")
             net.epochs(2)
+
+            # A client whose transaction is on its way during a revert waits for the next block, which waits for it.
+            epoch = net.height
+            net.until(lambda: net["judge"].last_update >= epoch)
             net.revert("start")
             net.epochs(3)
             assert net["smart"].incentive > net["lazy"].incentive
