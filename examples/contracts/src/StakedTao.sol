@@ -7,6 +7,7 @@ import {WrappedTao} from "./WrappedTao.sol";
 
 /// A vault that stakes its deposits on root with one validator. Each claim of its dividends raises the price of a
 /// share. Deposits and withdrawals must be at least the network's `min_stake`.
+/// Unlike ERC-4626, its previews are exact only right after `claim`, because they leave out unclaimed dividends.
 /// Choose a validator that is no authority: after a slash, the vault stops until somebody sends it the loss.
 /// Holders can lose dividends in two ways: a deposit gets a part of those that could not be claimed yet, and after a
 /// hotkey swap a stranger who gives the vault `lastStake` can make it leave the true stake behind.
