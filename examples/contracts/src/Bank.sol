@@ -2,6 +2,7 @@
 pragma solidity ^0.8.24;
 
 import {ERC20, ERC4626, IERC20, Math, SafeERC20} from "@openzeppelin/contracts/token/ERC20/extensions/ERC4626.sol";
+import {StakedTao} from "./StakedTao.sol";
 
 /// Lends its deposits of wrapped TAO against stTAO. The collateral is worth what its vault pays, so it needs no oracle.
 contract Bank is ERC4626 {
@@ -19,7 +20,7 @@ contract Bank is ERC4626 {
     /// Percent of the debt that a liquidator gets as collateral.
     uint256 private constant REWARD = 105;
 
-    ERC4626 public immutable vault;
+    StakedTao public immutable vault;
     /// Simple interest, in percent a year.
     uint256 public immutable rate;
     mapping(address => Loan) public loans;
@@ -27,12 +28,18 @@ contract Bank is ERC4626 {
     uint256 private lent;
     uint256 private lentSince;
 
-    constructor(ERC4626 stTao, uint256 percentAYear) ERC20("Bank share", "bTAO") ERC4626(IERC20(stTao.asset())) {
+    constructor(StakedTao stTao, uint256 percentAYear) ERC20("Bank share", "bTAO") ERC4626(IERC20(stTao.asset())) {
         (vault, rate) = (stTao, percentAYear);
     }
 
     function totalAssets() public view override returns (uint256) {
         return super.totalAssets() + lent + interest(lent * block.timestamp - lentSince);
+    }
+
+    /// What is lent cannot be withdrawn. `maxWithdraw` follows from this.
+    function maxRedeem(address owner) public view override returns (uint256) {
+        if (lent == 0) return balanceOf(owner);
+        return Math.min(balanceOf(owner), convertToShares(super.totalAssets()));
     }
 
     function debtOf(address borrower) public view returns (uint256) {
@@ -47,7 +54,7 @@ contract Bank is ERC4626 {
     function borrow(uint256 amount, uint256 collateral) external {
         require(loans[msg.sender].since == 0, "repay the last loan first");
         loans[msg.sender] = Loan(collateral, amount, block.timestamp);
-        require(isCovered(msg.sender), "the collateral is too small");
+        require(isCoveredAfterClaim(msg.sender), "the collateral is too small");
         lent += amount;
         lentSince += amount * block.timestamp;
         IERC20(vault).safeTransferFrom(msg.sender, address(this), collateral);
@@ -59,7 +66,7 @@ contract Bank is ERC4626 {
     }
 
     function liquidate(address borrower) external {
-        require(!isCovered(borrower), "the loan is covered");
+        require(!isCoveredAfterClaim(borrower), "the loan is covered");
         close(borrower, Math.min(vault.convertToShares(debtOf(borrower) * REWARD / 100), loans[borrower].collateral));
     }
 
@@ -67,6 +74,13 @@ contract Bank is ERC4626 {
         // The first holder could make a share so expensive by a gift that rounding takes the deposits of others.
         require(shares >= 1e6, "the deposit buys too few shares");
         super._deposit(caller, receiver, assets, shares);
+    }
+
+    /// A claim can bring dividends that no view shows yet.
+    function isCoveredAfterClaim(address borrower) private returns (bool) {
+        if (isCovered(borrower)) return true;
+        vault.claim();
+        return isCovered(borrower);
     }
 
     /// The caller pays the debt and gets `reward` of the collateral; the borrower gets the rest.

@@ -45,12 +45,52 @@ async function wrapped() {
   return wtao;
 }
 
-async function staked(validator) {
+async function staked(validator, amount = 100n * TAO) {
   const wtao = await wrapped();
   const vault = await deploy('StakedTao', wtao, validator, existential);
   await approve(wtao, vault);
-  await mined(vault.deposit(100n * TAO, alice));
+  await mined(vault.deposit(amount, alice));
   return [wtao, vault];
+}
+
+/** Starts a network, and points all helpers at it. */
+async function start(...options) {
+  provider?.destroy();
+  const { ethereum, ...started } = await taonet('up', '-d', '--bare', '--sdk-port', '0', ...options);
+  [url, page] = [ethereum.url, started.page];
+  sdkUrl = started.network.nodes[0].substrate.replace('ws', 'http');
+  provider = new ethers.JsonRpcProvider(url, ethereum.chain_id, { cacheTimeout: -1, pollingInterval: 100 });
+  [alice, bob] = ethereum.accounts.map(account => new ethers.Wallet(account.key, provider));
+  Object.assign(process.env, { ETH_RPC_URL: url, KEY: alice.privateKey });
+  hotkey = await read(0x802, 'getHotkey(uint16,uint16)', 'bytes32', 1, 0);
+}
+
+const warp = epochs => run('taonet', ['dev', 'warp', '--epochs', `${epochs}`]);
+
+/** Returns a function that mines until the next block is `offset` blocks after the next epoch's. */
+async function epochClock() {
+  await warp(1);
+  const last = await provider.getBlockNumber();
+  await warp(1);
+  const tempo = await provider.getBlockNumber() - last;
+  return async offset => {
+    const now = await provider.getBlockNumber();
+    const blocks = tempo - (now - last) % tempo + offset - 1;
+    if (blocks !== 0) await run('taonet', ['dev', 'mine', `${blocks < 0 ? blocks + tempo : blocks}`]);
+  };
+}
+
+/** Redeems all shares of `who`, and returns what they paid. */
+async function leave(vault, who) {
+  const { logs } = await mined(vault.connect(who).redeem(await vault.balanceOf(who), who, who));
+  return logs.find(log => log.eventName === 'Withdraw').args.assets;
+}
+
+async function bankOf(wtao, vault, rate) {
+  const bank = await deploy('Bank', vault, rate);
+  for (const token of [wtao, vault, wtao.connect(bob)]) await approve(token, bank);
+  await mined(bank.deposit(200n * TAO, alice));
+  return bank;
 }
 
 describe('contracts', () => {
@@ -61,13 +101,7 @@ describe('contracts', () => {
     process.chdir(project);
     Object.assign(process.env, { HOME: folder, TAONET_HOME: `${folder}/home`, NO_COLOR: '1' });
     await run('node_modules/.bin/forge', ['build']);
-    const { ethereum, ...started } = await taonet('up', '-d', '--bare', '--nodes', '2', '--sdk-port', '0');
-    [url, page] = [ethereum.url, started.page];
-    sdkUrl = started.network.nodes[0].substrate.replace('ws', 'http');
-    provider = new ethers.JsonRpcProvider(url, ethereum.chain_id, { cacheTimeout: -1, pollingInterval: 100 });
-    [alice, bob] = ethereum.accounts.map(account => new ethers.Wallet(account.key, provider));
-    Object.assign(process.env, { ETH_RPC_URL: url, KEY: alice.privateKey });
-    hotkey = await read(0x802, 'getHotkey(uint16,uint16)', 'bytes32', 1, 0);
+    await start('--nodes', '2');
   });
 
   after(async () => {
@@ -125,9 +159,7 @@ describe('contracts', () => {
 
   it('the bank lends against stTAO, and lets others close a loan that is not covered', async () => {
     const [wtao, vault] = await staked(hotkey);
-    const bank = await deploy('Bank', vault, 1_000_000);
-    for (const token of [wtao, vault, wtao.connect(bob)]) await approve(token, bank);
-    await mined(bank.deposit(200n * TAO, alice));
+    const bank = await bankOf(wtao, vault, 1_000_000);
     await mined(bank.borrow(10n * TAO, 100n * TAO));
     await assert.rejects(bank.liquidate(alice), { reason: 'the loan is covered' });
     await mined(bank.repay());
@@ -139,12 +171,27 @@ describe('contracts', () => {
     assert(taken > 78n * TAO && taken + left === 100n * TAO && await bank.totalAssets() > 200n * TAO);
   });
 
-  it('a gift to an empty vault takes no later deposit', async () => {
+  it('the bank offers only what is not lent', async () => {
+    const bank = await bankOf(...await staked(hotkey), 0);
+    await mined(bank.borrow(70n * TAO, 100n * TAO));
+    assert.deepEqual([await bank.maxWithdraw(alice), await bank.maxRedeem(alice)], [130n * TAO, 130n * TAO]);
+    await mined(bank.withdraw(130n * TAO, alice, alice));
+    await mined(bank.repay());
+    assert.equal(await leave(bank, alice), 70n * TAO);
+  });
+
+  it('a gift to an empty or nearly empty vault takes no later deposit', async () => {
     const wtao = await wrapped();
     const vault = await deploy('StakedTao', wtao, hotkey, existential);
-    for (const target of [vault, await deploy('Bank', vault, 5)]) {
+    const bank = await deploy('Bank', vault, 5);
+    for (const target of [vault, bank]) {
       await approve(wtao, target);
       await mined(wtao.transfer(target, 20n * TAO));
+    }
+    await mined(vault.deposit(9n * TAO, alice));
+    await mined(vault.redeem(9n * TAO - 1n, alice, alice));
+    await mined(wtao.transfer(vault, 20n * TAO));
+    for (const target of [vault, bank]) {
       await assert.rejects(target.deposit(9n * TAO, alice), { reason: 'the deposit buys too few shares' });
     }
   });
@@ -368,5 +415,120 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
     ]) assert.match((await (await post(body)).json()).error.message, error);
     const long = request('eth_call', { data: '0x620800005ffd' });
     assert.match((await (await post(`[${long},${long}]`)).json())[1].error.message, /too long/);
+  });
+
+  // These replace the network, so they come last. Each transaction makes one block.
+  for (const runtime of ['495', '425']) describe(`dividends under runtime ${runtime}`, () => {
+    let nearEpoch;
+
+    before(async () => {
+      await run('taonet', ['down']);
+      await start('--nodes', '1', '--blocks', 'instant', '--runtime', runtime);
+      for (const who of [alice, bob]) await run('taonet', ['dev', 'fund', who.address, '100000']);
+      // Automatic claims are drawn at random. Without them, a view sees the least.
+      if (runtime === '425') await run('taonet', ['dev', 'set-param', 'network', 'num_root_claims', '0']);
+      await warp(10);
+      nearEpoch = await epochClock();
+    });
+
+    /** A vault in which Alice has just staked `amount`, and Bob can deposit 4,000 TAO. */
+    async function visitable(amount) {
+      await nearEpoch(3);
+      const [wtao, vault] = await staked(hotkey, amount);
+      await mined(wtao.connect(bob).deposit({ value: 4000n * TAO }));
+      await approve(wtao.connect(bob), vault);
+      return [wtao, vault];
+    }
+
+    // What 10 TAO earn in an epoch is below the threshold of a claim.
+    for (const [tao, offset] of [[100n, -1], [100n, 0], [100n, 1], [10n, 5]]) {
+      it(`a holder of ${tao} TAO loses nothing to a deposit ${offset} blocks after an epoch`, async () => {
+        const [, vault] = await visitable(tao * TAO);
+        const [, undisturbed] = await staked(hotkey);
+        await nearEpoch(offset);
+        await mined(vault.connect(bob).deposit(4000n * TAO, bob));
+        // Bob's own dividends lift the small ones over the threshold.
+        if (tao === 10n) await nearEpoch(5);
+        const paid = await leave(vault, bob);
+        if (tao === 100n && offset >= 0) assert(paid <= 4000n * TAO, `Bob got ${paid}`);
+
+        const earned = await leave(vault, alice) - tao * TAO;
+        const due = (await leave(undisturbed, alice) - 100n * TAO) * tao / 100n;
+        assert(due > 0n && earned > due * 99n / 100n, `Alice earned ${earned} of ${due}`);
+      });
+    }
+
+    it('a later depositor who stays earns', async () => {
+      const [, vault] = await visitable(100n * TAO);
+      await warp(1);
+      await mined(vault.connect(bob).deposit(100n * TAO, bob));
+      await warp(3);
+      assert(await leave(vault, bob) > 100n * TAO);
+    });
+
+    if (runtime === '425') it('a deposit that would get the dividends of several epochs is refused', async () => {
+      const [, vault] = await visitable(100n * TAO);
+      await warp(3);
+      await assert.rejects(vault.connect(bob).deposit(TAO, bob), { reason: 'dividends are waiting; call claim first' });
+      await mined(vault.claim());
+      await mined(vault.connect(bob).deposit(TAO, bob));
+    });
+
+    it('the last holder can leave dividends that are too small to claim, and the vault goes on', async () => {
+      const [, vault] = await visitable(10n * TAO);
+      await nearEpoch(5);
+      assert(await leave(vault, alice) >= 10n * TAO - RAO);
+      await mined(vault.connect(bob).deposit(TAO, bob));
+      assert(await leave(vault, bob) >= TAO - RAO);
+    });
+
+    it('previews are exact for a deposit, and close but never too good for a withdrawal', async () => {
+      const [, vault] = await visitable(100n * TAO);
+      const amount = 100n * TAO;
+      // A simulated call sees the state of the last block.
+      for (const offset of [8, 2, 1, 0]) {
+        await nearEpoch(10);
+        await mined(vault.claim());
+        await nearEpoch(offset);
+        assert.equal(await vault.previewDeposit(amount), await vault.deposit.staticCall(amount, alice));
+        assert.equal(await vault.previewMint(amount), await vault.mint.staticCall(amount, alice));
+        const gaps = [
+          await vault.redeem.staticCall(amount, alice, alice) - await vault.previewRedeem(amount),
+          await vault.previewWithdraw(amount) - await vault.withdraw.staticCall(amount, alice, alice),
+        ];
+        // A withdrawal also gets the dividends that no view shows yet.
+        const areAllVisible = runtime === '495' && offset === 8;
+        assert(gaps.every(gap => gap >= 0n && (!areAllVisible || gap < 2000n * RAO)), `${offset}: ${gaps}`);
+      }
+      await mined(vault.withdraw(await vault.maxWithdraw(alice), alice, alice));
+    });
+
+    it('the bank counts dividends that are not claimed', async () => {
+      const [wtao, vault] = await visitable(100n * TAO);
+      const bank = await bankOf(wtao, vault, 0);
+      // Only the dividends of the epoch in its own block cover this loan. An estimate of gas does not see them.
+      await nearEpoch(0);
+      await mined(bank.borrow(75n * TAO + 100_000n * RAO, 100n * TAO, { gasLimit: 2e6 }));
+      await mined(bank.repay());
+
+      await warp(3);
+      await nearEpoch(8);
+      const most = await vault.redeem.staticCall(100n * TAO, alice, alice) * 3n / 4n;
+      await assert.rejects(bank.borrow(most + 1000n * RAO, 100n * TAO), { reason: 'the collateral is too small' });
+      await mined(bank.borrow(most, 100n * TAO));
+      assert(await bank.isCovered(alice));
+    });
+
+    it('the bank liquidates no loan that dividends cover', async () => {
+      const [wtao, vault] = await visitable(100n * TAO);
+      // The interest is less than the dividends.
+      const bank = await bankOf(wtao, vault, 5);
+      await mined(bank.borrow(75n * TAO, 100n * TAO));
+      for (const offset of [1, 2, 8]) {
+        await nearEpoch(offset);
+        assert(await bank.debtOf(alice) > 75n * TAO);
+        await assert.rejects(bank.connect(bob).liquidate.staticCall(alice), { reason: 'the loan is covered' });
+      }
+    });
   });
 });
