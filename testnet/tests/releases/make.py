@@ -14,6 +14,9 @@ The result is `stored.tar.xz` in the release's folder:
     story.toml      what `taonet scenario new` wrote
     reported.json   commands, each with what the released program answered
 
+Since 0.11.0, `project.tar.xz` has a user's home with a project, and a kept network whose program has saved files. The
+paths in it begin with /FOLDER.
+
 This script and story.txt are for the newest release; fixtures are never made again. Those of 6c52541 were written by
 the next commit, c036c0e. It has the same formats, and uses the system's RocksDB.
 """
@@ -174,6 +177,15 @@ def step_deposit() -> None:
     PLACES["block"].append(taonet("query status")["height"])
 
 
+def step_tip() -> None:
+    """Pays a tip with a transfer."""
+    with SubstrateInterface(network["nodes"][0]["substrate"]) as chain:
+        call = chain.compose_call("Balances", "transfer_keep_alive", {"dest": PLACES["coldkey"][-1], "value": 1})
+        signed = chain.create_signed_extrinsic(call, Keypair.create_from_uri("//Wallet"), tip=10**8)
+        assert chain.submit_extrinsic(signed, wait_for_inclusion=True).is_success
+    PLACES["block"].append(taonet("query status")["height"])
+
+
 def step_lag():
     """Leaves n1 behind, as a node is that was killed, or that was stopped just before a block."""
     taonet("net kill n1")
@@ -317,6 +329,33 @@ def start_from(part, options):
         taonet("down")
 
 
+def keep_project(folder: Path) -> None:
+    """Runs the program of the release's folder `project` once, and packs the user's home with the network."""
+    project = shutil.copytree(RELEASE / "project", folder / "subnet")
+    # taonet compares times to the nanosecond, and an archive rounds them.
+    for file in project.rglob("*"):
+        os.utime(file, (10**9, 10**9))
+
+    user = {"PATH": f"{PROGRAM.parent}:{os.defpath}", "HOME": str(folder), "TAONET_HOME": str(folder / "home")}
+    try:
+        start = [PROGRAM, *"up --detach --name lab --sdk-port 0 --setup subnet.toml".split()]
+        subprocess.run(start, cwd=project, env=user, check=True)
+    finally:
+        subprocess.run([PROGRAM, "down", "--keep", "lab"], env=user, check=True)
+
+    def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
+        entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
+        entry.linkname = entry.linkname.replace(str(folder), "/FOLDER")
+        return None if re.search(r"/(LOG.*|log)$", entry.name) else entry
+
+    root = folder / "home/lab/.isolation/workdir/root"
+    os.renames(root / folder.relative_to("/"), root / "FOLDER")
+    for file in folder.rglob("*.json"):
+        file.write_text(file.read_text().replace(str(folder), "/FOLDER"))
+    with tarfile.open(RELEASE / "project.tar.xz", "w:xz") as archive:
+        archive.add(folder, ".", filter=anonymous)
+
+
 def pack(folder):
     """Packs the files without logs, and without the paths and the owner that they have on this computer."""
     Path("reported.json").write_text(json.dumps(reported))
@@ -356,3 +395,6 @@ with tempfile.TemporaryDirectory() as temporary:
     subprocess.run([PROGRAM, "scenario", "new", "story", "--like", "clipping"], check=True)
     record("scenario", "scenario run story.toml")
     pack(str(Path.cwd()))
+
+with tempfile.TemporaryDirectory() as temporary:
+    keep_project(Path(temporary).resolve())
