@@ -1,8 +1,8 @@
 # make up          install what is missing, build, and start the demo network; ARGS replaces --preset demo
 # make test        the main tests; ARGS=WORD runs those with that word in their name
 #                  SUITE=NAME runs another suite instead. docs/contributing/testing.md says what each checks and needs:
-#                    in .ci/run  exhaustive alone widths last-release page python lessons launch model localnet sdk
-#                                contracts hosts
+#                    in .ci/run  exhaustive alone widths last-release page python lessons launch unpinned model
+#                                localnet sdk contracts hosts
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations
 # make check       only check that the code compiles; ARGS=--all-targets includes the tests
@@ -44,7 +44,7 @@ bench-%:
 test-main test-exhaustive test-alone test-widths test-last-release: setup-tests
 test-install test-ethereum test-storm-operators test-fuzz test-soak bench-contracts bench-instructions: setup
 test-page test-sdk test-contracts test-hosts test-cluster test-neuron test-compare-sdk test-scenarios bench-page: debug
-test-last-release test-python test-lessons test-launch test-model: wheel
+test-last-release test-python test-lessons test-launch test-unpinned test-model: wheel
 bench-main bench-instant bench-python bench-audit bench-history: wheel
 test-storm bench-load: build
 test-localnet: localnet-files

@@ -1,4 +1,4 @@
-# The other tests pin their clients. This one shows each week whether the newest SDK installs and works.
+# Shows each week, even if nothing has changed here, whether the newest SDKs install and work.
 name: newest-sdk
 on:
   schedule:
@@ -17,4 +17,6 @@ jobs:
         with:
           python-version: "3.12"
       - run: rustup update stable && rustup default stable
-      - run: make test SUITE=sdk ARGS=unpinned
+      - run: |
+          make test SUITE=unpinned WHEEL_PROFILE=dev \
+            ARGS='test_timelocks.py test_reverts.py test_own_process.py test_in_a_test.py'

@@ -81,7 +81,12 @@ impl NodeConfig {
         let mut settings = Settings::load(&dir.join(FILE_NAME))?;
         old_files::quic_to_tcp(&mut settings.p2p, &dir.join(FILE_NAME));
 
-        let genesis = load_genesis(&dir.join(&settings.genesis))?;
+        let genesis_file = dir.join(&settings.genesis);
+        let genesis = load_genesis(&genesis_file)?;
+        if !dir.join(DATABASE_NAME).exists() {
+            note_readings(&genesis_file)?;
+        }
+
         let key = load_key(&dir.join(&settings.key))?;
         Ok(NodeConfig { dir: dir.into(), settings, genesis, key })
     }
@@ -116,15 +121,21 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     }
 
     let text = read_genesis(file)?;
-    for remark in taonet_chain::genesis::spellings::remarks(&text, true) {
-        taonet_support::logging::print_note(&format!("note: {}, {remark}", file.display()));
-    }
-
     Genesis::from_toml(&text).map_err(|GenesisError { line, field, sentence, remedy }| {
         let sentence = pasted(&text).map_or(sentence, str::to_owned);
         let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
         Error::config_at(file, line, sentence, remedy)
     })
+}
+
+/// Says how the doubtful values of a genesis are read. The advice that follows in a remark is left out: the hash covers
+/// the spelling of values, so after an edit the node would refuse its own database, and its peers.
+fn note_readings(file: &Path) -> Result<(), Error> {
+    for remark in taonet_chain::genesis::spellings::remarks(&read_genesis(file)?, true) {
+        let reading = remark.split("; ").flat_map(|part| part.split(". ")).next().unwrap_or_default();
+        taonet_support::logging::print_note(&format!("note: {}, {reading}", file.display()));
+    }
+    Ok(())
 }
 
 /// Reads a text file. `if_missing` is the advice for the error that the file does not exist.

@@ -33,7 +33,7 @@ mod operations;
 mod rpc;
 pub mod store;
 
-pub use driver::last_signed::last_signed_in;
+pub use driver::last_signed::{last_signed_in, read_last_signed};
 pub use endpoints::{page, substrate};
 pub use operations::{calls::inner::find_call, directory, health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};

@@ -21,13 +21,12 @@ impl Version {
         numbers.collect::<Option<Vec<u16>>>()?.try_into().ok().map(Version)
     }
 
-    /// The agent version of a node of this release. Version 0.10.0 sends announcements of its reach, questions for
-    /// reports and the messages for healing only to a peer that lists the three words.
+    /// The agent version of a node of this release.
     pub(crate) fn agent_version(self) -> String {
-        format!("taonet/{self} reach report healing")
+        format!("taonet/{self}")
     }
 
-    /// The version in a peer's agent version, which every release sends.
+    /// The version in a peer's agent version, which every release sends. Words after it are ignored.
     pub(crate) fn named_in(agent_version: &str) -> Option<Version> {
         Version::parse(agent_version.strip_prefix("taonet/")?.split(' ').next()?)
     }
@@ -56,7 +55,7 @@ mod tests {
     fn only_three_numbers_are_taken_from_a_peer() {
         for (agent_version, numbers) in [
             ("taonet/0.1.0", Some([0, 1, 0])),
-            ("taonet/0.7.0 reach report healing", Some([0, 7, 0])),
+            ("taonet/0.11.0 reach report healing", Some([0, 11, 0])),
             ("taonet/1.10.2-rc.1 reach", Some([1, 10, 2])),
             ("taonet/1.2", None),
             ("taonet/1.2.3.4", None),

@@ -66,7 +66,7 @@ say "packing taonet $version for $system on $machine"
 # shellcheck disable=SC2086 # a list of files
 "$tools/bin/python" scripts/build/notices.py "$stage/licenses" $static_libraries
 tar -cf - Cargo.toml pyproject.toml scripts/build/wheel_hook.py testnet/python/taonet node/api/proto/taonet \
-    testnet/orchestrator/shim | tar -xf - -C "$stage"
+    testnet/python/taonet.pth testnet/orchestrator/shim | tar -xf - -C "$stage"
 (
     cd "$stage"
     "$tools/bin/hatchling" build --target wheel 2>&1 | sed "/^dist/d" >&2

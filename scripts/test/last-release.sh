@@ -20,7 +20,8 @@ python3 -B $suite/release.py
 
 env="$caches/last-release"
 use_wheel "$env"
-pip_install "$env" -r "$LAST_RELEASE/testnet/templates/sdk/requirements.txt" bittensor-core==0.1.5 \
+# The environment is reused, but must have what pip picks for the release's project today.
+pip_install "$env" --upgrade --upgrade-strategy eager -r "$LAST_RELEASE/testnet/templates/sdk/requirements.txt" \
     pytest==8.3.5 pytest-xdist==3.6.1 pandas==2.3.3 matplotlib==3.10.7
 
 # These are the libraries and the test program of `make test`, so nothing compiles twice.

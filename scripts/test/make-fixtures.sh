@@ -16,6 +16,6 @@ packages="$packages eth-account==0.13.7"
 once "$cache" "$packages" pip_install "$cache" $packages
 
 [ -f "$releases/$2/network.toml" ] ||
-    die "$releases/$2 has no network files" "copy network.toml and files/ from the previous release, and extend them"
+    die "$releases/$2 has no network files" "copy those of the previous release, and extend them"
 "$cache/bin/python" "$releases/make.py" "$program" "$2"
 echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --workspace --test it encodings" >&2

@@ -15,7 +15,7 @@ env="$caches/python"
 use_wheel "$env"
 if [ "${1:-}" = bench ]; then
     shift
-    pip_install "$env" bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1
+    pip_install "$env" -r testnet/templates/sdk/requirements.txt
     exec python3 testnet/benches/python.py "$@"
 fi
 if [ "${1:-}" = bench-audit ]; then

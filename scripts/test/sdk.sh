@@ -4,7 +4,6 @@
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
 # `cargo build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
-# With `unpinned`, some tests run with the newest SDK on PyPI. That fails if pip cannot install it.
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 # With `compile-subxt`, it only compiles the dependencies of subxt's test.
 set -eu
@@ -32,13 +31,15 @@ install() {
     once "$cache/$name" "$*" pip_install "$cache/$name" "$@"
 }
 
-# Installs the newest SDK whose dependencies are on PyPI, and the public network's metadata from its source package.
+# Installs the SDK that the template pins, and mainnet's metadata from its source package.
 install_newest() {
-    newest=11.3.0
-    install sdk-11 bittensor==$newest bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
+    pins=testnet/templates/sdk/requirements.txt
+    newest=$(sed -n 's/^bittensor==//p' $pins)
+    # shellcheck disable=SC2046 # a list of packages
+    install sdk-11 $(cat $pins) pytest==8.3.5
     [ ! -s "$cache/sdk-11/golden.json" ] || return 0
     "$cache/sdk-11/bin/pip" download --quiet --disable-pip-version-check --retries 3 --timeout 60 --no-deps \
-        --no-binary bittensor --dest "$home" bittensor==$newest >&2 &&
+        --no-binary bittensor --dest "$home" "bittensor==$newest" >&2 &&
         tar -xzOf "$home/bittensor-$newest.tar.gz" "bittensor-$newest/tests/fixtures/golden.json" \
             > "$home/golden.json" ||
         die "PyPI did not deliver the SDK's source package with its metadata" "check the network and run this again"
@@ -66,22 +67,7 @@ if [ "$only" = compare ]; then
     exit
 fi
 
-# What must also work with an SDK that is newer than the pinned one.
-for_newest="test_newest_btcli.py test_reverts.py test_own_process.py"
-
-if [ "$only" = unpinned ]; then
-    # pip falls back to an older release if it cannot install the newest, so find that release first, and demand it.
-    rm -rf "$cache/unpinned"
-    pip_install "$cache/unpinned" --no-deps --ignore-requires-python --target "$home/newest" bittensor
-    newest=$("$cache/unpinned/bin/pip" freeze --path "$home/newest")
-    pip_install "$cache/unpinned" "$newest" pytest
-    "$cache/unpinned/bin/pip" freeze | grep bittensor >&2
-    # shellcheck disable=SC2086
-    run unpinned $for_newest test_timelocks.py test_in_a_test.py
-    exit
-fi
-
-for tool in 9 10 11 btcli turbobt older subxt javascript; do
+for tool in 9 10 11 11.3.0 btcli turbobt older subxt javascript; do
     [ "${only:-$tool}" = "$tool" ] || continue
     # These SDKs are too old for mainnet, and so for the newest runtime.
     case $tool in
@@ -100,7 +86,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
         run sdk-10 test_sdk_9_10.py test_wire.py test_subnet.py test_faults.py test_old_blocks.py
-        run sdk-10 test_timelocks.py test_guard.py
+        run sdk-10 test_timelocks.py test_shim.py test_guard.py
         run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py \
             test_own_process.py test_reverts.py test_scripts_10.py
         # These expect the fees, the root claims and the permissions of this runtime.
@@ -110,15 +96,14 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
-        run sdk-11 test_timelocks.py test_guard.py
+        run sdk-11 test_timelocks.py test_shim.py test_guard.py
         run sdk-11 test_old_blocks.py -k kept_epoch
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
             test_calls.py test_fork_check.py test_dumps.py test_own_process.py
-        run sdk-11 test_reverts.py test_unlike_the_template.py test_differential.py
-        export NEWEST_SDK="$cache/sdk-11/sdk-11.3.11"
-        [ -d "$NEWEST_SDK" ] || pip_install "$cache/sdk-11" --no-deps --target "$NEWEST_SDK" bittensor==11.3.11
-        # shellcheck disable=SC2086
-        run sdk-11 -p newest_sdk $for_newest ;;
+        run sdk-11 test_reverts.py test_unlike_the_template.py test_differential.py test_newest_btcli.py ;;
+    11.3.0)
+        install sdk-11.3.0 bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
+        run sdk-11.3.0 test_timelocks.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

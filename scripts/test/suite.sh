@@ -42,7 +42,7 @@ widths)
 page)
     sh scripts/test/page.sh install
     within 10 sh scripts/test/page.sh "$@" ;;
-python | launch | contracts) within 15 sh "scripts/test/$suite.sh" "$@" ;;
+python | launch | unpinned | contracts) within 15 sh "scripts/test/$suite.sh" "$@" ;;
 sdk)
     # On a new computer, compiling subxt can take longer than the time limit of a test.
     [ "${1:-subxt}" != subxt ] || sh scripts/test/sdk.sh compile-subxt

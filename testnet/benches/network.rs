@@ -22,7 +22,7 @@ use taonet_chain::{
     contracts::{Message, decode},
     ledger::params::Limits,
 };
-use taonet_orchestrator::load::Spread;
+use taonet_orchestrator::tools::load::Spread;
 use tempfile::TempDir;
 
 /// The number of blocks in a day, at four blocks per second.

@@ -12,7 +12,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_orchestrator::load::verifications;
+use taonet_orchestrator::tools::load::verifications;
 use tempfile::TempDir;
 
 /// The measurement lasts as many blocks as should take this time.

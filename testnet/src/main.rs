@@ -1,8 +1,8 @@
-//! The binary `taonet`. Its commands are in [`taonet_testnet::cli`].
+//! The binary `taonet`. Its commands are in [`taonet_testnet`].
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    taonet_orchestrator::network::process::follow_supervisor();
-    taonet_testnet::cli::run()
+    taonet_orchestrator::base::process::follow_supervisor();
+    taonet_testnet::run()
 }

@@ -21,6 +21,7 @@ mod lost_answers;
 mod pages;
 mod parameters;
 mod recovery;
+mod signed_ids;
 mod signer;
 mod signer_lock;
 

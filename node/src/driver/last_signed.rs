@@ -83,7 +83,12 @@ impl LastSigned {
 
 /// How far the node in `dir` had come when it last signed, whatever has happened to its database since.
 pub fn last_signed_in(dir: &Path) -> Option<LogPosition> {
-    LastSigned::load(dir, Syncs::Off).ok()?.position()
+    read_last_signed(dir).ok()?
+}
+
+/// Like [`last_signed_in`], but a damaged file is an error, as it is for the node.
+pub fn read_last_signed(dir: &Path) -> Result<Option<LogPosition>, Error> {
+    Ok(LastSigned::load(dir, Syncs::Off)?.position())
 }
 
 fn parse(text: &str) -> Option<LogPosition> {

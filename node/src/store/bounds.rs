@@ -5,7 +5,7 @@ use super::{
     columns::{Column, meta},
     kept::Kept,
     lock::Lock,
-    open::open_to_read,
+    open::{open_to_read, require_log},
 };
 use crate::Error;
 use std::{iter, path::Path};
@@ -20,6 +20,7 @@ impl View<'_> {
 
 /// The bounds of the database in `dir`; `None` if it cannot be read, or if its format has no record of them.
 pub fn bounds_of(dir: &Path) -> Option<Bounds> {
+    require_log(dir).ok()?;
     let database = open_to_read(dir, iter::once(Column::Meta), Lock::for_reader(dir).ok()?).ok()?;
     let head = database.get::<Head>(Column::Meta, meta::HEAD).ok()??;
     let branch = database.get(Column::Meta, meta::BRANCH).ok()?.unwrap_or(0);

@@ -16,7 +16,7 @@ use super::{
     with_suffix,
 };
 use crate::Error;
-use rocksdb::DBRecoveryMode;
+use rocksdb::{DBRecoveryMode, Options};
 use std::{
     fs::{self, File},
     io, iter,
@@ -32,8 +32,7 @@ pub(super) fn repair(dir: &Path) -> Result<(), Error> {
         return Ok(());
     }
 
-    let mut options = database_options();
-    options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
+    let options = options_to_drop_damage();
     let format = open_to_read_with(dir, &options, iter::once(Column::Meta), Arc::clone(&lock))
         .and_then(|database| database.get::<u32>(Column::Meta, meta::FORMAT));
     // Opening the database reports any other fault.
@@ -54,6 +53,13 @@ pub(super) fn repair(dir: &Path) -> Result<(), Error> {
         copy.display()
     ));
     Ok(())
+}
+
+/// The options with which RocksDB reads its log only up to the first damaged record.
+pub(super) fn options_to_drop_damage() -> Options {
+    let mut options = database_options();
+    options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
+    options
 }
 
 /// Copies the logs into `<dir>.log-1`, or the folder with the next free number.

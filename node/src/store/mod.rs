@@ -56,6 +56,7 @@ mod reader;
 mod revert;
 mod saved;
 mod snapshot;
+mod stopped;
 mod undo;
 mod versions;
 
@@ -77,6 +78,7 @@ pub use progress::ProgressNote;
 pub(crate) use reader::{Reader, View};
 pub(crate) use revert::{Difference, Revert};
 pub use saved::Saved;
+pub use stopped::StoredChain;
 
 use crate::Error;
 use cache::TableCache;

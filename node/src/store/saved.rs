@@ -30,7 +30,7 @@ use super::{
     journal,
     kept::Kept,
     lock::Lock,
-    open::{open_files, open_to_read, open_upgraded},
+    open::{open_files, open_to_read, open_upgraded, require_log},
     snapshot::END,
 };
 use crate::Error;
@@ -44,7 +44,7 @@ use std::{
     iter,
     path::Path,
 };
-use taonet_chain::Head;
+use taonet_chain::{Hash, Head};
 use taonet_consensus::{Control, WalEntry};
 use taonet_support::files;
 
@@ -146,6 +146,11 @@ impl Saved {
         let head = Head::try_from_slice(meta_value(&entries, meta::HEAD)?).ok()?;
         let control = meta_value(&entries, meta::CONTROL).map(Control::try_from_slice).transpose().ok()?;
         Some(Saved { description, head, control: control.unwrap_or_default(), entries })
+    }
+
+    /// The hash of the genesis that the chain began with.
+    pub fn genesis(&self) -> Option<Hash> {
+        Hash::try_from_slice(meta_value(&self.entries, meta::GENESIS)?).ok()
     }
 
     /// Writes the state file in one step, and returns its size.
@@ -285,6 +290,7 @@ impl Saved {
 
 /// Opens a database of the current format, or of format 4, for reading.
 fn open_source(dir: &Path) -> Result<Database, Error> {
+    require_log(dir)?;
     let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
     let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
     if !matches!(database.get(Column::Meta, meta::FORMAT)?, Some(FORMAT | FORMAT_4)) {
@@ -295,7 +301,7 @@ fn open_source(dir: &Path) -> Result<Database, Error> {
 }
 
 /// The last block of a database. Fails if the database is not whole.
-fn head_of(database: &Database) -> Result<Head, Error> {
+pub(super) fn head_of(database: &Database) -> Result<Head, Error> {
     match database.get(Column::Meta, meta::HEAD)? {
         Some(head) => Ok(head),
         None if journal::exists(&database.dir) => {

@@ -107,7 +107,7 @@ enum Role {
     Validator(ValidatorArgs),
 }
 
-const NODE: [&str; 6] = ["--rpc", "http://127.0.0.1:1", "--key-file", "key", "--netuid", "1"];
+const NODE: [&str; 6] = ["--rpc", "http://127.0.0.1:1", "--key", "key", "--netuid", "1"];
 
 fn parse_line(role: &str, flags: &[&str]) -> Result<Line, clap::Error> {
     Line::try_parse_from(["taonet", role].into_iter().chain(NODE).chain(flags.iter().copied()))

@@ -64,11 +64,9 @@ class Chains:
         """The endpoint of the network that was used last, or else of the newest one."""
         return self._last if self._last and self._last in self._networks else self.newest_network()
 
-    def note_request(self, connection: Any, url: str, request: str) -> None:
-        # Only the methods of a Substrate node mark the other end as a chain.
-        if any(f'"{group}' in request for group in ("chain_", "state_", "author_", "chainHead_", "transaction")):
-            with self._lock:
-                self._last = self._connections[connection] = url
+    def note_request(self, connection: Any, url: str) -> None:
+        with self._lock:
+            self._last = self._connections[connection] = url
 
     def open_connections(self) -> dict[Any, str]:
         """The URL of each open WebSocket to a chain."""
@@ -126,37 +124,53 @@ def refusal(url: str, reason: str) -> ShimError:
     )
 
 
-def height_of(url: str) -> int | None:
-    """The height of a taonet node, or `None` if nothing listens there. Raises `ShimError` for any other server."""
+class NotTaonet(Exception):
+    """A server has not said that it is taonet. The text is the reason."""
+
+
+def ask(url: str, method: str) -> Any:
+    """Calls a method of a node over HTTP. Returns `None` if nothing listens there."""
+    import errno
     import http.client
     import json
     from urllib.parse import urlsplit
 
     parts = urlsplit(url)
     connect = http.client.HTTPSConnection if parts.scheme in ("wss", "https") else http.client.HTTPConnection
-
-    def ask(method: str) -> Any:
-        connection = connect(parts.hostname or "", parts.port, timeout=ANSWER_TIME)
-        try:
-            request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": []})
-            connection.request("POST", parts.path or "/", request, {"Content-Type": "application/json"})
-            return json.loads(connection.getresponse().read(MAX_ANSWER))["result"]
-        finally:
-            connection.close()
+    connection = connect(parts.hostname or "", parts.port, timeout=ANSWER_TIME)
+    request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": []})
 
     token = _IS_ASKING.set(True)
     try:
-        if (name := ask("system_name")) != "taonet":
-            raise refusal(url, f"its name is {name!r:.60}")
-        return int(ask("chain_getHeader")["number"], 16)
-    except ConnectionRefusedError:
-        return None
+        connection.request("POST", parts.path or "/", request, {"Content-Type": "application/json"})
+        return json.loads(connection.getresponse().read(MAX_ANSWER))["result"] or ""
     except (OSError, http.client.HTTPException, ValueError, LookupError, TypeError) as error:
-        raise refusal(url, f"an HTTP request to identify it failed with {type(error).__name__}") from error
+        # The second error is that of `localhost` on a computer without IPv6.
+        if getattr(error, "errno", None) in (errno.ECONNREFUSED, errno.EADDRNOTAVAIL):
+            return None
+        raise NotTaonet(f"an HTTP request to identify it failed with {type(error).__name__}") from error
     finally:
         _IS_ASKING.reset(token)
+        connection.close()
+
+
+def is_taonet_running(url: str) -> bool:
+    """Whether taonet listens there, or nothing does. Raises `NotTaonet` for any other server."""
+    name = ask(url, "system_name")
+    if name not in ("taonet", None):
+        raise NotTaonet(f"its name is {name!r:.60}")
+    return name is not None
+
+
+def height_of(url: str) -> int | None:
+    """The height of a taonet node, or `None` if nothing listens there. Raises `ShimError` for any other server."""
+    try:
+        header = ask(url, "chain_getHeader") if is_taonet_running(url) else None
+    except NotTaonet as reason:
+        raise refusal(url, str(reason)) from reason
+    return int(header["number"], 16) if header else None
 
 
 def is_asking() -> bool:
-    """Whether a connection that is opened now belongs to `height_of`, and not to the program."""
+    """Whether a connection that is opened now belongs to `ask`, and not to the program."""
     return _IS_ASKING.get()

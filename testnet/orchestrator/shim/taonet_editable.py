@@ -11,9 +11,10 @@ from __future__ import annotations
 import os
 import sys
 from functools import cache
-from importlib.machinery import PathFinder
 from importlib.util import spec_from_file_location
 from typing import TYPE_CHECKING
+
+from taonet_patches import apply_patches
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -42,11 +43,19 @@ class Finder:
 
         folder, file = os.path.split(spec.origin)
         copy = copy_of(self.root, folder)
-        if copy and os.path.isfile(os.path.join(copy, file)):
-            return spec_from_file_location(name, os.path.join(copy, file)) or spec
-        return spec
+        if not (copy and os.path.isfile(os.path.join(copy, file))):
+            return spec
+
+        copied = spec_from_file_location(name, os.path.join(copy, file))
+        if copied and spec.submodule_search_locations:
+            # A package may have further folders, as for its compiled parts.
+            folders = spec.submodule_search_locations
+            copied.submodule_search_locations = [copy_of(self.root, one) or one for one in folders]
+        return copied or spec
 
 
 def install(root: str) -> None:
-    # Editable installs add a folder to `sys.path`, or a finder after the one that searches it.
-    sys.meta_path.insert(sys.meta_path.index(PathFinder), Finder(root))
+    # An editable install may have put its finder first, as scikit-build-core does. Only the finder that patches modules
+    # comes before this one, because it asks all others.
+    apply_patches({})
+    sys.meta_path.insert(1, Finder(root))

@@ -1,4 +1,4 @@
-"""Tells a neuron's wrapper that an exception has ended a thread or a task (see `programs/watchdog.rs`).
+"""Tells a neuron's wrapper that an exception has ended a thread or a task (see `neurons/watchdog.rs`).
 
 A *worker* is a thread, or an asyncio task that nothing awaits.
 
@@ -165,7 +165,7 @@ class Program:
         return worker is self.sender or len(self.jobs) <= 1
 
     def note(self) -> dict[str, Any] | None:
-        """The worker that has ended, or `None`. The keys and kinds must match `Trouble` in `programs/watchdog.rs`."""
+        """The worker that has ended, or `None`. The keys and kinds must match `Trouble` in `neurons/watchdog.rs`."""
         # The program's threads may add failures meanwhile.
         failures = self.failures.copy()
         if not (ended := [worker for worker in failures if self.has_ended(worker)]):
@@ -287,16 +287,6 @@ def for_caller(real: Function) -> Function:
     return method
 
 
-def noted_coroutine(real: Function) -> Function:
-    """Like `before(on_request)` for an async method. It notes the request when it is awaited, in the task that does."""
-
-    async def method(*values: Any, **named: Any) -> Any:
-        on_request(*values, **named)
-        return await real(*values, **named)
-
-    return method
-
-
 def install(file: str) -> None:
     """`file` gets the note for the wrapper."""
     PROGRAM.file = file
@@ -319,9 +309,9 @@ def install(file: str) -> None:
             methods("SubstrateInterface", "rpc_request", before(on_request)),
             methods("SubstrateInterface", "submit_extrinsic", before(lambda *_, **__: PROGRAM.talk(True))),
         ],
-        "async_substrate_interface.async_substrate": [methods("Websocket", "send", noted_coroutine)],
+        "async_substrate_interface.async_substrate": [methods("Websocket", "send", before(on_request))],
         # SDK 11.
-        "bittensor._transport.rpc": [methods("RpcSession", "request subscribe", noted_coroutine)],
+        "bittensor._transport.rpc": [methods("RpcSession", "request subscribe", before(on_request))],
         "bittensor.sync": [methods("_Loop", "call", for_caller)],
     }
 

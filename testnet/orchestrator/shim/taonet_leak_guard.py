@@ -7,6 +7,7 @@ import threading
 from collections import deque
 
 from taonet_chains import ShimError, height_of, refusal
+from taonet_websockets import Request
 
 #: How many of its latest ciphertexts the shim recognizes in a message.
 MAX_REMEMBERED = 4_096
@@ -31,11 +32,10 @@ class LeakGuard:
         with self._lock:
             return any(sample in data for sample in self._samples)
 
-    def check(self, url: str, request: str) -> None:
-        """Raises `ShimError` if the request contains a ciphertext in hex, and `url` is not taonet."""
-        lower = request.lower()
+    def check(self, url: str, request: Request) -> None:
+        """Raises `ShimError` if the request contains a ciphertext, and `url` is not taonet."""
         with self._lock:
-            if not any(sample.hex() in lower for sample in self._samples):
+            if not any(sample.hex() in request.params for sample in self._samples):
                 return
 
         try:

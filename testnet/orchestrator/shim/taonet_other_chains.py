@@ -1,11 +1,13 @@
-"""Refuses a connection to any chain that is neither on this computer nor on one of the network's own hosts.
+"""Refuses a connection to any chain but taonet on this computer or on one of the network's own hosts.
 
 Rules:
-1. Each known client is checked by its URL, before it connects. That also covers fallbacks, archives and HTTP proxies.
+1. The network's own ports are allowed. Any other port on those hosts is asked for its name, because operators run their
+   mainnet node there. If it is closed, the client gets its usual error.
+2. Each known client is checked by its URL, before it connects. That also covers fallbacks, archives and HTTP proxies.
    Downloads and other WebSockets never pass there.
-2. Any other client cannot resolve the well-known hosts of Bittensor, and cannot send a request for a Substrate node
+3. Any other client cannot resolve the well-known hosts of Bittensor, and cannot send a request for a Substrate node
    through the WebSocket packages that the shim watches.
-3. The error is no `OSError`, which some clients retry forever.
+4. The error is no `OSError`, which some clients retry forever.
 """
 
 from __future__ import annotations
@@ -13,8 +15,9 @@ from __future__ import annotations
 import os
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
 
-from taonet_chains import announced
+from taonet_chains import NotTaonet, ShimError, announced, is_taonet_running
 from taonet_patches import imported, methods
 
 if TYPE_CHECKING:
@@ -23,16 +26,19 @@ if TYPE_CHECKING:
 #: How the names of Bittensor's public nodes end.
 PUBLIC_HOSTS = ("finney.opentensor.ai", "chain.opentensor.ai", "sub.latent.to", "subvortex.info")
 
-#: A request that only a Substrate node understands.
-CHAIN_REQUEST = r'"method"\s*:\s*"(author|chain|chainHead|state)_'
-
 # The hosts of the networks. It is empty while no code is under test, and every chain is then allowed.
 _own_hosts: list[str] = []
+_own_ports: list[str] = []
+
+# The URLs that have said that they are taonet, and the WebSockets that have passed the check.
+_confirmed: set[str] = set()
+_checked: WeakSet[Any] = WeakSet()
 
 
-def install(own_hosts: str) -> None:
-    """`own_hosts` is a list with commas. It replaces the last one."""
+def install(own_hosts: str, own_ports: str) -> None:
+    """Both are lists with commas. They replace the last ones."""
     _own_hosts[:] = filter(None, own_hosts.lower().split(","))
+    _own_ports[:] = own_ports.split(",")
 
 
 def is_on() -> bool:
@@ -49,29 +55,49 @@ def is_this_computer(host: str) -> bool:
     return address.is_loopback or address.is_unspecified
 
 
+def refusal(place: str, reason: str) -> ShimError:
+    return announced(
+        f"taonet refused a connection to the chain at {place}, because {reason}. Name your own network, as in "
+        'bt.Subtensor("local"). To use another chain on purpose, set TAONET_OTHER_CHAINS=1.'
+    )
+
+
 def check_host(host: str) -> None:
     if host not in _own_hosts and not is_this_computer(host):
-        raise announced(
-            f"taonet refused a connection to the chain at {host}, because code under test may reach only its own "
-            'network. Name that network, as in bt.Subtensor("local"). '
-            "To use another chain on purpose, set TAONET_OTHER_CHAINS=1."
-        )
+        raise refusal(host, "code under test may reach only taonet")
 
 
 def check_url(url: object) -> None:
-    if is_on() and isinstance(url, str):
-        from urllib.parse import urlsplit
+    if not (is_on() and isinstance(url, str)):
+        return
 
-        # A client rejects a URL without a host by itself.
-        if host := urlsplit(url).hostname:
-            check_host(host)
+    from urllib.parse import urlsplit
+
+    # A client rejects a URL without a host by itself.
+    parts = urlsplit(url)
+    if not parts.hostname:
+        return
+
+    check_host(parts.hostname)
+    # A network on other hosts has no port on this computer.
+    host = "127.0.0.1" if parts.hostname in ("localhost", "0.0.0.0") else parts.hostname
+    if (host in _own_hosts and str(parts.port) in _own_ports) or url in _confirmed:
+        return
+
+    try:
+        if is_taonet_running(url):
+            _confirmed.add(url)
+    except NotTaonet as reason:
+        # The rest of a URL may contain a key.
+        raise refusal(parts.netloc.rpartition("@")[2], f"it is not taonet ({reason})") from reason
 
 
-def check_request(url: str, request: str) -> None:
-    import re
-
-    if is_on() and re.search(CHAIN_REQUEST, request):
+def check_connection(connection: Any, url: str) -> None:
+    """Asks again for each WebSocket, because another server may have taken over the port."""
+    if is_on() and connection not in _checked:
+        _confirmed.discard(url)
         check_url(url)
+        _checked.add(connection)
 
 
 def checking(url_of: Callable[..., object]) -> Callable[[Function], Function]:

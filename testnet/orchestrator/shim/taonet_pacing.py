@@ -10,6 +10,7 @@ import os
 import threading
 from collections.abc import AsyncIterator
 from contextlib import suppress
+from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
 from taonet_chains import CHAINS
@@ -18,6 +19,7 @@ from taonet_stacks import WAITING_PACKAGES, Polls, package_of, reader_of_height
 
 if TYPE_CHECKING:
     from taonet_patches import Function, Patches
+    from taonet_websockets import Request
 
 #: A program may miss this many blocks without a warning, as it would on mainnet while it sends a transaction.
 FEW_BLOCKS = 10
@@ -44,18 +46,36 @@ def tell_tests(*words: object) -> None:
             print(os.getpid(), *words, file=pipe)
 
 
-def announce_extrinsics(request: str) -> None:
-    """Tells the tests about each extrinsic whose block the client will wait for. A batch may have several."""
-    for submission in request.lower().split('"author_submitandwatchextrinsic"')[1:]:
+def announce_extrinsic(request: Request) -> None:
+    """Tells the tests about an extrinsic whose block the client will wait for."""
+    if request.method == "author_submitAndWatchExtrinsic":
         import re
 
         # The first digits include the signature, so they are enough to find the extrinsic in the mempool.
-        for digits in re.findall("[0-9a-f]{16,400}", submission)[:1]:
+        for digits in re.findall("[0-9a-f]{16,400}", request.params)[:1]:
             tell_tests("sends", digits)
 
 
+@lru_cache
+def subscribes_in(file: str) -> bool:
+    """Whether a source file calls one of the SDK's `SUBSCRIPTIONS`."""
+    import ast
+
+    try:
+        with open(file, "rb") as source:
+            nodes = ast.walk(ast.parse(source.read()))
+    except (OSError, SyntaxError, ValueError):
+        # The code may come from `python -c`, or the file may have changed.
+        return False
+    return any(isinstance(node, ast.Call) and getattr(node.func, "attr", "") in SUBSCRIPTIONS for node in nodes)
+
+
 class MissedBlocks:
-    """Keeps a marker file while a program that has never subscribed has missed most blocks (`program_warnings.rs`)."""
+    """Keeps a marker file while a program that polls has missed most blocks (`program_warnings.rs`).
+
+    A program does not poll if it has ever subscribed, or if the file that reads the height also subscribes. Such a
+    program may be retrying a step that fails before its first subscription.
+    """
 
     def __init__(self) -> None:
         self.file = ""
@@ -81,7 +101,12 @@ class MissedBlocks:
         # The line that has seen the most blocks is the one that polls. Others may run once in a round.
         _, seen, missed = max(self.lines.copy().values(), key=lambda counts: counts[1])
         if max(seen, missed) > FEW_BLOCKS:
-            self.mark(missed > seen and not self.has_subscribed)
+            self.mark(missed > seen and not self.has_subscribed and not subscribes_in(reader.f_code.co_filename))
+
+    def note_request(self, request: Request) -> None:
+        if request.method.startswith(("chain_subscribe", "state_subscribeStorage", "chainHead_v1_follow")):
+            self.has_subscribed = True
+            self.mark(False)
 
     def mark(self, has_missed: bool) -> None:
         if has_missed != self.is_marked:
@@ -104,8 +129,6 @@ class Subscriber:
         self.port = ""
 
     def __enter__(self) -> Subscriber:
-        MISSED_BLOCKS.has_subscribed = True
-        MISSED_BLOCKS.mark(False)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -206,6 +229,9 @@ def async_height(real: Function) -> Function:
 # through `HANDLERS`. `WAITS` are the calls of the blocking clients that return only after further blocks.
 HANDLERS = "get_block_handler _get_block_handler"
 WAITS = "wait_for_block wait_for_epoch wait_for_timestamp"
+
+# The calls with which a program subscribes to blocks.
+SUBSCRIPTIONS = {*WAITS.split(), "blocks", "subscribe_block_headers"}
 
 PATCHES: Patches = {
     # SDK 9 and 10.

@@ -19,6 +19,25 @@ if TYPE_CHECKING:
     #: By the name of the module.
     Patches = Mapping[str, Sequence[Patch]]
 
+#: The flag in the code of an `async def`. The module `inspect` has it too, but would slow down the start of a program.
+CO_COROUTINE = 0x80
+
+
+def is_async(function: Function) -> bool:
+    return bool(getattr(getattr(function, "__code__", None), "co_flags", 0) & CO_COROUTINE)
+
+
+def wrapped(real: Function, wrap: Callable[[Function], Function]) -> Function:
+    """Wraps a function, and keeps an async one async: `unittest.mock` makes a mock awaitable only for those."""
+    wrapper = wrap(real)
+    if is_async(wrapper) or not is_async(real):
+        return wrapper
+
+    async def awaiting(*values: Any, **named: Any) -> Any:
+        return await wrapper(*values, **named)
+
+    return awaiting
+
 
 def methods(class_name: str, names: str, wrap: Callable[[Function], Function]) -> Patch:
     """A patch that wraps methods or properties, as far as this release of the module has them."""
@@ -30,7 +49,7 @@ def methods(class_name: str, names: str, wrap: Callable[[Function], Function]) -
             if isinstance(real, property) and real.fget:
                 setattr(owner, name, real.getter(wraps(real.fget)(wrap(real.fget))))
             elif callable(real):
-                setattr(owner, name, wraps(real)(wrap(real)))
+                setattr(owner, name, wraps(real)(wrapped(real, wrap)))
 
     return patch
 
@@ -40,7 +59,7 @@ def imported(name: str, wrap: Callable[[Function], Function]) -> Patch:
 
     def patch(module: ModuleType) -> None:
         if hasattr(module, name):
-            setattr(module, name, wrap(getattr(module, name)))
+            setattr(module, name, wrapped(getattr(module, name), wrap))
 
     return patch
 

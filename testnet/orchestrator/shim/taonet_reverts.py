@@ -54,16 +54,11 @@ def clearing(*caches: str) -> Callable[[Function], Function]:
                     attrgetter(name)(client)()
 
     def wrap(real: Function) -> Function:
-        from inspect import iscoroutinefunction
-
         def method(client: Any, *values: Any, **named: Any) -> Any:
             refresh(client)
             return real(client, *values, **named)
 
-        async def async_method(client: Any, *values: Any, **named: Any) -> Any:
-            return await method(client, *values, **named)
-
-        return async_method if iscoroutinefunction(real) else method
+        return method
 
     return wrap
 

@@ -1,6 +1,7 @@
 """Reads the variables that say what code under test may reach. A test changes them as its networks come and go.
 
 - `TAONET_OWN_HOSTS`: the hosts of the networks, with commas. Without it, every chain is allowed.
+- `TAONET_OWN_PORTS`: their ports, with commas.
 - `TAONET_REAL_WALLETS`: the folders of the user's real wallets, one on each line.
 - `TAONET_TEST_NETWORKS`: a test's running networks, as a JSON list of `Running` in `taonet/_shim.py`.
 
@@ -10,7 +11,8 @@ They are read once, so that a program which clears `os.environ` stays guarded.
 from __future__ import annotations
 
 import os
-from contextlib import ExitStack
+import sys
+from contextlib import ExitStack, suppress
 
 import taonet_durations
 import taonet_local
@@ -25,7 +27,7 @@ _networks = ExitStack()
 
 def read() -> None:
     taonet_shim.patch_clients()
-    taonet_other_chains.install(os.environ.get("TAONET_OWN_HOSTS", ""))
+    taonet_other_chains.install(os.environ.get("TAONET_OWN_HOSTS", ""), os.environ.get("TAONET_OWN_PORTS", ""))
     taonet_real_wallets.install(os.environ.get("TAONET_REAL_WALLETS", ""))
 
     networks = []
@@ -52,3 +54,10 @@ def change(variables: dict[str, str | None]) -> None:
         else:
             os.environ[name] = value
     read()
+
+    if "BT_LOGGING_LOGGING_DIR" in variables:
+        # SDK 9 and 10 read this variable only when they are imported. Their default is `None` if they are read-only.
+        with suppress(KeyError, AttributeError):
+            sdk = sys.modules["bittensor.core.settings"]
+            if sdk.DEFAULTS.logging.logging_dir:
+                sdk.DEFAULTS.logging.logging_dir = variables["BT_LOGGING_LOGGING_DIR"] or str(sdk.MINERS_DIR)

@@ -38,11 +38,12 @@ def patch_clients() -> None:
     """Only the first call has an effect."""
     guard = LeakGuard()
 
-    def inspect(connection: Any, url: str, request: str) -> None:
-        taonet_other_chains.check_request(url, request)
-        CHAINS.note_request(connection, url, request)
+    def inspect(connection: Any, url: str, request: taonet_websockets.Request) -> None:
+        taonet_other_chains.check_connection(connection, url)
+        CHAINS.note_request(connection, url)
         guard.check(url, request)
-        taonet_pacing.announce_extrinsics(request)
+        taonet_pacing.announce_extrinsic(request)
+        taonet_pacing.MISSED_BLOCKS.note_request(request)
 
     apply_patches(taonet_websockets.patches(inspect))
     apply_patches(taonet_timelocks.patches(guard))

@@ -5,7 +5,7 @@ Python's manual advises, therefore prints nothing.
 
 Rules:
 1. A task counts while it exists and nobody has retrieved its exception. The program may still do so later.
-2. So the shim writes to a file (see `programs/failed_tasks.rs`), and not to the log, from which nothing can be taken
+2. So the shim writes to a file (see `logs/failed_tasks.rs`), and not to the log, from which nothing can be taken
    back.
 
 `sitecustomize.py` calls `install`, only in the program of a neuron. The first task that fails starts one background
@@ -48,7 +48,7 @@ def is_unnoticed(task: Any) -> bool:
 
 
 def describe(task: Any) -> dict[str, Any]:
-    """The keys must match `FailedTask` in `programs/failed_tasks.rs`."""
+    """The keys must match `FailedTask` in `logs/failed_tasks.rs`."""
     import traceback
 
     error = task._exception

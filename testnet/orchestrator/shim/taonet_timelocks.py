@@ -5,21 +5,29 @@ public, and name a block height as the round. Their own library still encrypts, 
 
 Anybody can read such bytes. So the shim encrypts only if every connected chain says that it is taonet, and shows each
 ciphertext to the `LeakGuard`.
+
+Before it encrypts, it gives the library the program's own call, and drops the result. So bad arguments fail as they do
+without the shim, and any later error of the library is the shim's own fault.
 """
 
 from __future__ import annotations
 
 import time
 from functools import partial
+from importlib import import_module
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from taonet_chains import CHAINS, ShimError, while_active
+from taonet_faults import own_fault
 from taonet_leak_guard import LeakGuard
 from taonet_pacing import note_height
 
 if TYPE_CHECKING:
     from taonet_patches import Function, Patches
+
+#: The library of SDK 11.
+CORE = "bittensor_core"
 
 #: drand's signature of round 1, and when it appeared. A round follows every three seconds.
 SIGNATURE = "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
@@ -38,10 +46,36 @@ OF_WEIGHTS = {
 }
 
 
-def compact(number: int) -> bytes:
-    """A length in SCALE's compact encoding: the two lowest bits say whether it takes 1, 2 or 4 bytes."""
-    size, mode = (1, 0) if number < 1 << 6 else (2, 1) if number < 1 << 14 else (4, 2)
-    return (number << 2 | mode).to_bytes(size, "little")
+def with_length(items: bytes, count: int) -> bytes:
+    """A list in SCALE. The two lowest bits of its length say whether that takes 1, 2 or 4 bytes."""
+    size, mode = (1, 0) if count < 1 << 6 else (2, 1) if count < 1 << 14 else (4, 2)
+    return (count << 2 | mode).to_bytes(size, "little") + items
+
+
+def weights_payload(arguments: dict[str, Any]) -> bytes:
+    """What the library encrypts for weights: subtensor's `WeightsTlockPayload`, in SCALE."""
+
+    def numbers(name: str, size: int) -> bytes:
+        return with_length(b"".join(int(one).to_bytes(size, "little") for one in arguments[name]), len(arguments[name]))
+
+    version_key = int(arguments["version_key"]).to_bytes(8, "little")
+    return numbers("hotkey", 1) + numbers("uids", 2) + numbers("weights", 2) + version_key
+
+
+def without_envelope(sealed: bytes) -> bytes:
+    """An envelope is the ciphertext as a list (see `with_length`), and then the round in 8 bytes."""
+    return sealed[(1, 2, 4)[sealed[0] & 3] : -8]
+
+
+def own_call(package: str, function: Function, *values: Any) -> Any:
+    """Calls a library with arguments that the shim has chosen."""
+    try:
+        return function(*values)
+    except (KeyboardInterrupt, SystemExit):
+        raise
+    # A panic of Rust is no `Exception`.
+    except BaseException as error:
+        raise own_fault(package, f"{function.__name__} raised {type(error).__name__}: {error}") from error
 
 
 class Timelocks:
@@ -51,37 +85,33 @@ class Timelocks:
     parameters must keep their names too, even the unused ones. `real` has the originals that this release offers.
     """
 
-    def __init__(self, real: dict[str, Function], guard: LeakGuard) -> None:
+    #: By the name of the package.
+    loaded: ClassVar[dict[str, Timelocks]] = {}
+
+    def __init__(self, package: str, real: dict[str, Function], guard: LeakGuard) -> None:
+        self.package = package
         self.real = real
         self.guard = guard
 
     def weights(self, name: str, /, *values: Any, **named: Any) -> Any:
-        """Returns the encrypted weights, and the block of their reveal in place of a drand round.
-
-        The library takes no round, but computes it from the current time plus the blocks until the reveal times
-        `block_time`. So it is called twice with artificial block times: to learn the blocks, and to encrypt.
-        """
-        names = [*OF_WEIGHTS[name].split(), "block_time", "hotkey"]
-        arguments = {**dict(zip(names, values)), **named}
-        # Arguments that do not match go to the library unchanged.
-        if set(arguments) != set(names):
-            return self.real[name](*values, **named)
+        """Returns the encrypted weights, and the block of their reveal in place of a drand round."""
+        self.real[name](*values, **named)
 
         # This raises unless every connected chain is taonet.
         CHAINS.height()
 
-        def call(block_time: float) -> Any:
-            return self.real[name](*(block_time if one == "block_time" else arguments[one] for one in names))
+        names = [*OF_WEIGHTS[name].split(), "block_time", "hotkey"]
+        arguments = {**dict(zip(names, values)), **named}
+        if len(values) + len(named) != len(names) or set(arguments) != set(names):
+            raise own_fault(self.package, f"{name} has other parameters than the shim expects")
 
-        # Each block now lasts 2**32 rounds. Today's round is less than that, so the upper bits count the blocks.
-        blocks = call(PERIOD * 2.0**32)[1] >> 32
+        # The library computes the round from the current time, plus `block_time` for each block until the reveal. Let
+        # a block last 2**32 rounds. Today's round is less than that, so the upper bits count the blocks.
+        arguments["block_time"] = PERIOD * 2.0**32
+        _, far_round = own_call(self.package, self.real[name], *(arguments[one] for one in names))
+        block = int(arguments["current_block"]) + (far_round >> 32)
 
-        # A time before the beacon's start gives round 1.
-        sealed, used = call(-1e12)
-        if used != 1:
-            raise ShimError(f"taonet's shim does not support this release of {name}. Update taonet.")
-
-        return self.guard.remember(sealed), arguments["current_block"] + blocks
+        return without_envelope(self.envelope(weights_payload(arguments), block)), block
 
     def get_encrypted_commit(self, *values: Any, **named: Any) -> Any:
         return self.weights("get_encrypted_commit", *values, **named)
@@ -89,39 +119,47 @@ class Timelocks:
     def get_encrypted_commit_v2(self, *values: Any, **named: Any) -> Any:
         return self.weights("get_encrypted_commit_v2", *values, **named)
 
-    def envelope(self, data: bytes, reveal_round: int) -> tuple[bytes, int]:
-        """Encrypts for round 1, and writes another round into the envelope.
-
-        An envelope is the ciphertext's length in compact encoding, the ciphertext, and the round in 8 bytes.
-        """
+    def with_rounds(self) -> Timelocks:
+        """A library that can encrypt for a given round. turbobt demands a release of `bittensor_drand` that cannot."""
         if "encrypt_at_round" in self.real:
-            sealed, used = self.real["encrypt_at_round"](data, 1)
-        else:
-            # Older releases only encrypt for a number of blocks from now. One block of this negative length ends in
-            # the middle of round 1. The library reads the clock again, so a delay can miss that round: try again.
-            tries = (self.real["encrypt"](data, 1, START + 1.5 * PERIOD - time.time()) for _ in range(5))
-            sealed, used = next((one for one in tries if one[1] == 1), (b"", 0))
+            return self
 
+        try:
+            import_module(CORE)
+        except ImportError as error:
+            remedy = "Install bittensor-core beside it, or upgrade it to 1.2.0 or later."
+            raise own_fault(self.package, "it has no encrypt_at_round", remedy) from error
+        return self.loaded[CORE]
+
+    def envelope(self, data: bytes, reveal_round: int) -> bytes:
+        """Encrypts for round 1, and writes another round into the envelope."""
+        library = self.with_rounds()
+        sealed, used = own_call(library.package, library.real["encrypt_at_round"], data, 1)
         if used != 1:
-            raise ShimError("taonet's shim cannot use this release of bittensor-drand. Install 1.3 or later.")
+            raise own_fault(library.package, f"encrypt_at_round used round {used} instead of round 1")
 
-        return self.guard.remember(sealed[:-8] + reveal_round.to_bytes(8, "little")), reveal_round
+        return self.guard.remember(sealed[:-8] + reveal_round.to_bytes(8, "little"))
 
     def get_encrypted_commitment(
         self, data: str, blocks_until_reveal: int, block_time: float = 12.0
     ) -> tuple[bytes, int]:
-        text = data.encode()
-        sealed, reveal_round = self.encrypt(compact(len(text)) + text, blocks_until_reveal)
+        self.real["get_encrypted_commitment"](data, blocks_until_reveal, block_time)
 
-        # This function returns the bare ciphertext, so cut off the envelope's length (see `compact`) and its round.
-        return sealed[(1, 2, 4)[sealed[0] & 3] : -8], reveal_round
+        text = data.encode()
+        block = CHAINS.height() + int(blocks_until_reveal)
+        return without_envelope(self.envelope(with_length(text, len(text)), block)), block
 
     def encrypt(self, data: bytes, n_blocks: int, block_time: float = 12.0) -> tuple[bytes, int]:
-        return self.envelope(data, CHAINS.height() + n_blocks)
+        self.real["encrypt"](data, n_blocks, block_time)
+
+        block = CHAINS.height() + int(n_blocks)
+        return self.envelope(data, block), block
 
     def encrypt_at_round(self, data: bytes, reveal_round: int) -> tuple[bytes, int]:
+        self.real["encrypt_at_round"](data, reveal_round)
+
         CHAINS.height()
-        return self.envelope(data, reveal_round)
+        return self.envelope(data, int(reveal_round)), int(reveal_round)
 
     def get_latest_round(self) -> int:
         return note_height(CHAINS.height())
@@ -137,7 +175,7 @@ class Timelocks:
 
     def decrypt(self, encrypted_data: bytes, no_errors: bool = True) -> bytes | None:
         if "decrypt_with_signature" not in self.real:
-            raise ShimError("taonet's shim cannot decrypt with this release of bittensor-drand. Install 1.3 or later.")
+            raise ShimError("taonet's shim cannot decrypt with this release of bittensor-drand. Install 1.2 or later.")
 
         try:
             # The last 8 bytes of the envelope are its round.
@@ -171,7 +209,7 @@ def patch_timelocks(guard: LeakGuard, module: ModuleType, prefix: str = "") -> N
     names += ["get_latest_round", "get_signature_for_round", "decrypt", "decrypt_with_signature"]
     real = {name: getattr(module, prefix + name) for name in names if hasattr(module, prefix + name)}
 
-    timelocks = Timelocks(real, guard)
+    timelocks = Timelocks.loaded[module.__name__] = Timelocks(module.__name__, real, guard)
     for name, function in real.items():
         setattr(module, prefix + name, while_active(getattr(timelocks, name, function), function))
 
@@ -186,6 +224,5 @@ def patches(guard: LeakGuard) -> Patches:
     return {
         # SDK 9, SDK 10 and turbobt.
         "bittensor_drand": [partial(patch_drand, guard)],
-        # SDK 11.
-        "bittensor_core": [partial(patch_timelocks, guard)],
+        CORE: [partial(patch_timelocks, guard)],
     }

@@ -1,6 +1,6 @@
 """What a network of processes and a `Sim` have in common.
 
-Queries go through `_pipe` to the child process `taonet pipe`, whose `cli/pipe/reads.rs` answers for a node and for a
+Queries go through `_pipe` to the child process `taonet pipe`, whose `pipe/reads.rs` answers for a node and for a
 simulated chain alike. Transactions are the words of a `taonet` command, which `send` of the subclass runs.
 
 A method that takes a `netuid` passes it through `_netuid`. One that takes a name resolves it with `_coldkey`, `_hotkey`
@@ -23,6 +23,7 @@ from ._description import Function, invalid
 from ._error_names import ErrorName
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
+from ._reports import write_page
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
 from ._uncounted import Occasion, WeightCheck
 from ._units import Amount, Duration, Value, amount, from_chain, is_number, seconds, to_chain
@@ -262,7 +263,7 @@ class AnyNetwork(ABC):
             raise TaonetError("InvalidArgument", f"the condition is not callable: {condition!r:.80}", remedy)
 
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
-        wait = self._wait_for("the condition of `until`", UNTIL_SECONDS if limit is None else limit)
+        wait = self._wait_for("the condition of `until`", condition, UNTIL_SECONDS if limit is None else limit)
 
         while not (value := condition()):
             wait.left()
@@ -378,8 +379,7 @@ class AnyNetwork(ABC):
 
     def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
         """Writes an HTML page that plots and explains a `Sim`'s last 500 epochs, or a node's last 1,000 blocks."""
-        Path(file).write_text(self._pipe.ask("report", about=about), encoding="utf-8")
-        return Path(file)
+        return write_page(file, self._pipe.ask("report", about=about))
 
     def fund(self, who: str, tao: Amount) -> None:
         """Mints TAO for a coldkey."""
@@ -502,7 +502,7 @@ class AnyNetwork(ABC):
         self._checked_height, check.excuses = found["height"], found["excuses"]
         check.report(found["findings"], occasion)
 
-    def _wait_for(self, what: str, timeout: float) -> Wait:
+    def _wait_for(self, what: str, condition: Callable[[], object], timeout: float) -> Wait:
         return Wait(timeout, what)
 
     @abstractmethod

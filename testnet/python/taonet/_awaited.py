@@ -12,6 +12,7 @@ from typing import Any
 
 from ._pipe import Pipe
 from ._program import RAISE_TIMEOUT, TaonetError, Wait, call
+from ._shim import check_shim
 
 __tracebackhide__ = True
 
@@ -20,6 +21,16 @@ SPEAKERS: list[Callable[[str], None]] = [lambda line: print(line, file=sys.stder
 
 # How often a wait asks whether the chain has refused a validator's weights.
 REFUSAL_SECONDS = 2
+
+# The functions with which a condition looks for a file.
+FILE_FUNCTIONS = {"exists", "is_file", "is_dir", "isfile", "isdir", "glob", "rglob", "iterdir", "listdir"}
+FILE_FUNCTIONS |= {"open", "read_text", "read_bytes", "stat", "getsize"}
+
+
+def looks_for_file(condition: Callable[[], object]) -> bool:
+    """Whether a condition is one of the `FILE_FUNCTIONS`, or calls one itself."""
+    names = getattr(getattr(condition, "__code__", None), "co_names", ())
+    return not FILE_FUNCTIONS.isdisjoint([getattr(condition, "__name__", ""), *names])
 
 
 def states(env: Mapping[str, str], run: Callable[..., str] = call) -> dict[str, str]:
@@ -38,15 +49,31 @@ def record(env: Mapping[str, str]) -> Any:
 
 
 class NetworkWait(Wait):
-    """A wait for the network in the home of `env`. `what` is its goal, if that is not just the next block."""
+    """A wait for the network in the home of `env`. `what` is its goal, if that is not just the next block.
 
-    def __init__(self, env: Mapping[str, str], timeout: float | None, what: str = "") -> None:
+    `holds_blocks` says that blocks wait for weights, and `awaits_file` that the goal depends on a file. Both only
+    select the hints of a timeout.
+    """
+
+    raise_timeout = RAISE_TIMEOUT
+
+    def __init__(
+        self,
+        env: Mapping[str, str],
+        timeout: float | None,
+        what: str = "",
+        *,
+        holds_blocks: bool = False,
+        awaits_file: bool = False,
+    ) -> None:
         super().__init__(timeout, what)
+        self._circumstances = {"holds_blocks": holds_blocks, "awaits_file": awaits_file}
         self._env = env
         self._refusals: set[str] = set()
         self._next_refusal_check = time.monotonic() + REFUSAL_SECONDS
 
     def left(self) -> float:
+        check_shim()
         if time.monotonic() >= self._next_refusal_check:
             self._report_refusals()
             self._next_refusal_check = time.monotonic() + REFUSAL_SECONDS
@@ -77,12 +104,12 @@ class NetworkWait(Wait):
 
     def timed_out(self, timeout: float) -> TaonetError:
         try:
-            known = self._ask("timeout")
+            known = self._ask({"timeout": self._circumstances})
         except TaonetError as error:
             known = {"awaited": f"an unknown reason ({error.sentence})"}
 
         lines = [self._sentence(timeout, known["awaited"]), known.get("diagnosis")]
-        remedy = f"{RAISE_TIMEOUT} Or: {known['remedy']}." if known.get("remedy") else RAISE_TIMEOUT
+        remedy = f"{self.raise_timeout} Or: {known['remedy']}." if known.get("remedy") else self.raise_timeout
         return TaonetError("Timeout", "\n".join(filter(None, lines)), remedy)
 
     def _sentence(self, seconds: float, lacking: str | None) -> str:
@@ -93,9 +120,15 @@ class NetworkWait(Wait):
         with closing(Pipe(self._env)) as pipe:
             return int(pipe.ask("get.state.height"))
 
-    def _ask(self, request: str) -> Any:
-        """Asks `cli/pipe/programs.rs` what the network waits for. Each request gets a new child process."""
+    def _ask(self, request: object) -> Any:
+        """Asks `pipe/programs.rs` what the network waits for. Each request gets a new child process."""
         for file in Path(self._env["TAONET_HOME"]).glob("*/network.json"):
             with closing(Pipe(self._env)) as pipe:
                 return pipe.ask("programs", dir=str(file.parent), ask=request)
         raise TaonetError("NotFound", "the network has no genesis yet")
+
+
+class StartWait(NetworkWait):
+    """The wait of `up`, whose caller has no network yet."""
+
+    raise_timeout = "To wait longer, pass a higher `timeout=`."

@@ -8,7 +8,7 @@ Rules:
 
 `Commands.call` is the entry point. A request is one line with the command's words as a JSON list. The child answers
 with the command's usual output, a zero byte, and a line with `true` (success), `false` (failure) or `null` (refused).
-Its side is `cli/pipe/command_lines.rs`.
+Its side is `pipe/command_lines.rs`.
 """
 
 from __future__ import annotations

@@ -22,6 +22,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from ._program import TaonetError, call, program
+from ._program_files import make_writable
 
 # $0 is the program, and $1 the temporary folder. The janitor's output has its errors, and closes at its end.
 # The subshell runs in the background and the shell itself ends at once, so the janitor is no child of this process.
@@ -32,8 +33,10 @@ exec 3<&0
 (
     read -r line <&3
     for network in "$TAONET_HOME"/*/; do
+        [ -d "$network" ] || continue
         said=$("$0" down "$(basename "$network")" 2>&1) || [ ! -e "$network/network.json" ] || echo "$said"
     done
+    find "$1" -type d ! -perm -700 -exec chmod u+rwx {} ';'
     rm -rf "$1"
 ) &
 """
@@ -117,6 +120,7 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
                 for record in folder.glob("home/*/network.json"):
                     call(["down", record.parent.name], env)
                 if folder.exists():
+                    make_writable(folder)
                     shutil.rmtree(folder)
             except (OSError, TaonetError) as error:
                 errors += str(error)

@@ -8,7 +8,7 @@ import math
 import os
 import re
 import warnings
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from importlib import import_module
@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._api import AnyNetwork, command_text, positive
-from ._awaited import NetworkWait, record, states
+from ._awaited import NetworkWait, looks_for_file, record, states
 from ._calls import Calls
 from ._chain import Metagraph, Neuron
 from ._commands import Commands
@@ -31,7 +31,7 @@ from ._program import TaonetError, Wait
 from ._program_files import ProgramFiles
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
-from ._shim import NETWORKS
+from ._shim import NETWORKS, check_shim
 from ._uncounted import EMPTY_SCORES, lost
 from ._units import Amount, Duration, amount, seconds
 
@@ -335,7 +335,7 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         if self._is_down:
             return []
         ended = [name for name, state in self._states().items() if state == "stopped" and name not in self._nodes]
-        return ended + [one["name"] for one in self._ask("troubles")["dead"]]
+        return list(dict.fromkeys(ended + [one["name"] for one in self._ask("troubles")["dead"]]))
 
     def folder(self, name: str) -> Path:
         """The folder of a node or a neuron. A neuron's contains its log, its wallet, and `home`, its `HOME`."""
@@ -367,14 +367,15 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
 
     def check(self) -> None:
         """Fails after a crash or lost weights that the test has not allowed. The plugin calls this after each test."""
+        check_shim()
         crashed = self.crashed()
         troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
         for name in crashed:
             if name not in self._may_crash | self._killed:
-                death = next((one for one in troubles["dead"] if one["name"] == name), None)
-                sentence = death["sentence"] if death else f"{name}: its program exited\n{self.logs(name)}"
+                death: dict[str, str] = next((one for one in troubles["dead"] if one["name"] == name), {})
+                sentence = death.get("sentence") or f"{name}: its program exited\n{self.logs(name)}"
                 remedy = f'Fix the program. If the test expects this, call may_crash("{name}") first.'
-                raise TaonetError("CommandFailed", sentence, remedy)
+                raise TaonetError("CommandFailed", sentence, death.get("remedy") or remedy)
         for warning in troubles["warnings"]:
             warnings.warn(warning, stacklevel=2)
         if not self._is_down:
@@ -417,8 +418,8 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
         """Asks about the network's programs."""
         return self._pipe.ask("programs", dir=str(self._dir), ask=request)
 
-    def _wait_for(self, what: str, timeout: float) -> Wait:
-        return NetworkWait(self._env, timeout, what)
+    def _wait_for(self, what: str, condition: Callable[[], object], timeout: float) -> Wait:
+        return NetworkWait(self._env, timeout, what, awaits_file=looks_for_file(condition))
 
     def _follow(self) -> None:
         with self._sdk_blocks.paused():
@@ -427,8 +428,10 @@ class Network(GovernanceQueries, LinkFaults, AnyNetwork):
     def _wait(self, words: Iterable[object], timeout: Duration | None, what: str = "") -> Any:
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
         self._command_env = env = for_waiting(self._env, limit, self._may_crash | self._killed)
+        line = ["--json", *words]
+        wait = NetworkWait(self._env, limit, what, holds_blocks="--with-neurons" in line)
         with self._sdk_blocks.paused():
-            return json.loads(self._commands.call(["--json", *words], env, wait=NetworkWait(self._env, limit, what)))
+            return json.loads(self._commands.call(line, env, wait=wait))
 
     def _call(self, words: Iterable[object]) -> str:
         """Runs a command that waits for no neuron."""

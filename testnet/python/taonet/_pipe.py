@@ -1,7 +1,7 @@
 """One child process, `taonet pipe`, that answers many requests.
 
 A request is one line of JSON, and so is its answer, which has either `result` or `error`. The child's side, with the
-list of requests, is `testnet/src/cli/pipe.rs`.
+list of requests, is `testnet/src/pipe/mod.rs`.
 """
 
 from __future__ import annotations

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shutil
+import stat
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
@@ -26,8 +27,8 @@ def share_options(folder: Path, share: Paths) -> list[str]:
 class ProgramFiles:
     """A snapshot of the folders in which programs save files. The program `taonet` names them.
 
-    All programs share the `common` folders. The `untouched` entries keep their contents: downloads and keys. The
-    `scores` are the files in which validators report theirs.
+    All programs share the `common` folders. The `untouched` entries keep their contents: the keys. The `scores` are
+    the files in which validators report theirs.
     """
 
     def __init__(
@@ -41,12 +42,14 @@ class ProgramFiles:
         self._snapshots = {folder: Path(snapshot, str(number)) for number, folder in enumerate(folders)}
         for folder, saved in self._snapshots.items():
             saved.mkdir(parents=True)
+            make_writable(folder)
             for entry in self._entries(folder):
                 copy(entry, saved / entry.name)
 
     def restore(self) -> None:
         """Puts back the files. No program may run."""
         for folder, saved in self._snapshots.items():
+            make_writable(folder)
             for entry in self._entries(folder):
                 if is_folder(entry):
                     shutil.rmtree(entry)
@@ -81,6 +84,16 @@ def reporting_changes(network: Path, env: Mapping[str, str]) -> Iterator[None]:
 
 def is_folder(path: Path) -> bool:
     return path.is_dir() and not path.is_symlink()
+
+
+def make_writable(folder: Path) -> None:
+    """Gives the owner full access to a folder and all folders below it. Links are not followed."""
+    # If this fails, so does the change that needs it.
+    with suppress(OSError):
+        if is_folder(folder):
+            folder.chmod(folder.stat().st_mode | stat.S_IRWXU)
+            for entry in folder.iterdir():
+                make_writable(entry)
 
 
 def copy(source: Path, target: Path) -> None:

@@ -1,6 +1,6 @@
 """The real chain without nodes, sockets or sleeping. Its miners and validators are Python functions.
 
-The chain runs in the child process `taonet pipe` (`cli/pipe/sim.rs`), which also signs for the neurons and decides when
+The chain runs in the child process `taonet pipe` (`pipe/sim.rs`), which also signs for the neurons and decides when
 a validator is due. This side holds only the functions. Read `Sim._advance` first: every block is made there. When the
 child needs scores, `_validate` calls the validator's function, which reaches the miners' functions through `_ask`.
 
@@ -38,7 +38,7 @@ from ._units import Amount, Duration, Value, seconds
 
 __tracebackhide__ = True
 
-# The last block of a `Sim`, as in `cli/pipe/sim.rs`.
+# The last block of a `Sim`, as in `pipe/sim.rs`.
 MAX_HEIGHT = 1_000_000
 
 

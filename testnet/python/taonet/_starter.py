@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from ._audit import Auditor
-from ._awaited import NetworkWait
+from ._awaited import StartWait
 from ._commands import Commands
 from ._committers import SupportsCommit
 from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, names_of, with_market
@@ -31,7 +31,7 @@ from ._policies import check_policy
 from ._program import call
 from ._program_files import Paths, reporting_changes, share_options
 from ._proxy import bypassing_proxy
-from ._shim import guarding, shim_for
+from ._shim import check_shim, guarding, shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
 
@@ -77,8 +77,10 @@ class Taonet(Auditor, Driller):
 
     def __exit__(self, failure: object = None, *_: object) -> None:
         try:
-            for sim in self._sims if failure is None else []:
-                sim._check_weights("end")
+            if failure is None:
+                check_shim()
+                for sim in self._sims:
+                    sim._check_weights("end")
         finally:
             self._cleanup.close()
 
@@ -166,8 +168,8 @@ class Taonet(Auditor, Driller):
                 folder = locate(folder, file).parent
         words += share_options(folder, share)
 
-        # This returns once all programs work. `NetworkWait` reports what is missing meanwhile, and enforces the limit.
-        record = json.loads(call(words, for_waiting(own, limit, may_crash), wait=NetworkWait(own, limit)))["network"]
+        # This returns once all programs work. `StartWait` reports what is missing meanwhile, and enforces the limit.
+        record = json.loads(call(words, for_waiting(own, limit, may_crash), wait=StartWait(own, limit)))["network"]
 
         # A scenario's programs start beside the network file that it names.
         folders = (Path(one["workdir"]) for one in record["neurons"] if one["program"] and file is not None)

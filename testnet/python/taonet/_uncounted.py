@@ -1,6 +1,6 @@
 """Fails a test whose weights are lost, and warns of others that do not count.
 
-`cli/pipe/uncounted.rs` has the rules, and returns findings. A finding has a `key` for its cause, a `text`, and a
+`pipe/uncounted.rs` has the rules, and returns findings. A finding has a `key` for its cause, a `text`, and a
 `severity`.
 """
 

@@ -13,7 +13,7 @@ const smallest = values => values.reduce((a, b) => Math.min(a, b), Infinity);
 const number = new Intl.NumberFormat('en', { maximumFractionDigits: 4 }).format;
 const precise = new Intl.NumberFormat('en', { maximumSignificantDigits: 9 }).format;
 
-// These follow the rules of figures.rs in the simulator, so that a number looks the same here as in a terminal.
+// These follow the rules of figures.rs in taonet-explain, so that a number looks the same here as in a terminal.
 const withDecimals = (minimumFractionDigits, maximumFractionDigits = minimumFractionDigits) =>
   new Intl.NumberFormat('en', { minimumFractionDigits, maximumFractionDigits }).format;
 const fourDecimals = withDecimals(4);

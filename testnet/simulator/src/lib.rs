@@ -1,11 +1,11 @@
 //! Networks that are simulated in one process. Subnet authors use this crate to test their subnets.
 //!
+//! - [`network_file`] describes a network: its subnets, neurons and accounts, and the genesis that follows from them.
 //! - [`harness`] tests subnet logic: the same network description runs as a single chain, a simulated cluster, or real
 //!   nodes.
 //! - [`scenario`] runs scenarios from files: each file describes a network, events, and expected results.
 //! - [`compare`] runs a scenario or a fork under two runtimes or with other parameters, and finds who gains.
 //! - [`sim`] simulates a network of many replicas in memory. Time is virtual, and a seed determines the faults.
-//! - [`explain`] explains results of the chain, such as emissions, by running the chain's code again.
 //! - [`lab`] runs experiments with Yuma consensus.
 //!
 //! This crate uses only the crates without I/O (`subnets`, `chain` and `consensus`), so a subnet's tests compile
@@ -14,10 +14,9 @@
 //! processes, `testnet` implements this crate's `Backend` trait.
 
 pub mod compare;
-pub mod explain;
-pub mod figures;
 pub mod harness;
 pub mod lab;
+pub mod network_file;
 mod old_files;
 pub mod scenario;
 
@@ -90,7 +89,7 @@ pub enum HarnessError {
     )]
     NotExecuted { who: String, height: u64 },
     /// A parameter does not exist, or the given value is invalid for that parameter.
-    #[error("invalid value {0} for the parameter {1}; {hint}", hint = harness::keys::param_hint(.1))]
+    #[error("invalid value {0} for the parameter {1}; {hint}", hint = network_file::keys::param_hint(.1))]
     Param(String, String),
     /// A value could mean two things. The text has the spelling of each.
     #[error("{0}")]
@@ -134,28 +133,9 @@ pub enum HarnessError {
     #[error("{0}")]
     Backend(String),
 
-    // Errors in explaining a result. The first two mean that the requested epoch or mechanism does not exist. The
-    // others mean that this program and the chain computed different results.
-    #[error("no epoch of subnet {0} ran in block {1}")]
-    NoEpochInBlock(u16, u64),
-    #[error("subnet {0} has no mechanism {1}")]
-    NoMechanism(u16, usize),
-    #[error("failed to execute block {0} on its parent state: {1}")]
-    CannotExecute(u64, taonet_chain::BlockError),
-    #[error("the receipts from executing block {0} do not match the chain's")]
-    OtherReceipts(u64),
-    #[error("the events from executing block {0} do not match the chain's")]
-    OtherEvents(u64),
-    #[error(
-        "after executing block {block}, the value of state key {} does not match the chain's",
-        hex::encode(key)
-    )]
-    OtherState { block: u64, key: Vec<u8> },
-    /// `uid` is the first neuron that differs.
-    #[error("the recomputed payout of UID {uid} on subnet {netuid} differs from the chain's payout")]
-    OtherPayout { netuid: u16, uid: usize },
-    #[error("{what}: the parts add up to {parts}, but the total is {whole}")]
-    Sum { what: String, parts: u128, whole: u128 },
+    /// A result of the chain cannot be explained.
+    #[error(transparent)]
+    Explain(#[from] taonet_explain::ExplainError),
 
     /// A network has too many subnets or neurons, or a run too many blocks.
     #[error("{0}")]

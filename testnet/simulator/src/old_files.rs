@@ -2,10 +2,7 @@
 //!
 //! Three more spellings are serde aliases on their types; `aliases` lists them.
 
-use crate::harness::{
-    MarketSpec, NetworkSpec, SubnetSpec,
-    spec::{Market, Share},
-};
+use crate::network_file::{Market, MarketSpec, NetworkSpec, Share, SubnetSpec};
 use std::fmt::Display;
 use taonet_chain::{
     ConsensusMode,
@@ -163,7 +160,7 @@ pub(crate) fn add_isolate_to_fingerprint(values: &mut Table, isolate: bool) {
 mod tests {
     use super::*;
     use crate::{
-        harness::{NetworkSettings, Preset},
+        network_file::{NetworkSettings, Preset},
         scenario::{Document, library, read_setup},
     };
 

@@ -25,7 +25,7 @@ use clap::{
 use clap_complete::Shell;
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode};
-use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
+use taonet_explain::error::ROOT_WEIGHTS_RETIRED;
 use taonet_simulator::scenario::file::nearest;
 use taonet_support::layout;
 

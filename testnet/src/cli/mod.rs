@@ -13,18 +13,18 @@
 //! needs the network, which the same command line chooses. So the first parse yields a placeholder for such a name, and
 //! only the global options may be used before the second parse.
 
-mod chain;
+pub(crate) mod chain;
 mod help;
-mod input;
-mod networks;
+pub(crate) mod input;
+pub(crate) mod networks;
 mod offline;
-mod output;
-mod pipe;
+pub(crate) mod output;
 
+use crate::page;
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, same_network, subnet_argument};
-use networks::{dev, down, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
+use networks::{dev, down, drill, load, localnet, logs, machines, net, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{CommandResult, Output, stdout};
 use std::{
@@ -36,15 +36,18 @@ use std::{
 use taonet_neuron::roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_hints, use_names};
 use taonet_node::cli::{Global, NodeCommand};
 use taonet_orchestrator::{
-    network::{process::open_files, wrap},
-    screen::wrapping::{fit_log, stderr_width, stdout_width},
+    base::{
+        process::open_files,
+        screen::wrapping::{fit_log, stderr_width, stdout_width},
+    },
+    launch::wrapper::wrap,
 };
 use taonet_support::layout;
 
 /// A lightweight reference network for Bittensor subnets, in one binary
 #[derive(Debug, Parser)]
 #[command(name = "taonet", version, max_term_width = 100, arg_required_else_help = true)]
-struct Taonet {
+pub(crate) struct Taonet {
     #[command(flatten)]
     global: Global,
     #[command(subcommand)]
@@ -158,8 +161,12 @@ enum Command {
     Node(NodeCommand),
 }
 
+/// The function behind `taonet pipe`, which gets the value of `--commands`. It is passed in, because the pipe runs the
+/// other commands and so depends on this module.
+pub(crate) type RunPipe = fn(bool, &Names) -> CommandResult;
+
 /// Parses the command line and runs the command.
-pub fn run() -> ExitCode {
+pub(crate) fn run(pipe: RunPipe) -> ExitCode {
     open_files::raise();
     let commands = chain_commands();
     let words = localnet::mark_ignored(std::env::args_os().collect());
@@ -190,7 +197,7 @@ pub fn run() -> ExitCode {
     same_network::remember(&matches, &global);
     let matches = if names.use_network(&global) { parse(&commands, &words, names) } else { matches };
 
-    let outcome = execute(&commands, &matches, names);
+    let outcome = execute(&commands, &matches, names, pipe);
     stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
 }
 
@@ -219,7 +226,12 @@ fn parse(commands: &[commands::ChainCommand], words: &[OsString], names: &Names)
 }
 
 /// Runs a command that has been parsed.
-fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Names) -> CommandResult {
+pub(crate) fn execute(
+    commands: &[commands::ChainCommand],
+    matches: &ArgMatches,
+    names: &Names,
+    pipe: RunPipe,
+) -> CommandResult {
     same_network::remember(matches, names.global());
 
     let typed = commands::typed(commands, matches);
@@ -235,7 +247,7 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Na
             let makes_blocks = matches.subcommand_name() == Some("dev");
             command.run(arguments, names, makes_blocks)
         }
-        None => run_network_command(matches, names),
+        None => run_network_command(matches, names, pipe),
     }
 }
 
@@ -269,7 +281,7 @@ fn short_grammar(words: &[OsString], names: &Names) -> clap::Command {
 }
 
 /// Runs one of the commands in [`Command`], as opposed to a query, a transaction or a wallet command.
-fn run_network_command(matches: &ArgMatches, names: &Names) -> CommandResult {
+fn run_network_command(matches: &ArgMatches, names: &Names, pipe: RunPipe) -> CommandResult {
     let command = Command::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let global = &globals::of_command(matches, names.global())?;
     let output = Output::from(global);
@@ -319,18 +331,17 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> CommandResult {
         }
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
         Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[], names), output),
-        Command::Sell { folder } => Ok(taonet_orchestrator::network::blocks::sales::run(&folder)),
-        Command::Pipe { commands: false } => pipe::run(names),
-        Command::Pipe { commands: true } => pipe::command_lines::run(),
+        Command::Sell { folder } => Ok(taonet_orchestrator::control::sales::run(&folder)),
+        Command::Pipe { commands } => pipe(commands, names),
         Command::Node(node) => {
-            taonet_orchestrator::network::calls::name_signers(node.dir());
+            taonet_orchestrator::observe::calls::name_signers(node.dir());
             Ok(node.run(&taonet_runtime::Subtensor))
         }
     }
 }
 
 /// The commands of wallets, queries and transactions.
-fn chain_commands() -> Vec<commands::ChainCommand> {
+pub(crate) fn chain_commands() -> Vec<commands::ChainCommand> {
     [wallet::commands(), queries::commands(), transactions::commands()].into_iter().flatten().collect()
 }
 
@@ -338,7 +349,7 @@ fn chain_commands() -> Vec<commands::ChainCommand> {
 mod tests {
     use super::{chain::commands::ChainCommand, *};
     use taonet_chain::Call;
-    use taonet_orchestrator::screen::WIDTH;
+    use taonet_orchestrator::base::screen::WIDTH;
 
     fn line(commands: &[ChainCommand]) -> clap::Command {
         grammar(commands, &[], &Names::new(&[]))
@@ -464,7 +475,7 @@ mod tests {
             "taonet wallet swap_hotkey --old-hotkey //val-a --new-hotkey //new",
             "taonet query children //val-a --netuid 1",
             "taonet query proof balance //Bob --json",
-            "taonet query proof 0b00ff --height 7 --genesis genesis.toml",
+            "taonet query proof 0b00ff --block 7 --genesis genesis.toml",
             "taonet query conviction 1",
             "taonet dev mine 10",
             "taonet dev warp --epochs 3 --netuid 2",

@@ -4,7 +4,6 @@ import json
 import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from inspect import signature
 from ipaddress import IPv4Address
 from math import comb
 from operator import mul
@@ -36,9 +35,7 @@ class Axon(ThreadingHTTPServer):
         self.answer, self.started_ns = answer, time.time_ns()
         self.validators: set[str] = set()
         self.checks: dict[str, Any] = {"method": "POST", "self_hotkey_ss58": hotkey}
-        # SDK 11.3.0 takes the sender's type of key from the request. SDK 11.3.11 must be told.
-        if "expected_crypto_type" in signature(bt.http_auth.verify).parameters:
-            self.checks["expected_crypto_type"] = bt.wallets.parse_crypto_type(key_type)
+        self.checks["expected_crypto_type"] = bt.wallets.parse_crypto_type(key_type)
 
     def server_bind(self) -> None:
         """`HTTPServer` would also look up this computer's name, which can take half a minute."""

@@ -3,7 +3,8 @@
 use crate::neuron::Neuron;
 use std::path::PathBuf;
 use taonet_chain::{AccountId, Call, Hash, Keypair};
-use taonet_simulator::{HarnessError, explain::Record, harness::View};
+use taonet_explain::Record;
+use taonet_simulator::{HarnessError, harness::View};
 
 /// Where a [`Testnet`](crate::Testnet) runs its chain.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::{mem, time::Duration};
 use taonet_simulator::{
     HarnessError,
-    harness::{
+    network_file::{
         NetworkSpec, SubnetSpec,
         keys::{KeyName, key},
     },

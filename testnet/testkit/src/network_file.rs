@@ -2,7 +2,7 @@
 
 use taonet_simulator::{
     HarnessError,
-    harness::{AccountSpec, NetworkSpec},
+    network_file::{AccountSpec, NetworkSpec},
     sim::Link,
 };
 use taonet_subnets::neurons::{MinerPolicy, Policy};

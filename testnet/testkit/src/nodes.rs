@@ -26,12 +26,13 @@ use taonet_api::{
     proto::Production,
 };
 use taonet_chain::{AccountId, Call, Hash, Keypair, Sr25519Keypair, state::MemoryState};
+use taonet_explain::{Record, epoch::inherited};
 use taonet_neuron::roles::chain::{GrpcChain, Pacing};
 use taonet_simulator::{
     HarnessError,
-    explain::{Record, epoch::inherited},
-    harness::{
-        NetworkSpec, RemoteChain, SubnetSpec, View,
+    harness::{RemoteChain, View},
+    network_file::{
+        NetworkSpec, SubnetSpec,
         keys::{KeyName, uri},
     },
 };

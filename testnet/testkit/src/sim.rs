@@ -26,10 +26,10 @@ use taonet_chain::{
     roles::{self, Rules, Subnet, payments::ChannelView},
     state::MemoryState,
 };
+use taonet_explain::Record;
 use taonet_neuron::roles::chain::{Chain, Head, Owners, Standing};
 use taonet_simulator::{
     HarnessError,
-    explain::Record,
     harness::{Sim, View},
 };
 use taonet_subnets::{amount::Tao, neurons::PublishedWeights};

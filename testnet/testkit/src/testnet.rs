@@ -18,10 +18,8 @@ use taonet_neuron::{
 };
 use taonet_simulator::{
     HarnessError,
-    harness::{
-        Builder, Done, Metagraph, View, joining,
-        keys::{self, KeyName, key},
-    },
+    harness::{Builder, Done, Metagraph, View, joining},
+    network_file::keys::{self, KeyName, key},
 };
 use taonet_subnets::{amount::Tao, neurons::MinerPolicy};
 use tempfile::TempDir;

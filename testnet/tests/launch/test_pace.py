@@ -131,12 +131,23 @@ while True:
 """
 
 
+# Like the validator of `init --sdk` while its step fails.
+RETRIES = """try:
+        os.stat("ground-truth")
+        client.wait_for_block(height + 15)
+    except OSError:
+        time.sleep(0.5)
+"""
+
+
 @pytest.mark.parametrize(
     ("wait", "max_sleep", "misses"),
     [
-        ("time.sleep(0.5)", None, True),
+        ("time.sleep(0.5)  # instead of client.wait_for_block()", None, True),
         ("time.sleep(0.5)", "20ms", False),
+        ("os.system('sleep 0.5')", "20ms", True),
         ("client.wait_for_block(height + 15)", None, False),
+        pytest.param(RETRIES, None, False, id="retries"),
     ],
 )
 def test_a_program_that_misses_most_blocks_is_named_once(tmp_path, recwarn, wait, max_sleep, misses):
@@ -155,6 +166,7 @@ def test_a_program_that_misses_most_blocks_is_named_once(tmp_path, recwarn, wait
 
     for said in (notes, [str(one.message) for one in recwarn]):
         assert sum("judge polls the chain, and has missed most blocks" in text for text in said) == misses, said
+        assert any("max_sleep" in text for text in said) == (misses and not max_sleep), said
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells that a program is asleep")

@@ -63,11 +63,10 @@ def test_the_miner_answers_only_signed_fresh_requests_of_validators(taonet):
     assert send(sign()).startswith("200")
 
 
-def test_the_miners_answer_under_the_newest_sdk_and_publish_another_port(taonet):
-    newest = f"python3 {HERE / 'newest_sdk.py'}"
+def test_the_miners_accept_one_type_of_key_and_publish_another_port(taonet):
     miners = [
-        {"name": "smart", "command": f"{newest} miner.py --external-port 4242", "sdk": True},
-        {"name": "example", "command": f"{newest} {HERE.parent / 'sdk/neurons/miner_11.py'}", "sdk": True},
+        {"name": "smart", "command": "python3 miner.py --external-port 4242", "sdk": True},
+        {"name": "example", "command": f"python3 {HERE.parent / 'sdk/neurons/miner_11.py'}", "sdk": True},
     ]
     net = taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": False, "subnet.0.miners": miners})
     assert net["smart"].axon == "127.0.0.1:4242"
@@ -317,8 +316,15 @@ def test_the_programs_import_nothing_of_taonet_and_the_scoring_no_chain():
     subprocess.run([sys.executable, "-c", check], check=True)
 
 
-def test_a_validator_without_the_shim_fails_at_its_first_commit(taonet):
+def test_a_validator_that_replaces_its_python_path_keeps_the_shim(taonet):
     command = "PYTHONPATH=. python3 validator.py --allow-private-ips"
-    with pytest.raises(TaonetError, match="judge: the chain refuses its weights with TimelockNeedsShim") as caught:
+    net = taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": command})
+    net.epochs(2)
+    assert net.events("TimelockedWeightsRevealed")
+
+
+def test_a_validator_without_the_shim_fails(taonet):
+    command = "TAONET_SHIM= PYTHONPATH=. python3 validator.py --allow-private-ips"
+    with pytest.raises(TaonetError, match="judge: its program has loaded the SDK without taonet's shim") as caught:
         taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": command})
     assert "PYTHONPATH=$PYTHONPATH:" in caught.value.remedy

@@ -232,6 +232,12 @@ def test_the_report_keeps_text_as_text_and_says_what_was_not_tried(audit, tmp_pa
     assert "<script" not in page and page.count("&lt;script&gt;") >= 5
     assert "<polyline" in page and "--accent:" in page and "Skipped at your request: pay ignores quality" in page
 
+    # It replaces its own page, and no other file.
+    result.report(tmp_path / "audit.html")
+    (tmp_path / "mine.html").write_text("<h1>Mine</h1>")
+    with pytest.raises(TaonetError, match="already exists"):
+        result.report(tmp_path / "mine.html")
+
 
 @dataclass(frozen=True)
 class Reply:

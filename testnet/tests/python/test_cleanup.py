@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from taonet import Taonet
+from test_home import network, write
 
 # Each test says `ready` when it wants to be killed.
 TESTS = """
@@ -98,3 +99,34 @@ def test_a_network_ends_with_its_block():
         home = Path(net.environment()["TAONET_HOME"])
         own = {pid for pid, (_, words) in processes().items() if home.parent.name in words}
     assert own and not own & processes().keys() and not home.parent.exists()
+
+
+READ_ONLY = """
+import pytest
+
+@pytest.fixture(scope="module")
+def net(taonet_module):
+    return taonet_module.up({network})
+
+@pytest.mark.parametrize("number", range(2))
+def test_it(net, number):
+    folder = net.folder("m") / "workdir/new"
+    (folder / "inner").mkdir(parents=True)
+    folder.chmod(0o555)
+    assert (net.folder("m") / "workdir/own/file").exists()
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs setpriv")
+@pytest.mark.parametrize("options", ["", ', "--name", "lab"'])
+def test_a_read_only_folder_of_a_program_is_removed(tmp_path, options):
+    project, temporary = tmp_path / "project", tmp_path / "temporary"
+    script = "mkdir -p own; touch own/file; chmod 555 own"
+    write(project / "test_it.py", READ_ONLY.format(network=f"{network(script)}{options}"))
+    temporary.mkdir()
+
+    # Permissions do not bind root, unless it gives up these capabilities.
+    as_user = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+    line = [*as_user, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"]
+    subprocess.run(line, cwd=project, env=os.environ | {"TMPDIR": str(temporary)}, check=True)
+    assert not list(temporary.glob("taonet-*"))

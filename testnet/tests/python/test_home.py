@@ -21,7 +21,7 @@ def home(tmp_path, monkeypatch):
     for name in FILES[1:]:
         write(home / name, "user ")
     monkeypatch.setenv("HOME", str(home))
-    for name in ("TAONET_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"):
+    for name in ("TAONET_HOME", "HF_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"):
         monkeypatch.delenv(name, raising=False)
     return home
 
@@ -32,8 +32,9 @@ def write(file, text):
 
 
 def contents(home):
-    """Every entry below a folder, with the text of each file."""
+    """Every entry below a folder, with the text of each file. The empty folders for downloads do not count."""
     paths = (Path(folder, name) for folder, folders, files in os.walk(home) for name in folders + files)
+    paths = (path for path in paths if path.is_file() or not {".cache", "Library"} & set(path.relative_to(home).parts))
     return {path: path.is_file() and path.read_text() for path in paths}
 
 
@@ -90,7 +91,7 @@ def test_without_isolation_a_test_uses_the_real_folder_and_home(home, tmp_path):
 
 
 def test_a_download_serves_later_tests_even_if_the_user_had_no_cache(home, tmp_path):
-    script = "mkdir -p ~/.cache/models; cd ~/.cache/models; ls; touch model-$(ls | wc -l | tr -d ' ')"
+    script = "mkdir -p ~/.cache/torch; cd ~/.cache/torch; ls; touch model-$(ls | wc -l | tr -d ' ')"
     assert [run(tmp_path, script).split() for _ in range(3)] == [[], ["model-0"], ["model-0", "model-1"]]
 
 
@@ -117,7 +118,8 @@ def net(taonet_module):
 @pytest.mark.parametrize("number", range(3))
 def test_it(net, number):
     home = net.folder("m") / "home"
-    for file in (home / "new.txt", home / ".config/x/state", home / ".bittensor/state", net.folder("m") / "sdk/state"):
+    files = [home / name for name in ("new.txt", ".config/x/state", ".cache/x/state", ".bittensor/state")]
+    for file in (*files, net.folder("m") / "logging.d/state"):
         assert not file.exists() or "test" not in file.read_text()
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text("test")

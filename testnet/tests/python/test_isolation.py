@@ -15,7 +15,7 @@ from test_home import network, write
 def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "user").mkdir()
     monkeypatch.setenv("HOME", str(tmp_path / "user"))
-    for name in ("TAONET_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"):
+    for name in ("TAONET_HOME", "HF_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"):
         monkeypatch.delenv(name, raising=False)
     return tmp_path / "user"
 
@@ -66,17 +66,19 @@ def test_uv_run_fills_a_missing_environment_in_the_copy(project: Path) -> None:
 
 
 # For a package at the top of its project, setuptools installs a finder like this instead of a path.
+# That of scikit-build-core comes before all others.
 FINDER = """
 import sys
 from importlib.machinery import PathFinder
+FOLDERS = {{"mysubnet": {source!r}, "mysubnet.save": {source!r} + "/mysubnet"}}
 class Finder:
     def find_spec(name, path=None, target=None):
-        return PathFinder.find_spec(name, [{source!r}]) if name == "mysubnet" else None
-sys.meta_path.append(Finder)
+        return PathFinder.find_spec(name, [FOLDERS[name]]) if name in FOLDERS else None
+sys.meta_path.insert({place}, Finder)
 """
 
 
-@pytest.mark.parametrize("kind", ["path", "finder"])
+@pytest.mark.parametrize("kind", ["path", "last finder", "first finder"])
 def test_an_editable_install_leads_to_the_copy(home: Path, project: Path, kind: str) -> None:
     write_package(project)
     for folder in (".git", "neurons"):
@@ -87,7 +89,8 @@ def test_an_editable_install_leads_to_the_copy(home: Path, project: Path, kind: 
         subprocess.run([sys.executable, "-m", "pip", *install], check=True)
     else:
         [packages] = home.glob("env/lib/*/site-packages")
-        write(packages / "mysubnet_finder.py", FINDER.format(source=str(project / "src")))
+        place = 0 if kind == "first finder" else "len(sys.meta_path)"
+        write(packages / "mysubnet_finder.py", FINDER.format(source=str(project / "src"), place=place))
         write(packages / "mysubnet.pth", "import mysubnet_finder")
 
     with Taonet(project / "neurons") as taonet:
@@ -121,16 +124,16 @@ def test_a_timeout_ends_with_one_sentence_about_the_copy(project: Path) -> None:
 @pytest.mark.parametrize("sdk", [True, False])
 def test_each_isolated_test_starts_from_the_same_files(home: Path, project: Path, sdk: bool) -> None:
     write(project / "scores.txt", "mine\n")
-    for name in (".mysubnet/state", ".netrc", ".cache/model", ".local/lib/package", "env/pyvenv.cfg"):
+    for name in (".mysubnet/state", ".netrc", ".cache/uv/it", ".local/lib/package", "env/pyvenv.cfg"):
         write(home / name, "")
-    script = "echo run >> scores.txt && (cd; ls .cache/* .local/*/* env/*; ls .netrc .mysubnet new; touch new) > found"
+    script = "echo run >> scores.txt && (cd; ls .cache/uv/* .local/*/* env/* .netrc .mysubnet new; touch new) > found"
 
     for _ in range(2):
         with warnings.catch_warnings(record=True) as reported, Taonet(project) as taonet:
             warnings.simplefilter("always", UserWarning)
             copy = taonet.up(network(script, sdk)).folder("m") / "workdir"
             assert (copy / "scores.txt").read_text() == "mine\nrun\n"
-            assert set((copy / "found").read_text().split()) == {".cache/model", ".local/lib/package", "env/pyvenv.cfg"}
+            assert set((copy / "found").read_text().split()) == {".cache/uv/it", ".local/lib/package", "env/pyvenv.cfg"}
         assert reported == [] and os.listdir(project) == ["scores.txt"] and not (home / "new").exists()
 
 

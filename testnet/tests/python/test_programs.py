@@ -86,7 +86,7 @@ def test_a_start_that_times_out_names_the_neuron(taonet, subnet):
         assert failed.value.name == "Timeout"
         if "and 2 more" in failed.value.sentence:
             break
-    assert "waiting for the axon of slow-1, the axon of slow-2" in failed.value.sentence
+    assert "waiting for the first transaction of slow-1, the first transaction of slow-2" in failed.value.sentence
 
 
 def test_a_neuron_may_crash_during_the_start(taonet, subnet):

@@ -223,6 +223,18 @@ def test_the_report_of_a_long_run_replays_little_more_than_its_epochs(taonet, tm
     assert 4500 <= subnet["price"][0][0] <= 5500
 
 
+def test_a_report_replaces_only_a_report(taonet, tmp_path):
+    sim, file = taonet.sim(NETWORK), tmp_path / "index.html"
+    file.write_text("<h1>Mine</h1>")
+    with pytest.raises(TaonetError, match="already exists"):
+        sim.report(file)
+    assert file.read_text() == "<h1>Mine</h1>"
+
+    file.write_text("")
+    for about in ["The first run", "The second run"]:
+        assert about in sim.report(file, about).read_text(encoding="utf-8")
+
+
 def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
     calls = []
     sim = taonet.sim(NETWORK, functions={"good": lambda: calls.append(1) or 3})

@@ -353,7 +353,7 @@ def test_a_built_in_validator_commits_with_a_new_version_key_at_once(taonet):
 def test_a_program_without_the_shim_warns(taonet):
     code = "import os, signal; os.system('taonet axon commit -u 5 --data x'); signal.pause()"
     description = network()
-    description["subnet"][0]["miners"][0]["command"] = shlex.join([sys.executable, "-E", "-c", code])
+    description["subnet"][0]["miners"][0]["command"] = shlex.join([sys.executable, "-I", "-c", code])
 
     net = taonet.up(description, max_sleep="1s")
     with pytest.warns(UserWarning, match="a runs without taonet's shim"):

@@ -3,10 +3,12 @@
 The other chain is a mock in this process. The user's home is a temporary folder, whose wallet holds no key.
 """
 
+import argparse
 import asyncio
 import json
 import multiprocessing
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -61,6 +63,29 @@ class Mock(BaseHTTPRequestHandler):
         self.send_header("Content-Length", "5")
         self.end_headers()
         self.wfile.write(b"model")
+
+
+class OwnNode(BaseHTTPRequestHandler):
+    """An operator's node of mainnet, which lists the methods that it was asked and the handshakes that it got."""
+
+    def do_POST(self):
+        self.server.asked.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["method"])
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(b'{"result": "Subtensor Node"}')
+
+    def do_GET(self):
+        self.server.asked.append("handshake")
+        self.send_error(500)
+
+
+@pytest.fixture
+def own_node():
+    with ThreadingHTTPServer(("127.0.0.1", 9944), OwnNode) as server:
+        server.asked = []
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        yield server.asked
+        server.shutdown()
 
 
 @pytest.fixture(autouse=True)
@@ -162,9 +187,11 @@ def test_downloads_and_other_websockets_work_but_no_handwritten_client(taonet, v
         with connect("ws://other.example:9002") as feed:
             feed.send(price := '{"jsonrpc": "2.0", "method": "price", "params": {"chain_id": 1}}')
             assert feed.recv() == price
+            feed.send(update := '{"jsonrpc": "2.0", "method": "state_update"}')
+            assert feed.recv() == update
             with pytest.raises(RuntimeError, match=REFUSED):
                 feed.send('{"jsonrpc": "2.0", "method": "author_submitExtrinsic"}')
-    assert received == [price]
+    assert received == [price, update]
 
 
 @pytest.fixture
@@ -225,6 +252,62 @@ def test_local_is_the_only_running_network(taonet):
     assert height("local") == second.height
     second.run("down")
     assert outcome(height, "local") == unchanged
+
+
+def test_a_chain_on_this_computer_is_refused_unless_it_is_taonet(taonet, own_node, monkeypatch):
+    for network in "local", "ws://localhost:9944":
+        with pytest.raises(RuntimeError, match="9944, because it is not taonet .its name is 'Subtensor Node'"):
+            height(network)
+
+    net = taonet.up(NETWORK)
+    code = "import bittensor as bt; bt.Subtensor('ws://127.0.0.1:9944').block"
+    words = ["taonet", "run", "--", sys.executable, "-c", code]
+    assert "it is not taonet" in subprocess.run(words, env=net.environment(), capture_output=True, text=True).stderr
+    assert set(own_node) == {"system_name"}
+
+    monkeypatch.setenv("TAONET_OTHER_CHAINS", "1")
+    assert outcome(height, "ws://127.0.0.1:9944") != "ShimError" and "handshake" in own_node
+
+
+def test_a_port_of_the_networks_other_hosts_is_not_its_own_on_this_computer(taonet, own_node):
+    of_hosts = {"TAONET_OWN_HOSTS": "localhost,other.example", "TAONET_OWN_PORTS": "9944"}
+    words = [sys.executable, "-c", "import bittensor as bt; bt.Subtensor('ws://127.0.0.1:9944').block"]
+    assert "it is not taonet" in subprocess.run(words, env=os.environ | of_hosts, capture_output=True, text=True).stderr
+    assert set(own_node) == {"system_name"}
+
+
+def test_a_closed_port_gives_the_usual_error_and_another_taonet_is_allowed(tmp_path):
+    usual = outcome(height, "ws://127.0.0.1:9001")
+    variables = os.environ | {"TAONET_HOME": str(tmp_path)}
+    with Taonet():
+        assert outcome(height, "ws://127.0.0.1:9001") == usual != "ShimError"
+
+        up = f"taonet up -d --bare --nodes 1 --blocks manual --sdk-port 9001 --runtime {NETWORK['runtime']}"
+        subprocess.run(up.split(), env=variables, check=True)
+        try:
+            assert outcome(height, "ws://127.0.0.1:9001").isdigit()
+        finally:
+            subprocess.run(["taonet", "down"], env=variables, check=True)
+
+        # Another server takes over the port.
+        received = []
+        with serve(received.extend, "127.0.0.1", 9001) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            with connect("ws://127.0.0.1:9001") as other, pytest.raises(RuntimeError, match="it is not taonet"):
+                other.send('{"jsonrpc": "2.0", "method": "author_submitExtrinsic"}')
+        assert received == []
+
+
+def test_the_networks_own_ports_are_not_asked(taonet):
+    """A paused node would not answer."""
+    command = "taonet axon commit -u 1 --data x; echo at $BT_CHAIN_ENDPOINT; exec sleep 3600"
+    net = taonet.up({**NETWORK, "subnet": [{"name": "own", "miners": [{"name": "ann", "command": command}]}]})
+    of_neuron = net.until(lambda: re.search(r"at (ws://\S+)", net.logs("ann")))[1]
+
+    net.pause("n0")
+    for url in net.sdk_url, net.sdk_url.replace("127.0.0.1", "localhost"), of_neuron:
+        import_module("taonet_other_chains").check_url(url)
+    net.resume("n0")
 
 
 def in_child(method):
@@ -315,7 +398,31 @@ def test_a_host_of_the_network_is_allowed_and_taonet_fork_reads_any(taonet):
         subprocess.run(["taonet", "fork", other, "--netuid", "1"], stdout=subprocess.DEVNULL, check=True)
 
 
+if SDK != 11 and not find_spec("turbobt"):
+
+    def test_local_is_the_tests_network_for_a_metagraph(taonet, own_node):
+        net = taonet.up(NETWORK)
+        assert bt.Metagraph(1, network="local").hotkeys == [one.hotkey for one in net.metagraph().neurons]
+        assert own_node == []
+
+    def test_a_validator_keeps_its_state_in_a_temporary_folder_while_the_test_lasts():
+        def default():
+            bt.logging.add_args(parser := argparse.ArgumentParser())
+            return Path(parser.get_default("logging.logging_dir")).expanduser()
+
+        with Taonet():
+            folder = default()
+            (folder / "state.npz").write_text("scores")
+            assert folder == Path(os.environ["BT_LOGGING_LOGGING_DIR"]) and not folder.is_relative_to(Path.home())
+        assert not folder.exists() and default() == Path.home() / ".bittensor/miners"
+
+
 if SDK == 11:
+
+    def test_local_is_the_tests_network_for_btcli(taonet, own_node):
+        taonet.up(NETWORK, overrides={"subnet.0.netuid": 77})
+        btcli = [Path(sys.executable).with_name("btcli"), "subnets", "list", "--network", "local", "--json"]
+        assert [one["netuid"] for one in json.loads(subprocess.check_output(btcli))] == [0, 77] and own_node == []
 
     def test_the_evm_client_and_its_keys_are_guarded(taonet, visits):
         evm = import_module("bittensor.evm")

@@ -60,7 +60,14 @@ else:
     EXTRA = {"multisig pending": ["--multisig-threshold", "2", "--signatories", f"{ALICE},{BOB}"]}
     SHOWS = {"wallet balance": "1 positions", "wallet overview": "uid 8", "stake list": "5GrwvaEF", "query uid": "8"}
     SHOWS |= {"subnets list": "12 neurons", "hparams get": "32767", "root list": "40,000.0", "proxy list": "none"}
-    NOTHING = {"misc crowd info": "crowdloan 0 not found"}
+    EXTRA |= {f"query {name}": ["--hotkey", ALICE] for name in ["channel-commitment", "mech-weight-delegate"]}
+    EXTRA |= {"gamma show": ["--hotkey", ALICE], "query gamma-spent": ["--service-hotkey", ALICE]}
+    EXTRA |= {"query proxy-announcements": ["--delegate", ALICE], "evm pq-status": ["--address", "0x" + "11" * 20]}
+    NOTHING = {"misc crowd info": "crowdloan 0 not found", "proxy show": "does not control a local protected account"}
+    NOTHING |= dict.fromkeys(["service show", "service balance"], "has no services")
+    NOTHING |= dict.fromkeys(["query quote-mint-gamma", "query quote-mint-gamma-with-stake"], "unavailable")
+    NOTHING |= dict.fromkeys(["wallet pq-status", "evm pq-status"], "error: storage function")
+    NOTHING |= {"wallet authority-keys": "not modelled", "gamma show": "no gamma deposit"}
 
 VALUES = {
     "--netuid": "1", "--netuids": "1", "netuid": "1", "crowdloan_id": "0", "--crowdloan-id": "0", "--lease-id": "0",

@@ -51,7 +51,8 @@ def test_a_certificate_that_is_too_long_is_ignored_for_free(client):
 def test_register_ignores_its_work_and_its_coldkey(client):
     hotkey, other = CHARLIE.hotkey.ss58_address, BOB.coldkey.ss58_address
     call = bt.calls.SubtensorModule.register(netuid=2, block_number=0, nonce=0, work=b"", hotkey=hotkey, coldkey=other)
-    client.submit_call(call, CHARLIE).raise_for_failure()
+    # The SDK's own methods refuse a registration without a limit for its price.
+    client._call(client._client._substrate.submit(client.compose(call), CHARLIE.coldkey)).raise_for_failure()
     assert client.query(("SubtensorModule", "Owner"), [hotkey]) == CHARLIE.coldkey.ss58_address
 
 

@@ -15,6 +15,8 @@ from conftest import BOOK, Network
 from eth_account import Account
 from eth_utils import function_abi_to_4byte_selector, get_abi_input_types, get_abi_output_types, to_checksum_address
 
+GAMMA = 0x814
+
 
 def plain(kind):
     """A valid argument. Every number is 0, so a netuid is that of root."""
@@ -43,6 +45,9 @@ def test_every_function_of_the_sdk_is_served_or_left_out_with_a_reason(start):
             data = function_abi_to_4byte_selector(function) + eth_abi.encode(inputs, values)
             try:
                 answer = bytes.fromhex(node.eth_call({"to": precompile.address, "data": "0x" + data.hex()})[2:])
+                if precompile.index == GAMMA:
+                    assert answer == b"", "precompiles.md says that this address has no code"
+                    continue
                 assert eth_abi.encode(outputs, eth_abi.decode(outputs, answer)) == answer, function["name"]
             except EvmRpcError as error:
                 assert "execution reverted" in str(error), f"{function['name']}: {error}"

@@ -5,6 +5,7 @@ import json
 import os
 import socket
 import subprocess
+import sys
 import urllib.error
 import urllib.request
 
@@ -165,3 +166,26 @@ def test_pages_of_other_sites_need_rpc_cors(run, port):
         assert ask(port, "eth_chainId", origin="https://apps.example") == "0x2a"
     with run(), pytest.raises(urllib.error.HTTPError, match="403"):
         ask(port, "eth_chainId", origin="https://apps.example")
+
+
+COMMITS_WEIGHTS = """
+import sys, bittensor as bt
+alice = bt.wallets.Keypair.create_from_uri("//Alice")
+with bt.Subtensor(sys.argv[1]) as client:
+    assert client.query(("SubtensorModule", "CommitRevealWeightsEnabled"), [2])
+    client.execute(bt.SetWeights(netuid=2, weights={0: 1.0}), alice).raise_for_failure()
+"""
+
+
+def test_weights_that_are_committed_with_only_the_shim_are_revealed(run, port, tmp_path):
+    def taonet(command):
+        environment = os.environ | {"TAONET_HOME": str(tmp_path)}
+        return subprocess.check_output(["taonet", *command.split()], env=environment, text=True).strip()
+
+    url, environment = f"ws://127.0.0.1:{port}", os.environ | {"PYTHONPATH": taonet("shim")}
+    with run(), bt.Subtensor(url) as client:
+        taonet("subnets create --name mine -k sdk://Alice")
+        taonet("dev set-param 2 weights_set_rate_limit 0")
+        subprocess.run([sys.executable, "-c", COMMITS_WEIGHTS, url], env=environment, check=True)
+        taonet("dev warp --epochs 3 --netuid 2")
+        assert client.query(("SubtensorModule", "Weights"), [2, 0]) == [(0, 65535)]

@@ -35,8 +35,7 @@ def choose(client, netuid, name, value):
 
 
 def register(client, netuid, wallet):
-    call = SUBTENSOR.burned_register(netuid=netuid, hotkey=wallet.hotkey.ss58_address)
-    client.submit_call(call, wallet).raise_for_failure()
+    client.execute(bt.BurnedRegister(netuid=netuid), wallet).raise_for_failure()
 
 
 def test_the_owner_chooses_null_and_the_leader_decides(client, network, netuid):

@@ -1,8 +1,5 @@
-"""The btcli of SDK 11.3.11, which sends registrations and purchases through the MEV shield."""
+"""The btcli of SDK 11, which sends registrations and purchases through the MEV shield."""
 
-import sys
-
-BTCLI = [sys.executable, "newest_sdk.py"] if "newest_sdk" in sys.modules else ["btcli"]
 ALICE_SEED = "0xe5be9a5092b81bca64be81d212e7f2f9eba183bb7a90954f7b76361f6edb5c0a"
 
 
@@ -10,7 +7,7 @@ def test_a_miner_registers_and_stakes(start):
     network = start("--preset", "localnet", "--runtime", "495", "--nodes", "1", "--blocks", "instant")
 
     def btcli(words):
-        network.run(*BTCLI, *words.split(), "--network", network.url)
+        network.run("btcli", *words.split(), "--network", network.url)
 
     btcli(f"wallet regen-coldkey --wallet newest --no-password --seed {ALICE_SEED}")
     for hotkey in ("default", "miner"):

@@ -66,7 +66,7 @@ def test_a_pure_account_is_created_and_given_up(client):
 
 def test_a_neuron_associates_an_ethereum_address(client):
     hotkey, key = OWNER.hotkey.ss58_address, Account.from_key(bytes([7] * 32))
-    client.submit_call(bt.calls.SubtensorModule.burned_register(netuid=1, hotkey=hotkey), OWNER).raise_for_failure()
+    client.execute(bt.BurnedRegister(netuid=1), OWNER).raise_for_failure()
     signature, block = association_proof(key, hotkey, 3)
     associate = bt.AssociateEvmKey(netuid=1, evm_key=key.address, block_number=block, signature=signature)
     client.execute(associate, OWNER).raise_for_failure()

@@ -8,6 +8,8 @@ from bittensor.reads.base import REGISTRY
 from eth_account import Account
 from websockets.sync.client import connect
 
+GAMMA_QUOTES = ["quote_mint_gamma", "quote_mint_gamma_with_stake"]
+
 
 @pytest.fixture(scope="module")
 def client(lively):
@@ -22,12 +24,12 @@ def read(client, lively):
     values = dict(
         netuid=1, netuids=[0, 1], mechid=0, uid=0, block=1, lite=True, amount_tao=1, amount_alpha=1, lease_id=0,
         crowdloan_id=0, call_hash="0x" + "11" * 32, account_ss58=coldkey, coldkey_ss58=coldkey, coldkey_ss58s=[coldkey],
-        hotkey_ss58=hotkey, hotkey_ss58s=[hotkey],
+        hotkey_ss58=hotkey, hotkey_ss58s=[hotkey], delegate_ss58=coldkey, service_hotkey_ss58=hotkey, channel=0,
     )
     return lambda name: client.read(name, **{parameter: values[parameter] for parameter in REGISTRY[name].params})
 
 
-@pytest.mark.parametrize("name", REGISTRY)
+@pytest.mark.parametrize("name", [name for name in REGISTRY if name not in GAMMA_QUOTES])
 def test_the_read_answers(read, name, only_this_computer):
     read(name)
 
@@ -55,6 +57,12 @@ def test_features_that_are_not_modelled_look_unused(read):
     assert read("proxies")["proxies"] == []
     policy = read("collateral_policy")
     assert (policy["lock_share"], policy["drain_ratio"]) == (0, 1)
+
+
+@pytest.mark.parametrize("name", GAMMA_QUOTES)
+def test_gamma_cannot_be_minted(read, name):
+    with pytest.raises(bt.ChainError, match="Unavailable"):
+        read(name)
 
 
 def test_gamma_looks_unused(client, lively):

@@ -33,9 +33,7 @@ def netuid(client, localnet):
     sudo(client, bt.calls.AdminUtils.sudo_set_commit_reveal_weights_enabled(netuid=netuid, enabled=False))
     sudo(client, bt.calls.AdminUtils.sudo_set_weights_set_rate_limit(netuid=netuid, weights_set_rate_limit=0))
     for wallet in (BOB, CHARLIE):
-        # Not with bt.BurnedRegister: it encrypts the call, and leaves a used nonce in the client's cache.
-        register = bt.calls.SubtensorModule.burned_register(netuid=netuid, hotkey=wallet.hotkey.ss58_address)
-        client.submit_call(register, wallet).raise_for_failure()
+        client.execute(bt.BurnedRegister(netuid=netuid), wallet).raise_for_failure()
     return netuid
 
 
@@ -111,20 +109,22 @@ def test_failures_have_names(client, netuid):
     wrong = [
         (bt.calls.Balances.transfer_keep_alive(dest=bob, value=10**16), "FundsUnavailable"),
         (bt.calls.AdminUtils.sudo_set_tempo(netuid=netuid, tempo=20), "BadOrigin"),
-        (bt.calls.SubtensorModule.burned_register(netuid=999, hotkey=bob), "SubnetNotExists"),
+        (bt.calls.SubtensorModule.add_stake(hotkey=bob, netuid=999, amount_staked=10**9), "SubnetNotExists"),
     ]
     for call, name in wrong:
         assert client.submit_call(call, CHARLIE).error.name == name
 
 
 def test_neurons_among_built_in_ones(start):
-    miner, validator = "m1=python neurons/miner_11.py", "val-a=python neurons/validator_11.py"
-    with bt.Subtensor(start("--run", miner, "--run", validator).url) as client:
+    # A miner accepts one type of key: m1 that of the built-in validators, and m2 that of val-a.
+    miner = "python neurons/miner_11.py"
+    programs = [f"m1={miner}", f"m2={miner} sr25519", "val-a=python neurons/validator_11.py"]
+    with bt.Subtensor(start(*(f"--run={program}" for program in programs)).url) as client:
         block = client.block
         assert client.wait_for_block(block + 2).number >= block + 2
         # Both earn, and the built-in miners answer the validator too. A late answer only delays that.
         seen = set()
-        while not seen >= {"dividends", "incentive", 3, 4, 5, 6, 7}:
+        while not seen >= {"dividends", "incentive", 4, 5, 6, 7}:
             assert client.block < block + 2_000, seen
             assert client.wait_for_epoch(1).netuid == 1
             neurons = client.subnets.metagraph(1).neurons

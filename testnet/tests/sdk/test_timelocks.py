@@ -221,13 +221,23 @@ def test_a_program_decrypts_by_itself_once_the_round_has_come(net):
     sealed, reveal_round = library.encrypt(b"answer", 3)
     assert (reveal_round, library.get_latest_round()) == (height(net) + 3, height(net))
     if not hasattr(library, "decrypt_with_signature"):
-        with pytest.raises(RuntimeError, match="Install 1.3 or later"):
+        with pytest.raises(RuntimeError, match="Install 1.2 or later"):
             library.decrypt(sealed)
         return
     net.run("dev", "mine", 2)
     assert library.decrypt(sealed) is None
     net.run("dev", "mine", 1)
     assert library.decrypt(sealed) == b"answer"
+
+
+if CLIENT in (10, 11):
+
+    @pytest.mark.parametrize("count", [1, 63, 64, 256])
+    def test_weights_are_as_long_as_the_librarys_own_and_have_its_block(net, count):
+        real = import_module("taonet_timelocks").Timelocks.loaded[library.__name__].real["get_encrypted_commit_v2"]
+        arguments = [list(range(count)), [65_535] * count, 2**40, 100, 0, 1, 100, 20, 120, 1, 12.0, KEY.public_key]
+        sealed, block = library.get_encrypted_commit_v2(*arguments)
+        assert (len(sealed), block) == (len(real(*arguments)[0]), 203)
 
 
 if CLIENT == 11:
@@ -278,7 +288,7 @@ def python(net, *before, code, **variables):
 
 
 def test_without_the_shim_commits_are_refused_with_the_remedy(net):
-    given = {name: net.environment()[name] for name in ("PYTHONPATH", "TAONET_SDK_URL", "TAONET_OWN_HOSTS")}
+    given = net.run("run")["environment"]
     code = f"""
 # A test's shim ends with its network.
 with here.import_module("taonet._shim").shim_for({given!r}):
@@ -343,7 +353,8 @@ def ask(socket, method, *params):
     socket.recv()
 
 
-def test_the_shim_encrypts_nothing_while_the_program_talks_to_another_chain(net):
+def test_the_shim_encrypts_nothing_while_the_program_talks_to_another_chain(net, monkeypatch):
+    monkeypatch.setenv("TAONET_OTHER_CHAINS", "1")
     with connect(net.sdk_url) as local, other_chain(answers_http=False) as (url, _):
         with connect(url) as other:
             other.send("a price feed is no chain")
@@ -362,10 +373,12 @@ def test_the_shim_believes_only_a_node_that_calls_itself_taonet(net):
             library.encrypt(b"secret", 5)
 
 
-def test_what_the_shim_has_encrypted_never_leaves_for_another_chain(net):
+def test_what_the_shim_has_encrypted_never_leaves_for_another_chain(net, monkeypatch):
+    monkeypatch.setenv("TAONET_OTHER_CHAINS", "1")
     sealed, _ = library.get_encrypted_commitment("secret", 5)
     with other_chain(answers_http=False) as (url, received), connect(url) as other:
-        with pytest.raises(RuntimeError, match="which is not taonet"):
-            ask(other, "author_submitExtrinsic", "0x84" + sealed.hex())
+        for method in "author_submitExtrinsic", "payment_queryInfo", "system_dryRun":
+            with pytest.raises(RuntimeError, match="which is not taonet"):
+                ask(other, method, "0x84" + sealed.hex())
         ask(other, "author_submitExtrinsic", "0x84")
         assert len(received) == 1 and sealed.hex() not in received[0]

@@ -14,12 +14,20 @@ const FILES_IN_RINGS: usize = 49;
 type Module<'a> = Vec<&'a str>;
 
 /// All paths in some code, with the braces of `use` written out.
-fn paths(code: &str) -> Vec<Vec<&str>> {
+pub(crate) fn paths(code: &str) -> Vec<Vec<&str>> {
     let (mut all, mut path, mut groups) = (Vec::new(), Vec::new(), Vec::new());
     let is_mark = |letter: char| !letter.is_alphanumeric() && !matches!(letter, '_' | ':' | '$');
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//") && !line.contains("pub(in "));
+    let mut previous = "";
     for piece in lines.flat_map(|line| line.split_inclusive(is_mark)) {
-        path.extend(piece.trim_end_matches(is_mark).split("::").filter(|word| !word.is_empty()));
+        let text = piece.trim_end_matches(is_mark);
+        // In the braces of a `use`, neither word of `as NAME` is a path.
+        if groups.is_empty() || ![previous, text].contains(&"as") {
+            path.extend(text.split("::").filter(|word| !word.is_empty()));
+        }
+        previous = text;
+
+        path.extend(piece.ends_with("::*").then_some("*"));
         if piece.ends_with("::{") {
             groups.push(path.clone());
         } else if path.len() > groups.last().map_or(1, Vec::len) {
@@ -33,6 +41,20 @@ fn paths(code: &str) -> Vec<Vec<&str>> {
     all
 }
 
+/// Writes a path in `module` in full. The first `root` parts of `module` stand for its crate.
+pub(crate) fn resolve<'a>(module: &[&'a str], root: usize, path: Vec<&'a str>) -> Module<'a> {
+    let mut full = module.to_vec();
+    for word in path {
+        match word {
+            "crate" => full.truncate(root),
+            "super" => drop(full.pop()),
+            "self" => {}
+            _ => full.push(word),
+        }
+    }
+    full
+}
+
 fn rings(files: &[(String, String)]) -> BTreeSet<Vec<String>> {
     let mut code: BTreeMap<Module, &str> = BTreeMap::new();
     for (path, text) in files.iter().filter(|(path, _)| !is_test(path)) {
@@ -43,15 +65,7 @@ fn rings(files: &[(String, String)]) -> BTreeSet<Vec<String>> {
     let mut imports: BTreeMap<&Module, BTreeSet<&Module>> = BTreeMap::new();
     for (module, text) in &code {
         for path in paths(text) {
-            let mut full = module.clone();
-            for word in path {
-                match word {
-                    "crate" => full.truncate(1),
-                    "super" => drop(full.pop()),
-                    "self" => {}
-                    _ => full.push(word),
-                }
-            }
+            let full = resolve(module, 1, path);
             let file = (1..=full.len()).rev().find_map(|length| Some(code.get_key_value(&full[..length])?.0));
             imports.entry(module).or_default().extend(file.filter(|file| !module.starts_with(file)));
         }

@@ -12,6 +12,7 @@ mod dependencies;
 mod error_names;
 mod file_keys;
 mod import_cycles;
+mod layers;
 mod minimal_chain;
 mod vendoring;
 

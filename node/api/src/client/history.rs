@@ -1,19 +1,16 @@
 //! Asks a node how far its history reaches, and reads many past epochs at once.
-//!
-//! Each request returns `None` if the node is of a release that lacks it.
 
 pub use crate::proto::Bounds;
 
 use super::{Client, Connection, MAX_ANSWER_BYTES, decoded};
 use crate::{
-    api_error::{ApiError, ErrorName},
+    api_error::ApiError,
     proto::{
         self, EncodedEpoch, GetBoundsRequest, ListEpochsRequest, ReadEpochsRequest,
         history_client::HistoryClient,
     },
 };
 use taonet_chain::query::payout::Payout;
-use tonic::{Response, Status};
 
 /// The maximum number of epochs in a request or an answer.
 pub const MAX_EPOCHS: usize = 1_024;
@@ -36,47 +33,29 @@ impl Client {
         HistoryClient::new(self.connection()).max_decoding_message_size(MAX_ANSWER_BYTES)
     }
 
-    pub async fn history_bounds(&self) -> Result<Option<Bounds>, ApiError> {
-        if_served(self.history_service().get_bounds(self.request(GetBoundsRequest {})).await)
+    pub async fn history_bounds(&self) -> Result<Bounds, ApiError> {
+        Ok(self.history_service().get_bounds(self.request(GetBoundsRequest {})).await?.into_inner())
     }
 
     /// The blocks of up to `limit` epochs before the one in the block `before`, newest first. Each is found in the
     /// state before the next epoch, so the list is empty if the node lacks the state before `before`.
-    pub async fn list_epochs(
-        &self,
-        netuid: u16,
-        before: u64,
-        limit: usize,
-    ) -> Result<Option<Vec<u64>>, ApiError> {
+    pub async fn list_epochs(&self, netuid: u16, before: u64, limit: usize) -> Result<Vec<u64>, ApiError> {
         let request =
             ListEpochsRequest { netuid: netuid.into(), before, limit: limit.min(MAX_EPOCHS) as u32 };
-        let reply = if_served(self.history_service().list_epochs(self.request(request)).await)?;
-        Ok(reply.map(|reply| reply.blocks))
+        Ok(self.history_service().list_epochs(self.request(request)).await?.into_inner().blocks)
     }
 
     /// The epochs in the first of `blocks`, which should ascend. The node decides how many it reads. An epoch that it
     /// no longer has is `None`.
-    pub async fn read_epochs(
-        &self,
-        netuid: u16,
-        blocks: &[u64],
-    ) -> Result<Option<Vec<Option<PastEpoch>>>, ApiError> {
+    pub async fn read_epochs(&self, netuid: u16, blocks: &[u64]) -> Result<Vec<Option<PastEpoch>>, ApiError> {
         let blocks = blocks.iter().copied().take(MAX_EPOCHS).collect();
         let request = ReadEpochsRequest { netuid: netuid.into(), blocks };
-        let reply = if_served(self.history_service().read_epochs(self.request(request)).await)?;
-        reply.map(|reply| reply.epochs.into_iter().map(decode_epoch).collect()).transpose()
+        let reply = self.history_service().read_epochs(self.request(request)).await?.into_inner();
+        reply.epochs.into_iter().map(decode_epoch).collect()
     }
 }
 
 fn decode_epoch(epoch: EncodedEpoch) -> Result<Option<PastEpoch>, ApiError> {
     let Some(metagraph) = epoch.metagraph else { return Ok(None) };
     Ok(Some(PastEpoch { metagraph, payout: decoded(&epoch.payout)? }))
-}
-
-fn if_served<T>(answer: Result<Response<T>, Status>) -> Result<Option<T>, ApiError> {
-    match answer.map(Response::into_inner).map_err(ApiError::from) {
-        // A shared network takes every method that it does not know for one of its owner.
-        Err(error) if error.is(ErrorName::Unimplemented) || error.is(ErrorName::OwnerOnly) => Ok(None),
-        answer => answer.map(Some),
-    }
 }

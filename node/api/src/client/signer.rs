@@ -7,7 +7,8 @@
 //! From asking for the nonce until the node has answered the submission, a signer holds a lock (`signer_lock.rs`). So
 //! the commands and threads of one computer never choose the same nonce. Other clients take no part in that. If one of
 //! them takes the nonce first, the node refuses the transaction, and the signer signs again. After a lost answer it
-//! never does (`lost_answers.rs`).
+//! never does (`lost_answers.rs`). Two submissions never have the same bytes (`signed_ids.rs`), so each receipt belongs
+//! to one of them.
 //!
 //! There is one exception. The owner of a stolen coldkey can freeze the coldkey, or dispute its swap. For these calls
 //! the signer takes the nonce from the state and ignores the mempool. If the thief has left a transaction with the same
@@ -21,12 +22,14 @@
 
 use super::{
     Client, other_version,
+    signed_ids::{SignedId, SignedIds},
     signer_lock::{LastSent, POLL_INTERVAL, SignerLock},
 };
 use crate::{
     api_error::{ApiError, ErrorName},
     proto,
 };
+use std::sync::OnceLock;
 use taonet_chain::{AccountId, Body, Call, Code, Hash, SigningKey, Transaction};
 use taonet_subnets::amount::Tao;
 use tokio::{
@@ -47,6 +50,8 @@ pub struct Signer {
     tip: Tao,
     /// Names the network in the signer's lock.
     genesis: OnceCell<Hash>,
+    /// Opened at the first submission.
+    signed_ids: OnceLock<Option<SignedIds>>,
     /// Keeps the calls of this signer in the order in which they were made.
     submitting: Mutex<()>,
 }
@@ -73,6 +78,7 @@ impl Client {
             key: key.into(),
             tip: Tao::ZERO,
             genesis: OnceCell::new(),
+            signed_ids: OnceLock::new(),
             submitting: Mutex::default(),
         }
     }
@@ -159,12 +165,32 @@ impl Signer {
         Ok(())
     }
 
+    /// Lets a transaction expire earlier, until its id is new on this branch. One that never expires stays as it is,
+    /// because a second freeze, dispute, vote or veto adds nothing to the first.
+    fn with_new_id(&self, mut transaction: Transaction, branch: u32) -> Transaction {
+        let open = || SignedIds::open(&transaction.body.genesis, &self.account());
+        let Some(signed_ids) = self.signed_ids.get_or_init(open) else { return transaction };
+
+        while transaction.body.valid_until != u64::MAX
+            && !signed_ids.insert(SignedId {
+                id: transaction.id().to_string(),
+                network: self.network(),
+                branch,
+            })
+        {
+            let mut body = transaction.body.clone();
+            body.valid_until = body.valid_until.saturating_sub(1);
+            transaction = self.key.sign(body);
+        }
+        transaction
+    }
+
     async fn sign_and_send(&self, call: Call) -> Result<Submitted, ApiError> {
         let account = self.account();
         let mut signatures = 0;
         loop {
             let at = self.client.prepare(&account).await?;
-            let transaction = self.sign_at(&at, call.clone()).await?;
+            let transaction = self.with_new_id(self.sign_at(&at, call.clone()).await?, at.branch);
             signatures += 1;
 
             let wait_until = at.height.saturating_add(VALIDITY_BLOCKS);

@@ -49,10 +49,9 @@ pub(super) struct LastSent {
 impl SignerLock {
     /// Waits for the lock of an account on the networks with this genesis. Returns `None` in the cases of rule 4.
     pub(super) async fn take(genesis: &Hash, account: &AccountId) -> Option<SignerLock> {
-        let folder = folder().ok()?;
-        let path = folder.join(format!("{}-{account}", genesis.short()));
+        let path = path_of(genesis, account).ok()?;
         if !path.exists() {
-            remove_unused(&folder);
+            remove_unused(path.parent()?);
         }
 
         let wait = async {
@@ -103,6 +102,11 @@ impl Drop for SignerLock {
     fn drop(&mut self) {
         let _ = self.0.unlock();
     }
+}
+
+/// The file of an account's lock.
+pub(super) fn path_of(genesis: &Hash, account: &AccountId) -> io::Result<PathBuf> {
+    Ok(folder()?.join(format!("{}-{account}", genesis.short())))
 }
 
 /// The folder with the locks of this user. Nobody else can put a file or a link there.

@@ -481,7 +481,7 @@ pub struct RoleArgs {
     pub rpc: Vec<String>,
     /// The hotkey: a name from `taonet wallet create`, a URI such as //Alice, or the path of a key file. A key file
     /// contains the secret seed and must have mode 0600.
-    #[arg(long = "key", short, alias = "key-file", env = "TAONET_KEY_FILE", value_name = "KEY")]
+    #[arg(long = "key", short, env = "TAONET_KEY_FILE", value_name = "KEY")]
     pub key_file: PathBuf,
     /// The subnet.
     #[arg(long, short = 'u', env = "TAONET_NETUID", value_name = "NETUID")]

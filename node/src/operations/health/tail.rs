@@ -3,7 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
-/// A last field that takes no bytes while it has its default value. Nodes of 0.10.0 send and expect this form.
+/// A last field that takes no bytes while it has its default value. The last release sends and expects this form.
 #[derive(Clone, Debug, Default)]
 pub struct Tail<T>(pub(super) T);
 

@@ -1,7 +1,7 @@
-//! Writes a file atomically: it has all of its new contents, or it is as it was before.
+//! Writes a file so that a failure leaves things as they were.
 //!
-//! The contents go into a temporary file in the same folder, which is then renamed. After a failure, the temporary file
-//! is removed. A process that is killed leaves it, under a name that shows what it is: `NAME.XXXXXX.tmp`.
+//! [`write()`] puts the contents into a temporary file in the same folder, and then renames it. A process that is
+//! killed leaves that file, under a name that shows what it is: `NAME.XXXXXX.tmp`.
 
 use std::{
     fs::{self, File},
@@ -45,18 +45,21 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     }
 }
 
-/// Writes a new file with the permissions `mode`, such as `0o600` for a secret.
+/// Writes a new file with the permissions `mode`, such as `0o600` for a secret. After a failure, the file is removed.
+///
+/// It is written in place, because some file systems have neither hard links nor exclusive renames. So it is empty for
+/// a moment, and stays so if the process is killed then.
 ///
 /// # Errors
 /// `AlreadyExists` if the name is taken; that file stays as it is.
 pub fn create(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
-    // A taken name is reported even if nothing can be written.
-    if path.symlink_metadata().is_ok() {
-        return Err(io::Error::new(io::ErrorKind::AlreadyExists, "the file already exists"));
-    }
+    let mut file = File::options().write(true).create_new(true).mode(mode).open(path)?;
 
-    temporary(path, bytes, mode)?.persist_noclobber(path)?;
-    Ok(())
+    // Network file systems report a full disk only when the file is synced.
+    file.write_all(bytes).and_then(|()| file.sync_all()).inspect_err(|_| {
+        // The failed write is the error to report.
+        let _ = fs::remove_file(path);
+    })
 }
 
 /// Syncs the folder of a file that was just written, so that its name survives a power failure too.

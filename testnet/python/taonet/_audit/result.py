@@ -21,6 +21,7 @@ from typing import Any, Literal, NamedTuple
 from .._description import invalid
 from .._error_names import ErrorName
 from .._program import TaonetError
+from .._reports import write_page
 from .._sim import Sim
 from .design import Attack
 from .terminal import print_fitted
@@ -333,8 +334,7 @@ class Audit:
 
     def report(self, file: str | os.PathLike[str]) -> Path:
         """Writes one HTML page with all results and their plots."""
-        Path(file).write_text(page(self.rows, self.not_tried, self.notes, self.honest_pay), encoding="utf-8")
-        return Path(file)
+        return write_page(file, page(self.rows, self.not_tried, self.notes, self.honest_pay))
 
 
 # ---- Cards: the findings, grouped by flaw

@@ -151,7 +151,7 @@ def fits_market(subnet: Mapping[str, Any]) -> bool:
 
 
 def add_owner(description: Mapping[str, Any], subnet: dict[str, Any]) -> None:
-    """Writes out the owner that the preset `mainnet` adds (`spec/mainnet.rs`), which a full subnet would not get."""
+    """Writes out the owner that the preset `mainnet` adds (`mainnet.rs`), which a full subnet would not get."""
     network, owner = description.get("network"), subnet.get("owner", "owner")
     if not isinstance(network, dict) or network.get("preset") not in ("mainnet", "realistic"):
         return

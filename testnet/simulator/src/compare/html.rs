@@ -1,11 +1,9 @@
 //! A comparison as one HTML file, without scripts. Names may be hostile, and are escaped.
 
 use super::{Comparison, outcome::Section};
-use crate::{
-    explain::grouped,
-    scenario::report::{escaped, styled},
-};
+use crate::scenario::report::{escaped, styled};
 use std::fmt::Write;
+use taonet_explain::grouped;
 
 const STYLE: &str = include_str!("../../page/compare.css");
 

@@ -21,7 +21,6 @@ pub use outcome::{Comparison, Row};
 
 use crate::{
     HarnessError,
-    explain::{self, Names, Record},
     scenario::{
         Backend, BackendKind, Checked, Report, SimBackend,
         file::Until,
@@ -40,6 +39,7 @@ use taonet_chain::{
     query,
     state::Overlay,
 };
+use taonet_explain::{self as explain, Names, Record};
 
 /// A comparison runs a fork for at most this many blocks.
 const MAX_FORK_BLOCKS: u64 = 100_000;

@@ -4,12 +4,10 @@ use super::{
     Variant,
     tally::{self, Tally},
 };
-use crate::{
-    explain::{amount, screen::PAYMENT_KINDS},
-    scenario::Report,
-};
+use crate::scenario::Report;
 use serde::Serialize;
 use std::{cmp::Reverse, collections::BTreeSet};
+use taonet_explain::{amount, screen::PAYMENT_KINDS};
 
 /// The smallest change that shows in an amount with four decimals. A smaller one counts as none.
 const VISIBLE: u64 = 50_000;

@@ -7,7 +7,6 @@
 //! subnet, and `add_epoch` if that subnet ran an epoch. It calls `finish` exactly once, and only then are the gains
 //! valid. `outcome.rs` compares two finished tallies.
 
-use crate::explain::{Names, epoch::Epoch, roles, screen::PAYMENT_KINDS, worth};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
@@ -15,6 +14,7 @@ use taonet_chain::{
     query::{self, Price, SubnetInfo},
     state::StateRead,
 };
+use taonet_explain::{Names, epoch::Epoch, roles, screen::PAYMENT_KINDS, worth};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// What a run has paid. Amounts are in base units.

@@ -19,19 +19,19 @@
 //! undo data, for receipts and explanations.
 
 use super::{
-    HarnessError, keys,
+    HarnessError,
     participants::{Actor, BlockView, Participants, Request},
     sim::Builder,
-    spec::NetworkSpec,
     view::{Directory, Done, History, View},
 };
 use crate::{
-    explain::{Record, epoch::Epoch},
+    network_file::{NetworkSpec, keys},
     sim::{Link, Options, World, byzantine::MessageFilter},
 };
 use std::{collections::BTreeMap, fmt};
 use taonet_chain::{Call, Event, Hash, Keypair};
 use taonet_consensus::{Replica, Store, Time};
+use taonet_explain::{Record, epoch::Epoch};
 use taonet_subnets::amount::Tao;
 
 /// The longest time that [`Cluster::until`] waits, in slots. This is long enough for any recovery from a fault.

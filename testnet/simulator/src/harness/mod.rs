@@ -47,13 +47,9 @@ use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict}
 mod cluster;
 pub mod dropped_commits;
 pub mod joining;
-pub mod keys;
 mod own_consensus;
 mod participants;
-mod runtime;
-pub mod sellers;
 mod sim;
-pub mod spec;
 mod task_limits;
 #[cfg(test)]
 mod tests;
@@ -61,17 +57,19 @@ mod traders;
 pub mod unscored;
 mod view;
 
-pub use crate::HarnessError;
+// With these, a test describes its network and runs it through this one module.
+pub use crate::{
+    HarnessError,
+    network_file::{
+        self as spec, AccountSpec, MarketSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec,
+        TradeSpec, ValidatorSpec, keys, sellers,
+    },
+};
 pub(crate) use cluster::or_calm;
 pub use cluster::{Cluster, ClusterBuilder, Cut, NodeReport};
 pub use ndarray;
 pub use participants::RemoteChain;
 pub use sim::{Builder, Checkpoint, Sim};
-pub(crate) use spec::as_text;
-pub use spec::{
-    AccountSpec, MarketSpec, MinerSpec, NetworkSettings, NetworkSpec, Preset, SubnetSpec, TradeSpec,
-    ValidatorSpec,
-};
 pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
 pub use view::{Done, Metagraph, NeuronView, Pool, View};
 

@@ -29,11 +29,13 @@
 
 use super::{
     HarnessError, joining,
-    keys::{KeyName, VALIDITY_BLOCKS, hot, key},
-    spec::{MinerSpec, NetworkSpec, Roster, SubnetSpec},
     task_limits::TaskLimits,
     traders::{SellingNeurons, Trader},
     view::{Directory, View},
+};
+use crate::network_file::{
+    MinerSpec, NetworkSpec, Roster, SubnetSpec,
+    keys::{KeyName, VALIDITY_BLOCKS, hot, key},
 };
 use std::{
     collections::BTreeMap,

@@ -16,24 +16,30 @@
 //! changes with the blocks belongs in `SimState`.
 
 use super::{
-    HarnessError, keys,
+    HarnessError,
     own_consensus::{OwnRules, Rule},
     participants::{BlockView, Participants, Request},
-    spec::{AccountSpec, MinerSpec, NetworkSpec, Preset, SubnetSpec, ValidatorSpec},
     view::{Directory, Done, History, Metagraph, Pool, View},
 };
-use crate::explain::{
+use crate::network_file::{AccountSpec, MinerSpec, NetworkSpec, Preset, SubnetSpec, ValidatorSpec, keys};
+use ndarray::{Array1, Array2};
+use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
+use taonet_chain::{
+    AccountId, Call, Event, Hash, Keypair,
+    execute::build_observed,
+    genesis::{ParamText, RUNTIME},
+    ledger::epochs::EpochFunction,
+    memory::MemoryChain,
+    query,
+    state::MemoryState,
+    step::StepObserver,
+};
+use taonet_consensus::{Mempool, Time};
+use taonet_explain::{
     Record,
     epoch::Epoch,
     payout::{Payout, PayoutObserver},
 };
-use ndarray::{Array1, Array2};
-use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
-use taonet_chain::{
-    AccountId, Call, Event, Hash, Keypair, execute::build_observed, ledger::epochs::EpochFunction,
-    memory::MemoryChain, query, state::MemoryState, step::StepObserver,
-};
-use taonet_consensus::{Mempool, Time};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::registry::AnyTask,
@@ -473,6 +479,12 @@ impl Builder {
     /// Sets the seed of all random choices.
     pub fn seed(mut self, seed: u64) -> Builder {
         self.setup.seed = seed;
+        self
+    }
+
+    /// Sets the runtime whose rules the network follows: a number such as 425, or `"latest"`, which is the default.
+    pub fn runtime(mut self, runtime: impl fmt::Display) -> Builder {
+        self.setup.network.params.insert(RUNTIME.to_owned(), ParamText::from(runtime));
         self
     }
 

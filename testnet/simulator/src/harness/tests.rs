@@ -1,12 +1,13 @@
 //! Tests of the harness: network descriptions, policies, one chain with checkpoints, and clusters with faults.
 
-use super::{
-    AccountSpec, Builder, Cluster, ClusterBuilder, HarnessError, Metagraph, MinerSpec, NetworkSettings,
-    NetworkSpec, Sim, SubnetSpec, ValidatorSpec,
-    keys::{cold, hot},
-    quality,
+use super::{Builder, Cluster, ClusterBuilder, HarnessError, Metagraph, Sim, quality};
+use crate::{
+    network_file::{
+        AccountSpec, MinerSpec, NetworkSettings, NetworkSpec, SubnetSpec, ValidatorSpec,
+        keys::{cold, hot},
+    },
+    sim::{Link, byzantine::Equivocator},
 };
-use crate::sim::{Link, byzantine::Equivocator};
 use proptest::prelude::*;
 use taonet_chain::{AccountId, Call, CallError, Event, Hash, ledger::subnets, memory::MemoryChain, query};
 use taonet_consensus::Time;

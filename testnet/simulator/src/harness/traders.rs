@@ -1,14 +1,14 @@
 //! The participants that only trade: accounts with a policy, and the coldkeys of neurons that sell their rewards.
 
-use super::{
-    HarnessError,
+use super::HarnessError;
+use crate::network_file::{
+    NetworkSpec,
     keys::{KeyName, key},
     sellers::Sellers,
-    spec::NetworkSpec,
 };
-use crate::explain::payout::Payout;
 use std::collections::BTreeMap;
 use taonet_chain::{AccountId, Call, Keypair, ledger::stakes, state::StateRead};
+use taonet_explain::payout::Payout;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{TraderAction, TraderPolicy},

@@ -8,15 +8,10 @@
 //! again to explain an epoch. `Directory` holds the description and its genesis, and resolves names. It uses `keys.rs`
 //! to derive a key from a name, and `Roster` to look up a subnet's netuid and a neuron's owner and hotkey.
 
-use super::{
-    HarnessError,
+use super::HarnessError;
+use crate::network_file::{
+    NetworkSpec, Roster, SubnetSpec,
     keys::{KeyName, account, address, check_not_address, key, node, sign, signs},
-    spec::{NetworkSpec, Roster, SubnetSpec},
-};
-use crate::explain::{
-    self, BlockTrace, Names, Record,
-    epoch::{Epoch, epoch, inherited, pay::Pay},
-    screen, share_of_u16, whole,
 };
 use std::{
     collections::BTreeMap,
@@ -32,6 +27,11 @@ use taonet_chain::{
     violations,
 };
 use taonet_consensus::Mempool;
+use taonet_explain::{
+    self as explain, BlockTrace, Names, Record,
+    epoch::{Epoch, epoch, inherited, pay::Pay},
+    screen, share_of_u16, whole,
+};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// A network after some block.

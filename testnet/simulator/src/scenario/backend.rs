@@ -10,12 +10,10 @@
 
 use super::file::{Action, AlphaAction, Amount, BackendKind, Names, Request, Requests, Scenario};
 use crate::{
-    explain::epoch::Epoch,
-    harness::{
-        Builder, Cluster, HarnessError, NetworkSpec, Sim, View,
+    harness::{Builder, Cluster, HarnessError, Sim, View, or_calm},
+    network_file::{
+        NetworkSpec, Roster,
         keys::{self, SUDO},
-        or_calm,
-        spec::Roster,
     },
     sim::Link,
 };
@@ -24,6 +22,7 @@ use taonet_chain::{
     call::Field,
     ledger::{governance::HOLDERS, subnets::ROOT, swaps::coldkey_hash},
 };
+use taonet_explain::epoch::Epoch;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// The error message for a scenario that needs nodes or links, but runs on the single chain of a [`Sim`].

@@ -5,7 +5,7 @@
 //! text (`read/syntax.rs`), where an error also finds its line.
 
 use crate::{
-    harness::spec::Defaults,
+    network_file::Defaults,
     old_files::{self, Renamed},
     scenario::pasted,
 };

@@ -17,10 +17,7 @@ use super::{
     backend::Backend,
     expr::{Facts, Value},
 };
-use crate::{
-    explain::{share_of_u16, whole},
-    harness::{View, keys},
-};
+use crate::{harness::View, network_file::keys};
 use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
@@ -35,6 +32,7 @@ use taonet_chain::{
     state::StateRead,
     violations,
 };
+use taonet_explain::{share_of_u16, whole};
 use taonet_subnets::{amount::Tao, halving::block_emission};
 
 /// The kind of an argument.

@@ -33,7 +33,7 @@
 use super::{document::Document, expr::Expr};
 use crate::{
     HarnessError,
-    harness::{AccountSpec, NetworkSettings, NetworkSpec, SubnetSpec, as_text},
+    network_file::{AccountSpec, NetworkSettings, NetworkSpec, SubnetSpec, as_text},
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};

@@ -39,7 +39,8 @@ use super::{
     runtime,
 };
 use crate::{
-    harness::{HarnessError, NetworkSpec, SubnetSpec, spec::Defaults},
+    harness::HarnessError,
+    network_file::{Defaults, NetworkSpec, SubnetSpec},
     old_files,
     sim::Link,
 };

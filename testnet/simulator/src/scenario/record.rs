@@ -16,15 +16,8 @@
 use super::file::{Action, AlphaAction};
 use crate::{
     HarnessError,
-    explain::{
-        epoch::{Epoch, Neuron},
-        roles::{NeuronRole, RoleFacts},
-        screen::{self, PAYMENT_KINDS},
-        story::{Story, story},
-        whole,
-    },
-    figures::rounded,
-    harness::{NetworkSpec, Sim, View},
+    harness::{Sim, View},
+    network_file::NetworkSpec,
 };
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +26,14 @@ use taonet_chain::{
     ledger::{added_params, governance::HOLDERS, subnets::ROOT},
     params::{Param, runtimes::Runtime},
     query::{self, SubnetInfo},
+};
+use taonet_explain::{
+    epoch::{Epoch, Neuron},
+    figures::rounded,
+    roles::{NeuronRole, RoleFacts},
+    screen::{self, PAYMENT_KINDS},
+    story::{Story, story},
+    whole,
 };
 
 /// The maximum number of points in a series. This is enough, because plots are only a few hundred pixels wide.

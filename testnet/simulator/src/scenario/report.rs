@@ -11,12 +11,12 @@ use super::{
     record::{EpochRecord, Mark, NeuronRecord, Participant, Recording},
     run::Report,
 };
-use crate::explain::{roles::NeuronRole, worth};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write,
 };
+use taonet_explain::{roles::NeuronRole, worth};
 use taonet_support::text::{is_control, printable_lines};
 
 /// The markup of the page, for running networks and for reports.

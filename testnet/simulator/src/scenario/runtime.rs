@@ -3,7 +3,7 @@
 //! Each belongs at the top of a file. It may also be under `[network]`, or among the network's parameters.
 
 use super::document::Document;
-use crate::harness::{HarnessError, NetworkSpec};
+use crate::{harness::HarnessError, network_file::NetworkSpec};
 use taonet_chain::{
     genesis::{REVISION, RUNTIME, dumps},
     params::{Param, runtimes::Runtime},

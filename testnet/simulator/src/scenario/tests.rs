@@ -1,5 +1,7 @@
 //! Tests of reading, running and reporting scenarios.
 
+mod explanations;
+
 use super::{
     Checked,
     backend::CallBuilder,
@@ -10,7 +12,7 @@ use super::{
     run::{Report, run},
     start,
 };
-use crate::harness::keys;
+use crate::network_file::keys;
 use taonet_chain::Call;
 
 const GOOD: &str = r#"schema = 1

@@ -25,10 +25,10 @@ use serde_json::{Value, json};
 use std::{cmp::Reverse, collections::BTreeSet, net::SocketAddr, process::ExitCode};
 use taonet_api::{ApiError, Client, proto::Production};
 use taonet_chain::{AccountId, ledger::channels::Channel};
+use taonet_explain as explain;
 use taonet_neuron::roles::{self, BuyerArgs, Market, Purchase};
-use taonet_orchestrator::network::neurons::TOUR;
-use taonet_simulator::explain;
-use taonet_simulator::harness::keys::KeyName;
+use taonet_orchestrator::launch::neurons::TOUR;
+use taonet_simulator::network_file::keys::KeyName;
 use taonet_subnets::neurons::{
     beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
     registry::AnyTask,

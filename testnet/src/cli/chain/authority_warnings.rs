@@ -22,8 +22,10 @@ use taonet_chain::{
     state::{Overlay, StateRead},
 };
 use taonet_node::health::AskFacts;
-use taonet_orchestrator::network::{
-    faults::links::Quorum, health::node_requests::in_time, stored::seats::dependence,
+use taonet_orchestrator::{
+    control::checkpoint_for_guests,
+    disk::{Quorum, seats::dependence},
+    observe::in_time,
 };
 use taonet_support::layout::pastable;
 
@@ -202,7 +204,7 @@ async fn warn_of_guests(
     if let Some(mut record) = lookup::record(session.names.global())
         && !is_dry_run
     {
-        session.output.warn(record.checkpoint_for_guests().await);
+        session.output.warn(checkpoint_for_guests(&mut record).await);
     }
     true
 }
@@ -210,7 +212,7 @@ async fn warn_of_guests(
 /// A note that names the future authorities, if the call switches the consensus mode or leaves too few candidates.
 fn note(call: &Call, before: &FutureAuthorities, after: &FutureAuthorities, names: &Names) -> Option<String> {
     let set = &after.set;
-    let percent = |power: u64| taonet_simulator::figures::percent(power as f64 / set.total() as f64);
+    let percent = |power: u64| taonet_explain::figures::percent(power as f64 / set.total() as f64);
     let seats =
         set.iter().map(|authority| format!("{} ({})", names.show(&authority.id), percent(authority.power)));
     let seats = seats.collect::<Vec<_>>().join(", ");

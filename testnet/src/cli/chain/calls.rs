@@ -2,7 +2,7 @@
 //!
 //! The name of a neuron means its hotkey and its coldkey. If the network is on this computer, all its nodes are asked.
 //!
-//! `network::calls` does the search, and returns the newest calls with the oldest of them first. A `Row` can also be a
+//! `observe::calls` does the search, and returns the newest calls with the oldest of them first. A `Row` can also be a
 //! call that is in no block, such as one that a node refused. Only that node knows of it, which is why all are asked.
 //! `is_cut` means that the list has left out older calls. `taonet explain neuron` uses `first_refusal`.
 
@@ -18,12 +18,15 @@ use crate::cli::{
 use clap::Args;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use taonet_api::{ApiError, Client, proto::Production};
+use taonet_api::{
+    ApiError, Client,
+    proto::{CallOutcome, Production},
+};
 use taonet_chain::{AccountId, CallError, Code, stricter};
 use taonet_node::find_call;
-use taonet_orchestrator::network::{
-    calls::{CallOutcome, Calls, MAX_CALLS, Row, Wanted},
-    faults::neuron_links::{Traffic, traffic},
+use taonet_orchestrator::observe::{
+    calls::{Calls, MAX_CALLS, Row, Wanted},
+    traffic::{Traffic, traffic},
 };
 use taonet_support::layout::pastable;
 

@@ -31,7 +31,7 @@ use serde_json::Value;
 use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc, sync::Arc};
 use taonet_api::{ApiError, Client, proto::SubmitTransactionReply};
 use taonet_chain::{AccountId, Call, state::StateRead};
-use taonet_simulator::harness::keys::KeyName;
+use taonet_simulator::network_file::keys::KeyName;
 use taonet_support::layout::pastable;
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.

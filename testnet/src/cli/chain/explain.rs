@@ -1,6 +1,6 @@
 //! `taonet explain`: explains payments, prices and other results, using the state of the chain.
 //!
-//! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
+//! The data comes from a node's public API; [`taonet_explain`] computes the explanation.
 //!
 //! `Explain::run` maps each topic to a method of `Node`. Such a method fetches the data, lets the simulator's `explain`
 //! module analyze it, and prints the result as JSON or through `screen`. The chain does not store an epoch's
@@ -36,20 +36,17 @@ use taonet_api::{
     proto,
 };
 use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
+use taonet_explain::{
+    self as explain, BlockTrace, ExplainError, Record, baskets, collateral,
+    epoch::{
+        Epoch, Neuron, epoch, inherited,
+        pay::{self, Role},
+        rate_limit::waiting_validators,
+    },
+    screen, stake,
+};
 use taonet_neuron::roles::MinerScore;
 use taonet_node::{cli::Global, directory::ScoreReport};
-use taonet_simulator::{
-    HarnessError,
-    explain::{
-        self, BlockTrace, Record, baskets, collateral,
-        epoch::{
-            Epoch, Neuron, epoch, inherited,
-            pay::{self, Role},
-            rate_limit::waiting_validators,
-        },
-        screen, stake,
-    },
-};
 use taonet_support::layout::pastable;
 
 #[derive(Debug, Args)]
@@ -288,7 +285,7 @@ impl<'c> Executed<'c> {
         before.finish()?;
 
         let mut epoch = explained.map_err(|error| match error {
-            HarnessError::NoMechanism(..) => CliError::new(error, "Omit --mechanism to use mechanism 0."),
+            ExplainError::NoMechanism(..) => CliError::new(error, "Omit --mechanism to use mechanism 0."),
             _ => disagreement(error),
         })?;
 

@@ -15,7 +15,7 @@ use taonet_chain::{
     AccountId, Call, CallError, Code, Keypair, NetworkKind, keys::DEV_ACCOUNTS, ledger::accounts::balance,
     params::Param, state::StateRead,
 };
-use taonet_simulator::explain::error::{
+use taonet_explain::error::{
     fix::{Attempt, Change, Step},
     hint::{self, Hint},
 };

@@ -21,7 +21,7 @@ use taonet_api::{
     proto,
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT, step::Payment};
-use taonet_simulator::explain::{
+use taonet_explain::{
     numbered,
     payout::{is_received, is_withheld},
 };

@@ -3,7 +3,7 @@
 //! In JSON it is the field `note`, or null. Among the queries, only `taonet explain stake` prints it as text.
 
 use taonet_api::{ApiError, Client, proto};
-use taonet_simulator::explain::worth::{TAKES_ALL, unrivalled};
+use taonet_explain::worth::{TAKES_ALL, unrivalled};
 
 /// The netuid of the subnet that receives all new TAO, if there is one.
 #[derive(Clone, Copy)]

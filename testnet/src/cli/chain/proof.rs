@@ -21,7 +21,7 @@ pub(super) struct Proof {
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
     /// Prove the value as of this block, which must be among the last 1,000 [default: the last block]
-    #[arg(long = "block", alias = "height")]
+    #[arg(long = "block")]
     height: Option<u64>,
     /// The trusted genesis file [default: fetch the genesis from the node, and print its hash]
     #[arg(long, value_name = "FILE")]

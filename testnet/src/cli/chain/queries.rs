@@ -40,7 +40,7 @@ use taonet_chain::{
     params::{ParamId, unused},
     state::StateRead,
 };
-use taonet_simulator::explain;
+use taonet_explain as explain;
 
 /// Returns all query commands.
 pub(crate) fn commands() -> Vec<ChainCommand> {

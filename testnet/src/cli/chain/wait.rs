@@ -28,22 +28,19 @@ use taonet_api::{ApiError, Client, ErrorName, proto::Production};
 use taonet_chain::{AccountId, Code};
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
-    network::{
-        blocks::time::next_epoch,
-        programs::{
-            crashes,
-            failure::{after_timeout, of_program},
-        },
-        record::{NetworkRecord, NeuronRecord},
-        waits::{
-            is_lost,
-            on_chain::{across_mechanisms, open_axon},
-            refused_weights,
-            state::{Facts, OnChain},
-            wait_report::Awaited,
-        },
+    base::Screen,
+    control::{
+        next_epoch,
+        waits::{is_lost, wait_report::Awaited},
     },
-    screen::Screen,
+    disk::{NetworkRecord, NeuronRecord},
+    observe::{
+        crashes,
+        failure::{after_timeout, of_program},
+        on_chain::{across_mechanisms, open_axon},
+        refused_weights,
+        state::{Facts, OnChain},
+    },
 };
 use tokio::time::{Instant, sleep};
 
@@ -213,7 +210,7 @@ impl Wait {
             && keys::of_neuron().is_none()
         {
             let (diagnosis, _) = Awaited::of(record).await.diagnosis();
-            sentence = after_timeout(record, &format!("{sentence}\n{diagnosis}"));
+            sentence = after_timeout(record, &format!("{sentence}\n{diagnosis}"), false);
         }
 
         ApiError::named(Code::LimitExceeded, ErrorName::Timeout, sentence, remedy).into()

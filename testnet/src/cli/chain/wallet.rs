@@ -12,7 +12,7 @@ use clap::Args;
 use std::{fs, io, path::Path};
 use taonet_api::{ApiError, ErrorName};
 use taonet_chain::{Code, Keypair, SigningKey};
-use taonet_simulator::harness::keys::is_like_address;
+use taonet_simulator::network_file::keys::is_like_address;
 use taonet_support::files;
 
 pub(crate) fn commands() -> Vec<ChainCommand> {

@@ -49,7 +49,7 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 19] = [
+const INTERNAL: [&str; 21] = [
     "TAONET_FAILURE_FILE",
     "TAONET_HIDDEN_MAX_SLEEP_MS",
     "TAONET_KEPT_LOGS",
@@ -60,9 +60,11 @@ const INTERNAL: [&str; 19] = [
     "TAONET_NEURON_DIR",
     "TAONET_NEW_SESSION",
     "TAONET_OWN_HOSTS",
+    "TAONET_OWN_PORTS",
     "TAONET_PRIVATE_HOME",
     "TAONET_PROJECT_COPY",
     "TAONET_REAL_WALLETS",
+    "TAONET_SHIM",
     "TAONET_SUPERVISOR",
     "TAONET_TEST_NETWORKS",
     "TAONET_TEST_PIPES",

@@ -13,7 +13,7 @@ use super::lookup;
 use crate::cli::output::{CliError, Output};
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::{database_work, health::node_requests, record::Home};
+use taonet_orchestrator::{base::database_work, disk::Home, observe::announce_waits};
 
 /// The commands that work on a whole network of this computer. They take the nodes' credentials from its folder.
 const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";
@@ -37,7 +37,7 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
             Output::from(global).warn(format!("--{option} has no effect on `taonet {name}`"));
         }
     }
-    node_requests::announce_waits(is_in(WITH_ONE_RESULT, name) && !global.quiet);
+    announce_waits(is_in(WITH_ONE_RESULT, name) && !global.quiet);
     database_work::show_steps(!global.quiet && name != "top");
 
     match node_address(matches, global, name) {

@@ -8,7 +8,7 @@ use std::{
 };
 use taonet_api::{ApiError, ErrorName, secrets};
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_orchestrator::network::record::Home;
+use taonet_orchestrator::disk::Home;
 
 /// The environment variable that holds the path of a neuron's key file. The variable is set when `taonet` starts a
 /// neuron's program.

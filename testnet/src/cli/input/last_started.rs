@@ -8,7 +8,7 @@
 
 use crate::cli::output::remark;
 use std::{env, fs, io};
-use taonet_orchestrator::network::record::NetworkRecord;
+use taonet_orchestrator::disk::NetworkRecord;
 use taonet_support::files;
 
 fn working_folder() -> Option<String> {

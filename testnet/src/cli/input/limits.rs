@@ -2,7 +2,7 @@
 //! the memory or never end.
 
 use std::num::NonZeroUsize;
-use taonet_orchestrator::load::cores;
+use taonet_orchestrator::tools::load::cores;
 
 /// The maximum number of seeds that one process runs storms for.
 pub(crate) const MAX_SEEDS: usize = 1_000_000;

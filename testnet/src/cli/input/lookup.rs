@@ -21,21 +21,15 @@ use taonet_api::{ApiError, ErrorName, client::BlockingClient, network_id::Networ
 use taonet_chain::{Code, params::runtimes::Runtime};
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
-    network::{
-        Options, connections,
-        endpoint::Endpoint,
-        faults::neuron_links::ports::OwnLink,
-        hosts,
-        node::NodeState,
-        process::Process,
-        record::{Home, NetworkRecord, NodeRecord},
-        stored::trash::Trashed,
-    },
-    screen::Screen,
+    base::{Endpoint, NodeState, Process, Screen, connections},
+    disk::{Home, NetworkRecord, NodeRecord, OwnLink, trash::Trashed},
+    launch::Options,
+    lifecycle::hosts,
+    observe::{cut_off_last, node_for_history},
 };
 use taonet_simulator::{
     HarnessError,
-    harness::NetworkSpec,
+    network_file::NetworkSpec,
     scenario::{Document, read::lints},
 };
 use taonet_support::files;
@@ -150,7 +144,7 @@ pub(crate) async fn history_endpoint(global: &Global) -> Result<Endpoint, ApiErr
     }
 
     let record = find(global.network.as_deref())?;
-    let node = record.node_for_history(answering_node(&record)?).await;
+    let node = node_for_history(&record, answering_node(&record)?).await;
     Ok(Endpoint {
         address: node.rpc.clone(),
         access: global.access.clone(),
@@ -173,7 +167,7 @@ pub(crate) fn answering_node(record: &NetworkRecord) -> Result<&NodeRecord, ApiE
         // The port may now be another network's, or the node's process may be hidden from this one.
         NodeState::Ended => accepts_connections(&node.rpc) && node.endpoint().answers(),
     };
-    if let Some(node) = record.cut_off_last(&record.nodes).into_iter().find(can_answer) {
+    if let Some(node) = cut_off_last(record, &record.nodes).into_iter().find(can_answer) {
         return Ok(node);
     }
 
@@ -234,6 +228,8 @@ pub(crate) struct Source {
     pub(crate) folder: PathBuf,
     /// Why the network file that the scenario names can only describe a chain of an earlier release.
     outdated: Option<ApiError>,
+    /// The files that were read, each with its name and before any merge.
+    files: Vec<(String, Document)>,
 }
 
 impl Source {
@@ -245,7 +241,8 @@ impl Source {
     }
 
     pub(crate) fn new(name: &str, text: &str) -> Source {
-        Source { name: name.to_owned(), document: Document::new(text), folder: ".".into(), outdated: None }
+        let document = Document::new(text);
+        Source { name: name.to_owned(), document, folder: ".".into(), outdated: None, files: Vec::new() }
     }
 
     fn of_file(file: &Path) -> Result<Source, CliError> {
@@ -262,26 +259,22 @@ impl Source {
             let renamed =
                 Vec::from_iter(document.renamed().iter().map(|(old, new)| format!("`{old}` is now `{new}`")));
             let note = format!("note: in {name}, {}", renamed.join(", "));
-            taonet_orchestrator::screen::wrapping::print_stderr(&note);
+            taonet_orchestrator::base::screen::wrapping::print_stderr(&note);
         }
 
         // A pipe has no folder of its own.
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
         let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
 
-        super::spellings::remark_on_document(&name, &document);
-        for slip in lints::remarks(&document) {
-            remark(&format!("{name}: {slip}"));
-        }
-
         let document = questions::included(&name, document, folder)?;
-        super::spellings::remark_on_unused(&name, &document);
-        Ok(Source { document, name, folder: folder.into(), outdated: None })
+        let files = vec![(name.clone(), document.clone())];
+        Ok(Source { document, name, folder: folder.into(), outdated: None, files })
     }
 
     /// Reads a scenario or a network file. If a scenario names a network file, merges that file into it.
     pub(crate) fn read(file: &Path) -> Result<Source, CliError> {
         let source = Source::read_of_any_age(file)?;
+        source.remark();
         source.check_current()?;
         Ok(source)
     }
@@ -301,7 +294,27 @@ impl Source {
         };
 
         let document = source.document.with_network(tables).map_err(|error| source.invalid(&error))?;
-        Ok(Source { document, folder: network.folder, outdated, ..source })
+        let files = [source.files, network.files].concat();
+        Ok(Source { document, folder: network.folder, outdated, files, name: source.name })
+    }
+
+    /// Remarks on what the files say, but their author may not mean. This is only for a new network: an edit that
+    /// follows a remark changes the genesis, and the file would no longer describe a stored chain.
+    pub(crate) fn remark(&self) {
+        for (name, document) in &self.files {
+            super::spellings::remark_on_document(name, document);
+            for slip in lints::remarks(document) {
+                remark(&format!("{name}: {slip}"));
+            }
+            super::spellings::remark_on_unused(name, document);
+        }
+    }
+
+    /// Like [`Source::remark`], for the names that have another meaning on a network of processes.
+    pub(crate) fn remark_on_clashes(&self) {
+        for clash in lints::clashes(&self.document) {
+            remark(&format!("{}: {clash}", self.name));
+        }
     }
 
     fn check_current(&self) -> Result<(), CliError> {
@@ -316,7 +329,7 @@ impl Source {
     /// The network that the file describes, for a network of processes.
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
         self.check_current()?;
-        self.linted(self.document.setup())
+        self.linted(self.document.setup()).inspect(|_| self.remark_on_clashes())
     }
 
     /// The same for a chain that may exist already, and so may have the old defaults.
@@ -327,9 +340,6 @@ impl Source {
     fn linted(&self, setup: Result<NetworkSpec, HarnessError>) -> Result<NetworkSpec, CliError> {
         let setup = setup.map_err(|error| self.invalid(&error))?;
         lints::check_folders(&self.document).map_err(|clash| self.invalid(&clash))?;
-        for clash in lints::clashes(&self.document) {
-            remark(&format!("{}: {clash}", self.name));
-        }
         Ok(setup)
     }
 }
@@ -344,12 +354,13 @@ pub(crate) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
     CliError::usage(message, "Specify a readable text file.")
 }
 
-/// Reads a network file, and returns its options and its text.
-pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
+/// Reads a network file, and returns its options with it.
+pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, Source), CliError> {
     let source = Source::read_of_any_age(file)?;
-    let options = hosts::options(source.setup_of_any_age()?, workdir.unwrap_or(source.folder));
+    let options =
+        hosts::options(source.setup_of_any_age()?, workdir.unwrap_or_else(|| source.folder.clone()));
     let wrong = |what| CliError::usage(format!("{}: {what}", file.display()), "");
-    Ok((options.map_err(wrong)?, source.document.text().to_owned()))
+    Ok((options.map_err(wrong)?, source))
 }
 
 /// Reads the network file that `TAONET_SETUP` names. If the file cannot be read, only prints a warning, because
@@ -373,7 +384,7 @@ pub(crate) fn from_environment(quiet: bool) -> Option<Options> {
 pub(crate) mod tests {
     use super::*;
     use std::{net::TcpListener, process::Command};
-    use taonet_orchestrator::network::record::SCHEMA;
+    use taonet_orchestrator::disk::SCHEMA;
 
     /// The record of a network whose nodes do not run.
     pub(crate) fn record(id: &str, nodes: usize) -> NetworkRecord {

@@ -66,15 +66,15 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
+use taonet_explain as explain;
 use taonet_neuron::roles::RoleArgs;
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::stored::{
+use taonet_orchestrator::disk::{
     accounts::{Named, numbered_node_lines},
     names,
 };
 use taonet_simulator::{
-    explain,
-    harness::keys::{KeyName, address, is_like_address},
+    network_file::keys::{KeyName, address, is_like_address},
     scenario::file::nearest,
 };
 use taonet_support::layout::pastable;

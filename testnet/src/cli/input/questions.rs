@@ -10,7 +10,7 @@ use crate::cli::output::{CliError, remark};
 use std::{fmt::Display, path::Path};
 use taonet_chain::text::{places::line_at, shortened};
 use taonet_neuron::roles::questions::{Questions, Refusal};
-use taonet_simulator::{harness::spec::is_like_path, scenario::Document};
+use taonet_simulator::{network_file::is_like_path, scenario::Document};
 use taonet_subnets::neurons::registry::AnyTask;
 use taonet_support::files;
 

@@ -13,7 +13,7 @@ use std::{
     path::{self, Path},
 };
 use taonet_chain::{Domain, Hash};
-use taonet_orchestrator::network::record::NetworkRecord;
+use taonet_orchestrator::disk::NetworkRecord;
 use taonet_support::{files, text::quoted};
 
 /// The options with which `up` last applied a network file.

@@ -10,9 +10,8 @@
 //! `--no-mint` turns the shortcut off.
 //!
 //! `Dev::run` takes the network's *turn*, a lock that keeps other changing commands out, and calls `Dev::execute`. The
-//! work on the nodes is done by `TimeControl` (in `network::time`). Its `hold` stops all nodes at the same block, and
-//! must be followed by `release` even after an error, which `while_paused` and `restoring_mode` take care of. Its
-//! `mine` makes blocks on the first node only, so `wait_for_all` then waits until the others have them.
+//! work on the nodes is done by `TimeControl` (in `control`). Its `paused` stops all nodes at the same block, and
+//! restores the mode afterwards. Blocks are mined on the first node only, so `wait_for_all` then waits for the others.
 //!
 //! `signing.rs` calls `make_block` to get a transaction of `taonet dev` executed if blocks are made manually.
 
@@ -27,7 +26,9 @@ use crate::cli::{
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use std::{
+    cell::Cell,
     io::{self, IsTerminal},
+    pin::pin,
     process::ExitCode,
     sync::Arc,
     time::Instant,
@@ -39,18 +40,10 @@ use taonet_api::{
 use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{cli::Global, store::Saved};
 use taonet_orchestrator::{
-    network::{
-        blocks::expired_weights,
-        health::{
-            Health,
-            forecast::{will_depend, will_stop},
-        },
-        record::{Home, NetworkRecord, NodeRecord},
-        stored::turn::Turn,
-        time::{TimeControl, mode_name, next_epoch},
-        waits::program_warnings,
-    },
-    screen::Screen,
+    base::Screen,
+    control::{Paused, Then, TimeControl, next_epoch},
+    disk::{Home, NetworkRecord, NodeRecord, Turn, mode_name},
+    observe::{Health, expired_weights, missed_blocks, program_warnings, will_depend, will_stop},
 };
 use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
@@ -214,10 +207,8 @@ impl Dev {
                 Ok((value, text))
             }
             Dev::Checkpoint { name, replace } => {
-                let made = while_paused(time_control, async |_| {
-                    Ok(time_control.make_checkpoint(&name, replace).await?)
-                })
-                .await?;
+                let make = async |paused: &Paused<'_>| paused.checkpoint(&name, replace).await;
+                let made = while_paused(time_control, OnSignal::Finish, make).await?;
                 let text = format!(
                     "{name}: block {} on {}",
                     made.height,
@@ -229,8 +220,9 @@ impl Dev {
                 if let Some(warning) = revert_warning(record, &name).await {
                     Screen::new(false).line(warning);
                 }
-                let to =
-                    restoring_mode(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
+                // Listening replaces the default effect of the signals.
+                let _signals = Signals::listen()?;
+                let to = time_control.revert(&name).await?;
                 let text =
                     format!("reverted to {name}: block {}, root {}…", to.height, prefix(&to.state_root));
 
@@ -288,52 +280,37 @@ async fn seat_warnings(time_control: &TimeControl, record: &NetworkRecord) -> Re
     Ok(if is_vacant { Health::of(record).await.warnings() } else { Vec::new() })
 }
 
-/// Pauses the network, runs `work`, and then restores the block production mode.
+/// What a signal does to the work on a paused network.
+#[derive(PartialEq)]
+enum OnSignal {
+    Stop,
+    Finish,
+}
+
+/// Pauses the network, runs `work`, and then restores the block production mode, also after a signal.
 async fn while_paused<T>(
     time_control: &TimeControl,
-    work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
+    on_signal: OnSignal,
+    work: impl AsyncFnOnce(&Paused<'_>) -> Result<T, ApiError>,
 ) -> Result<T, CliError> {
-    restoring_mode(time_control, async |signals| {
-        or_signal(signals, async { Ok(time_control.hold().await?) }).await?;
-        work(signals).await
-    })
-    .await
-}
-
-/// Runs `work`, which may change the block production mode, and then restores the mode.
-async fn restoring_mode<T>(
-    time_control: &TimeControl,
-    work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
-) -> Result<T, CliError> {
-    // Listening replaces the default effect of the signals, so from here on they stop only work that uses
-    // `or_signal`.
     let mut signals = Signals::listen()?;
-    let holding = time_control.will_restore().await?;
+    let exit_code = Cell::new(None);
+    let signal = pin!(async {
+        let message = format!("{}: stopped early; the blocks mined so far are kept", signals.next().await);
+        exit_code.set(Some(EXIT_INTERRUPTED));
+        CliError::new(message, "See the current height: taonet status").error
+    });
 
-    let done = work(&mut signals).await;
-    match (done, time_control.release(holding.mode).await) {
-        (done, Ok(())) => done,
-        (Ok(_), Err(still_paused)) => Err(still_paused.into()),
-        (Err(failed), Err(still_paused)) => {
-            let sentence = format!("{}; {still_paused}", failed.error);
-            Err(CliError { error: ApiError { sentence, ..still_paused }, ..failed })
+    let done = time_control.paused_unless(Then::Restore, signal, async |paused, signal| {
+        tokio::select! {
+            done = work(paused) => done,
+            error = signal, if on_signal == OnSignal::Stop => Err(error),
         }
-    }
-}
-
-/// Runs `work` until it finishes or a signal arrives.
-async fn or_signal<T>(
-    signals: &mut Signals,
-    work: impl Future<Output = Result<T, CliError>>,
-) -> Result<T, CliError> {
-    tokio::select! {
-        done = work => done,
-        signal = signals.next() => {
-            let message = format!("{signal}: stopped early; the blocks mined so far are kept");
-            let error = CliError::new(message, "See the current height: taonet status");
-            Err(CliError { exit_code: EXIT_INTERRUPTED, ..error })
-        }
-    }
+    });
+    done.await.map_err(|error| match exit_code.get() {
+        Some(exit_code) => CliError { error, exit_code },
+        None => error.into(),
+    })
 }
 
 /// Mines one block, so that a pending transaction is executed. `address` is the node that received the transaction.
@@ -354,12 +331,9 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
     time_control.need_connected(&record.nodes[0].name)?;
     let time_control = time_control.without_renewals();
 
-    let work = async {
-        let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;
-        Ok(time_control.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await?)
-    };
-    let made = while_paused(&time_control, async |signals| or_signal(signals, work).await).await;
-    made.map_err(|error| error.error)
+    let made =
+        while_paused(&time_control, OnSignal::Stop, async |paused| paused.mine_everywhere(1).await).await;
+    made.map(drop).map_err(|error| error.error)
 }
 
 /// What a run of `mine` did, and how long it took.
@@ -383,7 +357,7 @@ async fn mine(
     with_neurons: Option<&NetworkRecord>,
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
-    let work = async {
+    let work = async |paused: &Paused<'_>| {
         let goal = MiningGoal::new(&until, may_mint, time_control, screen).await?;
 
         let started = Instant::now();
@@ -394,9 +368,9 @@ async fn mine(
             Some(record) => {
                 // Each block takes a turn of its own, because the neurons' programs may need one meanwhile.
                 drop(turn.take());
-                goal.mine_with_neurons(time_control, record, show).await?
+                goal.mine_with_neurons(paused, record, show).await?
             }
-            None => time_control.mine(until, |mined| show(mined, None)).await?,
+            None => paused.mine(until, |mined| show(mined, None)).await?,
         };
         let mined_s = started.elapsed().as_secs_f64();
 
@@ -408,10 +382,10 @@ async fn mine(
         Ok(MiningRun { mined, minted: goal.minted, mined_s, all_s: started.elapsed().as_secs_f64() })
     };
     let MiningRun { mined, minted, mined_s, all_s } =
-        while_paused(time_control, async |signals| or_signal(signals, work).await).await?;
+        while_paused(time_control, OnSignal::Stop, work).await?;
 
     if let Some(record) = with_neurons {
-        program_warnings::print_once(program_warnings::missed_blocks(record), screen);
+        program_warnings::print_once(missed_blocks::warning(record), screen);
 
         // The others cost requests. A test mines many times, and is told at its end.
         if io::stderr().is_terminal() {
@@ -543,7 +517,7 @@ impl MiningGoal {
     /// defers an epoch, and a neuron may change the tempo.
     async fn mine_with_neurons(
         &self,
-        time_control: &TimeControl,
+        paused: &Paused<'_>,
         record: &NetworkRecord,
         mut show: impl FnMut(&Mined, Option<&str>),
     ) -> Result<Mined, ApiError> {
@@ -552,10 +526,10 @@ impl MiningGoal {
         loop {
             let with_earlier = |mined: &Mined| Mined { blocks: made + mined.blocks, ..mined.clone() };
             let show = |mined: &Mined, waiting: Option<&str>| show(&with_earlier(mined), waiting);
-            let mined = with_earlier(&time_control.mine_with_neurons(record, blocks, show).await?);
+            let mined = with_earlier(&paused.mine_with_neurons(record, blocks, show).await?);
 
             let Some((netuid, wanted)) = self.epochs else { return Ok(mined) };
-            let subnet = time_control.client().subnet(netuid).await?;
+            let subnet = paused.client().subnet(netuid).await?;
             if subnet.epochs >= wanted {
                 return Ok(mined);
             }

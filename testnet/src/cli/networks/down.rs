@@ -23,17 +23,13 @@ use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Code;
 use taonet_node::{cli::Global, store::Syncs};
 use taonet_orchestrator::{
-    network::{
-        process::stop_all,
-        programs::user_home,
-        record::{Home, NetworkRecord},
-        stored::{
-            named_networks, syncs,
-            trash::{self, Trashed},
-            turn::Turn,
-        },
+    base::{process::stop_all, screen::wrapping::print_even_if_quiet},
+    disk::{
+        Home, NetworkRecord, Turn, named_networks, syncs,
+        trash::{self, Trashed},
+        user_home,
     },
-    screen::wrapping::print_even_if_quiet,
+    launch::processes,
 };
 
 /// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
@@ -195,14 +191,14 @@ fn stop_and_delete(record: &mut NetworkRecord) -> Result<Option<Trashed>, CliErr
 /// Stops all processes. Returns the network's turn (its lock) if it could be taken, which keeps other commands from
 /// starting new ones.
 fn stop(record: &mut NetworkRecord) -> Result<Option<Arc<Turn>>, CliError> {
-    // The supervisor is the `taonet up` process, and it stops its own children. `NetworkRecord::stop` stops the rest.
+    // The supervisor is the `taonet up` process, and it stops its own children. `processes::stop` stops the rest.
     stop_all(record.supervisor.as_slice());
 
     // A command that has the turn ends when its nodes do, unless it is starting some. These are stopped afterwards.
-    let mut left = record.stop();
+    let mut left = processes::stop(record);
     let turn = block_on(async { Ok(record.take_turn("stopping the network").await?) }).ok();
     if turn.is_some() && record.is_running() {
-        left = record.stop();
+        left = processes::stop(record);
     }
     if left.is_empty() {
         return Ok(turn);

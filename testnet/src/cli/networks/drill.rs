@@ -18,11 +18,11 @@ use serde_json::json;
 use std::{num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread, time::Duration};
 use taonet_chain::params::{ParamId, names};
 use taonet_orchestrator::{
-    drill::{Check, Drill, Subject, Verdict},
-    network::plan::Options,
-    screen::{Screen, program},
+    base::{Screen, screen::program},
+    launch::Options,
+    tools::drill::{Check, Drill, Subject, Verdict},
 };
-use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
+use taonet_simulator::network_file::{NetworkSpec, SubnetSpec};
 use taonet_subnets::{amount::Alpha, values};
 use taonet_support::text::quoted;
 use tokio::sync::{mpsc, watch};
@@ -187,7 +187,15 @@ impl DrillCommand {
             .any(|neuron| !neuron.is_validator() && neuron.netuid == netuid && !neuron.is_idle());
         let axons = if has_miners { OnceLock::new() } else { OnceLock::from(0) };
 
-        Ok(Subject { name, netuid, timeout: self.timeout, options, axons, polls: OnceLock::new() })
+        Ok(Subject {
+            name,
+            netuid,
+            timeout: self.timeout,
+            options,
+            axons,
+            polls: OnceLock::new(),
+            jobs: OnceLock::new(),
+        })
     }
 
     /// Runs the checks, and passes their events to the monitor.

@@ -5,7 +5,7 @@ use taonet_chain::{
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::{LOCALNET_CHAIN_ID, LOCALNET_KEYS},
 };
-use taonet_orchestrator::network::{plan, record::NetworkRecord};
+use taonet_orchestrator::{disk::NetworkRecord, launch::plan};
 
 /// The endpoint, chain id and funded keys for Ethereum tools. `None` if the genesis does not fund these keys.
 pub(super) fn access(record: &NetworkRecord) -> Option<Value> {

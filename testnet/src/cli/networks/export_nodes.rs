@@ -1,4 +1,4 @@
-//! `taonet export nodes`: checks what the user asks for, lets `network::remote::export` write a new network or one more
+//! `taonet export nodes`: checks what the user asks for, lets `lifecycle::export` write a new network or one more
 //! node for an existing one, and prints the commands that start it.
 
 use crate::cli::{
@@ -14,15 +14,15 @@ use std::{
 };
 use taonet_chain::ConsensusMode;
 use taonet_node::config::load_genesis;
-use taonet_orchestrator::network::{
-    plan::{Options, limits::MAX_NODES},
-    remote::{
+use taonet_orchestrator::{
+    launch::{MAX_NODES, Options},
+    lifecycle::{
         P2P_PORT,
         export::{self, Exported, loopback, newcomer},
     },
 };
 use taonet_p2p::Address;
-use taonet_simulator::harness::{NetworkSpec, Preset};
+use taonet_simulator::network_file::{NetworkSpec, Preset};
 use taonet_subnets::values;
 use taonet_support::{files, text::quoted};
 

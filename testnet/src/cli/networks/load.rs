@@ -23,8 +23,8 @@ use clap::Args;
 use serde_json::json;
 use taonet_api::{ApiError, Client, proto::Production};
 use taonet_orchestrator::{
-    load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
-    screen::Screen,
+    base::Screen,
+    tools::load::{self, Arrival, Length, Load as Engine, MAX_PER_REQUEST, Mix, Plan, Round, Target},
 };
 use taonet_support::layout::pastable;
 

@@ -2,7 +2,7 @@
 //! image's arguments, and prints the log line that test suites wait for.
 //!
 //! `cli::run` calls `mark_ignored` before it parses the command line, which turns every word that the image would
-//! ignore into a value of the hidden option `--ignored`. `network::remote::localnet` starts the node, and `follow` then
+//! ignore into a value of the hidden option `--ignored`. `lifecycle::localnet` starts the node, and `follow` then
 //! prints the line `Imported #N` for each block.
 
 mod arguments;
@@ -19,11 +19,11 @@ use std::{
 };
 use taonet_api::ApiError;
 use taonet_chain::params::runtimes::Runtime;
-use taonet_orchestrator::network::{
-    Options,
-    node::{self, Node},
-    record::Home,
-    remote::localnet::{self, Choices, Started},
+use taonet_orchestrator::{
+    disk::Home,
+    launch::Options,
+    lifecycle::localnet::{self, Choices, Started},
+    observe::{Node, node},
 };
 use taonet_support::layout;
 
@@ -153,7 +153,8 @@ impl Localnet {
         block_on(async {
             let mut signals = Signals::listen()?;
             let run = async {
-                let Started { network, is_new, ports } = localnet::start(&Home::find(), choices).await?;
+                let Started { network, node, is_new, ports } =
+                    localnet::start(&Home::find(), choices).await?;
                 let ports = Vec::from_iter(ports.iter().map(u16::to_string)).join(", ");
                 output.note(format!("Substrate and Ethereum APIs (WebSocket, HTTP) on ports {ports}"));
                 if network.record.runtime().is_some_and(|runtime| runtime.newer_storage) {
@@ -161,7 +162,7 @@ impl Localnet {
                         "SDKs before 10.3.0 are too old; they need --runtime 425 (`runtime = 425` in a file)",
                     );
                 }
-                follow(&network.nodes[0], is_new, output).await
+                follow(&node, is_new, output).await
             };
 
             // A signal drops the network, which stops its node.

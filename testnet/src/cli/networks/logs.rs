@@ -27,11 +27,11 @@ use std::{
 };
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
-    network::{record::NetworkRecord, stored::turn::Turn},
-    screen::{
+    base::screen::{
         for_terminal,
         wrapping::{fit_log, stdout_width},
     },
+    disk::{NetworkRecord, Turn},
 };
 use taonet_simulator::scenario::file::nearest;
 use taonet_support::text::printable_json;

@@ -8,8 +8,8 @@
 //! 3. `join` ignores other lines and duplicate shards, because its input may be Kubernetes logs. Such logs contain
 //!    other output, and Kubernetes may run a pod twice.
 //!
-//! The three commands are independent of each other. `Start` lets `network::hosts` (or `remote::joining` for `--join`)
-//! prepare one node or neuron, and then replaces this process with it. `Export` prints what `network::kubernetes`
+//! The three commands are independent of each other. `Start` lets `lifecycle::hosts` (or `guest_node` for `--join`)
+//! prepare one node or neuron, and then replaces this process with it. `Export` prints what `lifecycle::kubernetes`
 //! generates, or leaves the work to `export_nodes.rs`. `Join` reads the lines, each of which is a `ShardResult` from
 //! `offline/sim.rs`.
 
@@ -34,13 +34,13 @@ use std::{
 };
 use taonet_api::client::Access;
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::{
-    hosts,
-    kubernetes::{Manifests, yaml},
-    node::ALL_ORIGINS,
-    record::Home,
-    remote::guest_node,
-    stored::folders::check_name,
+use taonet_orchestrator::{
+    disk::{Home, check_name},
+    launch::nodes::ALL_ORIGINS,
+    lifecycle::{
+        guest_node, hosts,
+        kubernetes::{Manifests, yaml},
+    },
 };
 use taonet_simulator::lab;
 use taonet_support::{files::MAX_DATA_BYTES, text::printable_json};
@@ -188,11 +188,13 @@ impl Kubernetes {
         let manifests = Manifests { name, image, programs_image };
 
         let objects = if let Some(file) = setup {
-            let (options, text) = network_file(&file, None)?;
+            let (options, source) = network_file(&file, None)?;
+            source.remark();
+            source.remark_on_clashes();
             if let Some(warning) = manifests.warning(options.node_count()) {
                 output.warn(format!("warning: {warning}"));
             }
-            manifests.network(&options, &text)
+            manifests.network(&options, source.document.text())
         } else {
             // Parse the command now, so that a mistake shows here and not later in every pod.
             let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);

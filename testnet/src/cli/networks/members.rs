@@ -1,11 +1,11 @@
 //! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
 //!
-//! `net.rs` calls `Members::run`. The changes themselves are methods of `NetworkRecord` (`add_node`, `set_authority`,
+//! `net.rs` calls `MembersCommand::run`. The changes themselves are methods of `Members` (`add_node`, `set_authority`,
 //! `add_neuron` and `remove`), which also update the record. This file adds the warnings, the progress and the result.
 //! `will_stop` and `will_depend` forecast the quorum after a change. They only warn, and never prevent the change.
 
 use super::{stall_reports::naming_paused_nodes, status::why_no_blocks, up::listen};
-use crate::cli::output::{CliError, Output, rounded};
+use crate::cli::output::{CliError, EXIT_INTERRUPTED, Output, Signals, rounded};
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
 use std::{
@@ -15,24 +15,20 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
+use taonet_api::ApiError;
 use taonet_orchestrator::{
-    network::{
-        health::{
-            Health,
-            forecast::{will_depend, will_stop},
-        },
-        members::{AddedNeuron, NewNeuron, elections::Election},
-        record::NetworkRecord,
-        time::Productions,
-    },
-    screen::Screen,
+    base::Screen,
+    control::{Productions, TimeControl, checkpoint_for_guests},
+    disk::NetworkRecord,
+    lifecycle::{AddedNeuron, Election, Members, NewNeuron},
+    observe::{Health, connect_to, will_depend, will_stop},
 };
 use taonet_subnets::amount::Tao;
 use taonet_support::{layout::pastable, text::duration};
 use tokio::time::timeout;
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Members {
+pub(crate) enum MembersCommand {
     /// Add a node, a miner or a validator to the running network
     Add(Add),
     /// Stop nodes or neurons permanently, and delete their folders
@@ -88,16 +84,29 @@ pub(crate) struct Add {
     replace: Option<String>,
 }
 
-impl Members {
+impl MembersCommand {
     pub(crate) async fn run(self, mut record: NetworkRecord, output: Output) -> Result<(), CliError> {
         // The work borrows the record mutably, so the watch for paused nodes gets a copy.
         let before = record.clone();
-        match self {
-            Members::Add(add) => naming_paused_nodes(&before, output, add.run(&mut record, output)).await,
-            Members::Remove { names } => {
-                naming_paused_nodes(&before, output, remove(&mut record, &names, output)).await
+        let mut signals = Signals::listen()?;
+        let work = Box::pin(async {
+            match self {
+                MembersCommand::Add(add) => add.run(&mut record, output).await,
+                MembersCommand::Remove { names } => remove(&mut record, &names, output).await,
             }
-        }
+        });
+        let signal = tokio::select! {
+            done = naming_paused_nodes(&before, output, work) => return done,
+            signal = signals.next() => signal,
+        };
+
+        // The work may have paused the network to mine.
+        let stopped = format!("{signal}: stopped early; the changes made so far are kept");
+        let error = match Box::pin(TimeControl::end_abandoned_pause(&record)).await {
+            Ok(()) => CliError::new(stopped, "See the network's members: taonet status").error,
+            Err(error) => ApiError { sentence: format!("{stopped}; {error}"), ..error },
+        };
+        Err(CliError { error, exit_code: EXIT_INTERRUPTED })
     }
 }
 
@@ -105,20 +114,23 @@ impl Add {
     /// Adds a node, and makes it an authority if that was asked for.
     async fn node(&self, record: &mut NetworkRecord, output: Output) -> Result<(), CliError> {
         let screen = Mutex::new(output.screen());
-        let added = record.add_node(self.name.as_deref());
+        let mut members = Members::of(record);
+        let added = members.add_node(self.name.as_deref());
         let node = with_progress(&screen, " starting the node, and waiting for it to sync", added).await?;
         let name = &node.name;
 
         if self.authority {
             output.note(format!("{name} is synced; waiting for it to become an authority"));
             let on_wait = |election| announce(&screen, &election);
-            record.set_authority(name, true, &on_wait).await.map_err(|mut error| {
-                error.sentence += &format!("; {name} is running, but is not an authority");
-                error
-            })?;
+            Box::pin(Members::of(record).set_authority(name, true, &on_wait)).await.map_err(
+                |mut error| {
+                    error.sentence += &format!("; {name} is running, but is not an authority");
+                    error
+                },
+            )?;
         }
 
-        let status = node.connect().await?.status().await?;
+        let status = connect_to(&node).await?.status().await?;
         let has_seat = self.authority || status.authorities.iter().any(|seat| seat.account == node.authority);
         let height = status.height;
         let role = if has_seat { "authority" } else { "node" };
@@ -148,7 +160,7 @@ impl Add {
         let mut screen = output.screen();
         screen.status(&format!(" registering {} and waiting until it is ready", new.name));
         let what = format!("{} to register and become ready", new.name);
-        let added = screen.waiting_for(&what, record.add_neuron(&new)).await;
+        let added = screen.waiting_for(&what, Members::of(record).add_neuron(&new)).await;
         screen.end_status();
         let added = added?;
 
@@ -233,14 +245,14 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
     }
     if let Some(warning) = will_depend(record, |now| now.without_seats(&names)).await {
         output.warn(warning);
-        output.warn(record.checkpoint_for_guests().await);
+        output.warn(checkpoint_for_guests(record).await);
     }
 
     let shared_address = record.sharing().visitors_addresses().first().copied();
     let removed = with_progress(
         &screen,
         " removing; an elected authority leaves at the end of its era",
-        record.remove(&names, &|election| announce(&screen, &election)),
+        Box::pin(Members::of(record).remove(&names, &|election| announce(&screen, &election))),
     )
     .await;
     // The address may be closed even if a later step has failed.

@@ -12,7 +12,6 @@ pub(crate) mod logs;
 pub(crate) mod machines;
 pub(crate) mod members;
 pub(crate) mod net;
-pub(crate) mod page;
 pub(crate) mod run;
 pub(crate) mod save;
 pub(crate) mod shim;

@@ -21,7 +21,7 @@ mod processes;
 mod recover;
 mod selection;
 
-use super::{members::Members, status::why_no_blocks};
+use super::{members::MembersCommand, status::why_no_blocks};
 use crate::cli::{
     input::lookup::find,
     output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
@@ -35,15 +35,17 @@ use std::{process::ExitCode, time::Instant};
 use taonet_api::{ApiError, ErrorName, proto::Status};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::{
-    faults::{
-        links::{Change, Faults, Quorum, describe, status_name},
-        neuron_links::{self, ports},
+use taonet_orchestrator::{
+    base::NodeState,
+    control::{Productions, neuron_links, node_links},
+    disk::{
+        Faults, NetworkRecord, NodeRecord, Quorum,
+        links::{Change, describe, status_name},
+        mode_name,
     },
-    health::{Health, forecast::will_stop},
-    node::{self, Node, NodeState},
-    record::{NetworkRecord, NodeRecord},
-    time::{Productions, mode_name},
+    launch::neuron_ports,
+    lifecycle::deregistration,
+    observe::{Health, Node, connect_to, let_leading_side_catch_up, node, traffic, will_stop},
 };
 use taonet_subnets::values;
 
@@ -52,7 +54,7 @@ pub(crate) enum Net {
     /// Show the nodes, each program's request counts, and all active faults
     Show,
     #[command(flatten)]
-    Members(Members),
+    Members(MembersCommand),
     #[command(flatten)]
     Processes(Processes),
     /// Cut every link between groups of nodes: partition n0,n1 / n2,n3
@@ -187,8 +189,8 @@ impl Processes {
         let done = action.run(record, &names.names, scope, &mut output.screen()).await;
         if action == Action::Resume {
             // Send the link settings again, because a paused node has missed any changes.
-            read(record)?.send(record).await?;
-            ports::refresh(record).await?;
+            node_links::send(&read(record)?, record).await?;
+            neuron_ports::refresh(record).await?;
         }
 
         done
@@ -228,8 +230,8 @@ impl Net {
 
         let mut value = as_json(&record, &faults, &statuses, quorum, &done);
         value["blocks"] = json!(productions.common().map(mode_name));
-        let traffic = neuron_links::traffic(&record).await;
-        let replaced = record.replaced().await;
+        let traffic = traffic::traffic(&record).await;
+        let replaced = deregistration::replaced(&record).await;
         value["neurons"] = json!(traffic);
         value["replaced"] = json!(replaced);
 
@@ -254,13 +256,13 @@ fn read(record: &NetworkRecord) -> Result<Faults, CliError> {
 /// Stores the link settings and sends them to the running nodes. Returns a note that lists the nodes that are not
 /// running.
 async fn apply(record: &NetworkRecord, faults: &Faults, output: Output) -> Result<String, CliError> {
-    faults.check_allowed(record).await?;
+    node_links::check_allowed(faults, record).await?;
     if let Some(warning) = will_stop(record, |now| now.with_faults(faults)).await {
         output.warn(warning);
     }
 
     faults.write(record).map_err(|error| system("links.toml", &error))?;
-    let absent = faults.send(record).await?;
+    let absent = node_links::send(faults, record).await?;
     if absent.is_empty() {
         return Ok(String::new());
     }
@@ -275,7 +277,7 @@ async fn cut(record: &mut NetworkRecord, groups: &[String], output: Output) -> R
     faults.partition(&groups, record.nodes.len());
 
     let absent_note = apply(record, &faults, output).await?;
-    record.let_leading_side_catch_up().await;
+    let_leading_side_catch_up(record).await;
 
     let sides: Vec<String> =
         groups.iter().map(|group| named(record, group.iter().copied().map(Member::Node))).collect();
@@ -321,7 +323,7 @@ async fn heal_nodes(record: &mut NetworkRecord, all: bool, output: Output) -> Re
 
     let mut nodes = Vec::new();
     for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
-        let client = node.connect().await.map_err(|error| node.failure(error))?;
+        let client = connect_to(node).await.map_err(|error| node.failure(error))?;
         nodes.push(Node { record: node.clone(), client });
     }
 

@@ -1,7 +1,7 @@
 //! `taonet run`: starts a program of the user in the environment of a running network.
 //!
 //! The environment makes a program that uses the official SDK talk to this network. Its parts come from
-//! `network::programs`: `sdk` gives the SDK's own variables for the endpoint and a neuron's wallet, and `shim` adds the
+//! `disk`: `sdk` gives the SDK's own variables for the endpoint and a neuron's wallet, and `shim` adds the
 //! Python code that makes the SDK's timelocks work on this chain. A neuron is *idle* if it has a wallet and no program,
 //! so that the user can run one for it with `--neuron`.
 
@@ -18,12 +18,16 @@ use std::{
     process::{Command, ExitCode},
 };
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::{
-    faults::neuron_links::ports,
-    plan::Preset,
-    programs::{isolation, proxy, sdk, shim, user_home},
-    record::{NetworkRecord, NeuronRecord},
+use taonet_orchestrator::{
+    disk::{
+        NetworkRecord, NeuronRecord,
+        isolation::{self, common_home, settings},
+        proxy, sdk, shim, user_home,
+    },
+    launch::neuron_ports,
+    lifecycle::accept_loopback,
 };
+use taonet_simulator::network_file::Preset;
 use taonet_support::text::quoted;
 
 /// A loopback address that mainnet's rules accept for an axon.
@@ -64,7 +68,7 @@ impl Run {
             && !self.command.is_empty()
             && network.is_running()
         {
-            block_on(async { Ok(ports::open(&network, &[neuron]).await?) })?;
+            block_on(async { Ok(neuron_ports::open(&network, &[neuron]).await?) })?;
         }
 
         let mut variables = variables(&network, self.neuron.as_deref())?;
@@ -72,7 +76,7 @@ impl Run {
         // Mainnet's rules refuse axons at 127.0.0.1. Either the localnet is changed to accept them, or the program
         // is given another loopback address.
         if network.is_localnet_command() && !self.command.is_empty() {
-            if block_on(async { Ok(network.accept_loopback().await?) })? {
+            if block_on(async { Ok(accept_loopback(&mut network).await?) })? {
                 Output::from(global).note("the localnet now accepts axons at 127.0.0.1; mainnet does not");
             }
         } else if network.is_localnet_command() || network.preset == Preset::Mainnet.name() {
@@ -101,10 +105,10 @@ OTHER_LOOPBACK.into() });
         let mut command = Command::new(program);
         command.args(arguments).envs(variables);
         // Any other command is the user's own, and needs the user's home.
-        if neuron.is_some() || isolation::settings::is_in_test() {
+        if neuron.is_some() || settings::is_in_test() {
             set_home(&mut command, &network, neuron)?;
         }
-        taonet_orchestrator::network::process::open_files::restore()
+        taonet_orchestrator::base::process::open_files::restore()
             .map_err(|error| system("failed to set the open file limit", &error))?;
 
         // `exec` returns only if it fails.
@@ -122,7 +126,7 @@ fn set_home(
 ) -> Result<(), CliError> {
     let copies = network.folder().isolation();
     isolation::prepare(network)?;
-    command.envs(isolation::common_home::environment(&copies));
+    command.envs(common_home::environment(&copies));
     // `~/.taonet` may no longer lead to the network.
     command.envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
 
@@ -138,7 +142,8 @@ fn set_home(
 
 /// The environment that connects a program to the network. With `neuron`, it also names that neuron's wallet.
 fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
-    let shim = shim::environment(network).map_err(|error| system("failed to write the shim", &error))?;
+    let shim = shim::environment(network, &network.neurons)
+        .map_err(|error| system("failed to write the shim", &error))?;
     let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
 
     // Without an endpoint, the SDK would connect to mainnet.

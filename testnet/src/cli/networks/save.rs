@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use std::{path::PathBuf, process::ExitCode};
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::programs::isolation;
+use taonet_orchestrator::{disk::isolation, lifecycle::state};
 use taonet_support::{
     layout::pastable,
     text::{printable, quoted},
@@ -27,7 +27,7 @@ impl Save {
         let written = block_on(async {
             // A signal must not end this process while it has temporary files.
             let _signals = Signals::listen()?;
-            Ok(record.save(&self.file).await?)
+            Ok(state::save(&mut record, &self.file).await?)
         })?;
 
         // The file does not contain the guest nodes, so a network that needs them as authorities cannot run from it

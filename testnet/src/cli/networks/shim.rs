@@ -4,7 +4,7 @@
 use crate::cli::output::{CommandResult, Output, system};
 use serde_json::json;
 use std::process::ExitCode;
-use taonet_orchestrator::network::{programs::shim, record::Home};
+use taonet_orchestrator::disk::{Home, shim};
 
 /// Writes the shim beside the networks, and prints its folder.
 pub(crate) fn run(output: Output) -> CommandResult {

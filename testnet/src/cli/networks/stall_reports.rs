@@ -16,12 +16,9 @@ use taonet_api::{ApiError, Client, ErrorName, client::Submitted, proto::Executed
 use taonet_chain::{Code, Hash};
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
-    network::{
-        health::{self, Health},
-        node::NodeState,
-        record::{NetworkRecord, NodeRecord},
-    },
-    screen::Screen,
+    base::{NodeState, Screen},
+    disk::{NetworkRecord, NodeRecord},
+    observe::{Health, health},
 };
 use taonet_support::layout::pastable;
 use tokio::time::{sleep, timeout};
@@ -142,6 +139,7 @@ pub(crate) async fn naming_paused_nodes<T>(
 ///
 /// A lost transaction gets no receipt. It is lost after a revert, which starts a new branch, or if it is a call without
 /// a fee that has become invalid. In the second case the signer's next nonce falls back to that of the transaction.
+/// It is also lost if another transaction has used its nonce.
 pub(crate) async fn unless_lost(client: &Client, sent: &Submitted) -> Result<ExecutedTransaction, ApiError> {
     let wait = client.wait_for_transaction(&sent.id, sent.wait_until);
     let body = &sent.transaction.body;
@@ -155,7 +153,7 @@ pub(crate) async fn unless_lost(client: &Client, sent: &Submitted) -> Result<Exe
             "the node dropped the transaction",
             "Send it again.",
         )),
-        _ => None,
+        _ => outrun(client, sent).await,
     };
 
     let lost = async {
@@ -178,6 +176,23 @@ pub(crate) async fn unless_lost(client: &Client, sent: &Submitted) -> Result<Exe
         },
         error = lost => Err(error),
     }
+}
+
+/// The error for a transaction whose nonce another one has used, as can happen after a restart of the node.
+async fn outrun(client: &Client, sent: &Submitted) -> Option<ApiError> {
+    let body = &sent.transaction.body;
+    let is_used = client.account(&body.signer).await.ok()?.nonce > body.nonce;
+    if !is_used || client.transaction(&sent.id).await.err()?.code != Code::NotFound {
+        return None;
+    }
+
+    let sentence = "the transaction is not in the node's blocks, and its nonce has been used";
+    Some(ApiError::named(
+        Code::Expired,
+        ErrorName::Dropped,
+        sentence,
+        "Check the account, and send it again.",
+    ))
 }
 
 /// Adds to an error what has become of the transaction with this id.

@@ -28,16 +28,15 @@ use taonet_api::proto;
 use taonet_chain::params::revisions::Revision;
 use taonet_node::cli::Global;
 use taonet_orchestrator::{
-    network::{
-        faults::links::Quorum,
-        health::Health,
-        node::NodeState,
-        plan::Preset,
-        record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord},
-        time::{Productions, mode_name},
+    base::{
+        NodeState,
+        screen::{with_colored_states, wrapping::wrap_fields},
     },
-    screen::{with_colored_states, wrapping::wrap_fields},
+    control::Productions,
+    disk::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord, Quorum, mode_name},
+    observe::{Health, exit_reason},
 };
+use taonet_simulator::network_file::Preset;
 use taonet_support::layout::{self, pastable};
 
 /// Lists every network that has a `network.json`.
@@ -278,7 +277,7 @@ fn node_json(NodeRow { node, state, status }: &NodeRow<'_>, members: &Members) -
         "name": node.name, "state": state, "height": status.height, "hash": status.hash,
         "state_root": status.state_root, "peers": status.peers, "mempool": status.mempool,
         "rss_bytes": status.rss_bytes, "rpc": node.rpc, "substrate": node.substrate,
-        "authority": members.is_authority(node), "ended": node.why_ended(),
+        "authority": members.is_authority(node), "ended": exit_reason::of_node(node),
     })
 }
 
@@ -286,7 +285,7 @@ fn neuron_json(neuron: &NeuronRecord) -> Value {
     json!({
         "name": neuron.name, "role": neuron.role, "state": neuron_state(neuron), "method": method(neuron),
         "hotkey": neuron.hotkey, "rss_bytes": resident_bytes(neuron), "netuid": neuron.netuid,
-        "ended": neuron.why_ended(),
+        "ended": exit_reason::of_neuron(neuron),
     })
 }
 

@@ -7,7 +7,7 @@
 //!
 //! `cli/mod.rs` calls `Up::typed` (in `existing_network.rs`) to complete the arguments, and then `Up::run`. `Up::start`
 //! chooses between `create`, `resume` and `restore`, and each of them normally ends in `Up::present`. The submodules
-//! add more methods to `Up`. `Up::options` turns the flags into `plan::Options`, from which `Running` starts the
+//! add more methods to `Up`. `Up::options` turns the flags into `plan::Options`, from which `network` starts the
 //! processes.
 //!
 //! Cleanup is done by dropping `Running`, which stops the processes and removes the network's folder. So an early
@@ -41,21 +41,18 @@ use taonet_api::{ApiError, proto::Production};
 use taonet_chain::{ConsensusMode, genesis::DEV_NETUID, params::runtimes::Runtime};
 use taonet_node::store::Syncs;
 use taonet_orchestrator::{
-    network::{
-        Fork, NewNetwork, Running, epochs,
+    base::{Screen, screen::program},
+    control::{Paused, Then, TimeControl, waits::epochs},
+    disk::{Home, NetworkRecord},
+    launch::{
+        Options,
         neurons::TOUR,
-        plan,
-        programs::{crashes, failure},
-        record::{Home, NetworkRecord},
-        state::StateFile,
-        time::TimeControl,
+        plan::{self, Fork},
     },
-    screen::{Screen, program},
+    lifecycle::{self, NewNetwork, Started, state::StateFile},
+    observe::{crashes, failure},
 };
-use taonet_simulator::harness::{
-    Preset,
-    spec::{SDK_SLOT_MS, SDK_TEMPO},
-};
+use taonet_simulator::network_file::{Preset, SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 use taonet_support::layout::pastable;
 
@@ -115,7 +112,7 @@ pub(crate) struct Up {
     #[arg(long)]
     no_sync: bool,
     /// The port for the official SDK and btcli, if it is free; 0 picks any free port
-    #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
+    #[arg(long, value_name = "PORT", default_value_t = Options::default().sdk_port)]
     sdk_port: u16,
     /// Let other computers use and join the network at this address, such as 10.0.0.1 or 0.0.0.0. Each node uses two
     /// ports, starting at PORT, which defaults to 9850
@@ -251,10 +248,14 @@ impl Up {
             return self.resume(record, screen, output).await;
         }
 
-        match &self.state {
-            Some(file) => self.restore(StateFile::read(file)?, screen, output).await,
-            None => self.create(screen, output).await,
+        if let Some(file) = &self.state {
+            return self.restore(StateFile::read(file)?, screen, output).await;
         }
+
+        if let Some(source) = &self.source {
+            source.remark();
+        }
+        self.create(screen, output).await
     }
 
     /// Creates a network from a preset, a network file or a fork.
@@ -303,20 +304,21 @@ impl Up {
             opening,
             ..NewNetwork::new(&home, &options)
         };
-        let network = Running::start_showing(new, screen, nodes_agree).await?;
-        self.remember(&network.record)?;
+        let network = lifecycle::start_showing(new, screen, nodes_agree).await?;
+        let record = &network.running.record;
+        self.remember(record)?;
 
-        self.note_taken_port(&network.record, false, screen);
+        self.note_taken_port(record, false, screen);
         self.remark(&options, screen);
-        announce_subnets(&network.record, &options, &names, screen);
+        announce_subnets(record, &options, &names, screen);
 
         if let Some(epoch) = self.until_epoch {
             let report = self.until(&network, &options, epoch, ready_s, screen).await;
             screen.end_status();
-            let report = report.map_err(|error| failure::with_kept_logs(&network.record, error))?;
-            let code = report::print(&report, &network.record, output).await;
+            let report = report.map_err(|error| failure::with_kept_logs(record, error))?;
+            let code = report::print(&report, record, output).await;
             if !report.problems.is_empty() {
-                screen.line(failure::keep_logs(&network.record));
+                screen.line(failure::keep_logs(record));
             }
             return Ok(code);
         }
@@ -326,8 +328,8 @@ impl Up {
             let height = match network.mode_set_at {
                 Some(height) => height,
                 None => {
-                    let control = TimeControl::of(&network.record).await?;
-                    control.on_quorum_side(&network.record).await?.switch_to(production).await?
+                    let control = TimeControl::of(record).await?;
+                    control.on_quorum_side(record).await?.switch_to(production).await?
                 }
             };
             let next = if production == Production::Manual {
@@ -345,12 +347,12 @@ impl Up {
     /// Introduces a network that is up, and then detaches or watches it.
     async fn present(
         &self,
-        mut network: Running,
+        Started { running: mut network, agreement, .. }: Started,
         start: &Start<'_>,
         screen: &mut Screen,
         output: Output,
     ) -> CommandResult {
-        let page = super::page::address(&network.record)?;
+        let page = crate::page::address(&network.record)?;
         // A network that this command has not started, because it was already running, is not watched.
         let detach = self.detach || !network.is_owned();
         self.is_up.set(true);
@@ -360,8 +362,8 @@ impl Up {
         listen::introduce(&network.record, screen);
         introduction::other_networks(&network.record, screen)?;
 
-        let height = network.agreement.height;
-        let hash = &network.agreement.hash;
+        let height = agreement.height;
+        let hash = &agreement.hash;
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
             "resumed": start.resumed, "listen": network.record.sharing().visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
@@ -385,14 +387,14 @@ impl Up {
     /// Runs the epochs of --until-epoch. Mines their blocks if the nodes make blocks only on request.
     async fn until(
         &self,
-        network: &Running,
-        options: &plan::Options,
+        network: &Started,
+        options: &Options,
         epoch: u64,
         ready_s: f64,
         screen: &mut Screen,
     ) -> Result<epochs::Report, ApiError> {
         self.is_up.set(true);
-        let record = &network.record;
+        let record = &network.running.record;
         let report = async {
             tokio::select! {
                 report = epochs::until(&network.nodes, record, epoch, ready_s, screen) => report,
@@ -401,14 +403,14 @@ impl Up {
         };
 
         let Some(Pace::OnRequest(_)) = self.blocks else {
-            return network.with_early_blocks(options, report).await;
+            return lifecycle::with_early_blocks(record, options, report).await;
         };
 
         // Mining never ends by itself, so only its failure matters.
         let mine = async {
-            let control = TimeControl::of(record).await?;
-            control.hold().await?;
-            control.mine_with_neurons(record, u64::MAX, |_, _| {}).await
+            let mine =
+                async |paused: &Paused<'_>| paused.mine_with_neurons(record, u64::MAX, |_, _| {}).await;
+            TimeControl::of(record).await?.paused(Then::StayPaused, mine).await
         };
 
         tokio::select! {
@@ -418,7 +420,7 @@ impl Up {
     }
 
     /// Combines the flags and the network file into the options of a new network, and validates them.
-    fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {
+    fn options(&self, fork: Option<Fork>) -> Result<Options, CliError> {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
         let source = self.source()?.map(|source| source.under(self.runtime));
@@ -432,7 +434,7 @@ impl Up {
             Some(Pace::OnRequest(_)) | None => (None, None),
         };
 
-        let mut options = plan::Options {
+        let mut options = Options {
             // A description has its own preset.
             preset: if setup.is_some() { Preset::Dev } else { self.preset },
             subnets: self.subnets(),
@@ -452,7 +454,7 @@ impl Up {
             tempo,
             bare: self.bare,
             detached: self.detach,
-            ..plan::Options::default()
+            ..Options::default()
         };
 
         options.check_processes().map_err(|what| wrong(what, ""))?;
@@ -495,7 +497,7 @@ impl Up {
         }
 
         // `tour` alone is enough if there are no neurons, or if `--run` names only neurons of `tour`.
-        let of_tour = plan::Options::default().neuron_names();
+        let of_tour = Options::default().neuron_names();
         let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
         let tour_suffices = (self.bare || runs_on_tour)
             && matches!(self.variant(), plan::Variant::Plain | plan::Variant::Sdk);
@@ -509,7 +511,7 @@ impl Up {
 }
 
 /// Prints a line for each subnet of a new network. `names` are the subnets' names if there is no network file.
-fn announce_subnets(record: &NetworkRecord, options: &plan::Options, names: &[String], screen: &mut Screen) {
+fn announce_subnets(record: &NetworkRecord, options: &Options, names: &[String], screen: &mut Screen) {
     let numbered: Vec<(u16, &String)> = match &options.setup {
         Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
         None => (1..).zip(names).collect(),

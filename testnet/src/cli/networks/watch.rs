@@ -23,11 +23,16 @@ use taonet_api::{
     proto::{Block, Metagraph, Neuron, Subnet},
 };
 use taonet_orchestrator::{
-    network::{Running, health::Health, node::NodeState, programs::crashes, record::NetworkRecord},
-    screen::{
-        Screen, program,
-        wrapping::{NARROW, list, progress_width},
+    base::{
+        NodeState, Screen,
+        screen::{
+            program,
+            wrapping::{NARROW, list, progress_width},
+        },
     },
+    disk::NetworkRecord,
+    lifecycle::Running,
+    observe::{Health, crashes},
 };
 use taonet_support::layout::{display_width, pastable};
 use tokio::time::{sleep, timeout};

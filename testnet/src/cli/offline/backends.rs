@@ -2,7 +2,7 @@
 
 use crate::cli::output::{CliError, EXIT_INTERRUPTED, Signals, system};
 use std::{path::Path, process, thread};
-use taonet_orchestrator::network::backend;
+use taonet_orchestrator::tools::backend;
 use taonet_simulator::{
     HarnessError,
     scenario::{Backend, Checked},

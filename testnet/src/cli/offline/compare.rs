@@ -8,7 +8,8 @@
 use super::{
     backends::Backends,
     fork::{self, bar},
-    scenario::{backend_kind, sources, write, write_report},
+    reports::{self, Kind, ReportFile},
+    scenario::{backend_kind, sources},
 };
 use crate::cli::output::{
     CliError, CommandResult, Output, block_on, grouped, legend, printable, table::Table, wrap,
@@ -16,7 +17,7 @@ use crate::cli::output::{
 use clap::Args;
 use std::{fs, path::PathBuf, process::ExitCode};
 use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
-use taonet_orchestrator::screen::Screen;
+use taonet_orchestrator::base::Screen;
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html, outcome::Section},
@@ -53,7 +54,8 @@ pub(crate) struct Compare {
     /// Override the seed of a scenario
     #[arg(long)]
     seed: Option<u64>,
-    /// Write index.html, comparison.json and, for a scenario, both runs' reports to this folder
+    /// Write index.html, comparison.json and, for a scenario, both runs' reports to this folder. Only an earlier
+    /// comparison is replaced
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
 }
@@ -187,16 +189,20 @@ impl Compare {
 
     fn write_files(&self, comparison: &Comparison, runs: &[(Checked, Report)]) -> Result<(), String> {
         let Some(folder) = &self.report else { return Ok(()) };
-        for (name, (checked, report)) in ["before", "after"].into_iter().zip(runs) {
-            write_report(&folder.join(name), &Page::new(&checked.scenario, report), report)?;
-        }
+        let json = expect_serialized(serde_json::to_string_pretty(comparison)) + "\n";
+        let mut all = vec![
+            ReportFile::new(
+                folder.join("index.html"),
+                Kind::ComparisonPage,
+                html(comparison, !runs.is_empty()),
+            ),
+            ReportFile::new(folder.join("comparison.json"), Kind::ComparisonJson, json),
+        ];
 
-        write(
-            folder,
-            "comparison.json",
-            &(expect_serialized(serde_json::to_string_pretty(comparison)) + "\n"),
-        )?;
-        write(folder, "index.html", &html(comparison, !runs.is_empty()))
+        for (name, (checked, report)) in ["before", "after"].into_iter().zip(runs) {
+            all.extend(reports::of_run(&folder.join(name), &Page::new(&checked.scenario, report), report));
+        }
+        reports::write_all(&all)
     }
 }
 

@@ -14,7 +14,7 @@ use std::{
     process::ExitCode,
 };
 use taonet_api::ApiError;
-use taonet_orchestrator::screen::program;
+use taonet_orchestrator::base::screen::program;
 use taonet_support::text::quoted;
 
 #[derive(Debug, Args)]

@@ -1,6 +1,9 @@
 //! `taonet lab` runs experiments with the incentive mechanism.
 
-use super::sim::{Partial, Shard};
+use super::{
+    reports::{Kind, ReportFile},
+    sim::{Partial, Shard},
+};
 use crate::cli::{
     input::limits,
     output::{CliError, CommandResult, Output},
@@ -13,7 +16,7 @@ use std::{
     sync::Mutex,
 };
 use taonet_simulator::lab::{self, Question, answer, kappa};
-use taonet_support::{files, logging::wants_color};
+use taonet_support::logging::wants_color;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lab {
@@ -113,9 +116,8 @@ impl Lab {
 /// Prints the result of an experiment, and writes its picture to `out`.
 pub(crate) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output) -> Result<(), CliError> {
     if let Some(file) = out {
-        files::write(file, lab::svg(answer).as_bytes()).map_err(|error| {
-            let message = format!("failed to write {}: {error}", file.display());
-            CliError::new(message, "Check that the folder exists and the disk has free space.")
+        ReportFile::new(file, Kind::Chart, lab::svg(answer)).write().map_err(|message| {
+            CliError::new(message, "Choose a new name, in a folder that exists, on a disk with free space.")
         })?;
     }
 

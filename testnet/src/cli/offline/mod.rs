@@ -7,5 +7,6 @@ pub(crate) mod fork;
 pub(crate) mod init;
 pub(crate) mod lab;
 pub(crate) mod playground;
+mod reports;
 pub(crate) mod scenario;
 pub(crate) mod sim;

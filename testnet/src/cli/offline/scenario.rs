@@ -12,7 +12,10 @@
 
 mod list;
 
-use super::backends::Backends;
+use super::{
+    backends::Backends,
+    reports::{self, Kind, RERUN_FILE, ReportFile, cannot_write},
+};
 use crate::cli::{
     input::lookup::{Source, cannot_read},
     output::{CliError, CommandResult, EXIT_USAGE, Output, failure_if, remark, wrap},
@@ -26,10 +29,10 @@ use std::{
     process::ExitCode,
     time::Instant,
 };
-use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
+use taonet_chain::params::runtimes::Runtime;
 use taonet_orchestrator::{
-    network::backend,
-    screen::{Screen, program},
+    base::{Screen, screen::program},
+    tools::backend,
 };
 use taonet_simulator::{
     HarnessError,
@@ -38,14 +41,11 @@ use taonet_simulator::{
         file::{Change, nearest},
         library, name_runtime,
         read::{lints::clashes, of_change, read},
-        report::{Case, IndexEntry, Page, csv, html, index, junit, note},
+        report::{Case, IndexEntry, Page, index, junit, note},
         run::{CheckResult, distinct},
     },
 };
-use taonet_support::{
-    files, layout,
-    text::{printable_json, quoted},
-};
+use taonet_support::{files, layout, text::quoted};
 
 /// The file beside `index.html` that holds its entries, so that a later run can add to them.
 const INDEX_ENTRIES: &str = "taonet-index.json";
@@ -95,7 +95,8 @@ pub(crate) struct Run {
     /// Write a JUnit report for continuous integration to this file
     #[arg(long, value_name = "FILE.xml")]
     junit: Option<PathBuf>,
-    /// Write an HTML page and CSV tables for each scenario to this folder, with an index.html
+    /// Write an HTML page and CSV tables for each scenario to this folder, with an index.html. Only earlier reports are
+    /// replaced
     #[arg(long, value_name = "FOLDER")]
     report: Option<PathBuf>,
     /// The folder for the reports and logs of failed scenarios
@@ -257,9 +258,7 @@ impl Run {
         unwritten = unwritten.or(self.write_index(&all, output).err());
         if let Some(file) = &self.junit {
             let cases: Vec<Case> = all.iter().flat_map(Finished::cases).collect();
-            let written =
-                files::write(file, junit(&cases).as_bytes()).map_err(|error| cannot_write(file, &error));
-            unwritten = unwritten.or(written.err());
+            unwritten = unwritten.or(ReportFile::new(file, Kind::Junit, junit(&cases)).write().err());
         }
 
         if let Some(message) = unwritten {
@@ -317,7 +316,7 @@ impl Run {
         // A program may turn out to need the SDK's sr25519 keys only when it opens its wallet. That fails the run, but
         // this process remembers the program (`has_learned`), so the next attempt gives it the right keys.
         let result = loop {
-            let attempt = taonet_orchestrator::network::programs::wallet::Attempt::begin();
+            let attempt = taonet_orchestrator::disk::wallet::Attempt::begin();
             let result = backends.start(checked, &job.source.folder).and_then(|mut backend| {
                 taonet_simulator::scenario::run(checked, &mut *backend, &mut progress)
             });
@@ -386,30 +385,36 @@ impl Run {
         let page = Page::new(&job.checked.scenario, report).listed_as(&entry);
 
         if let Some(folder) = &self.report {
-            write_report(&folder.join(entry.folder()), &page, report)?;
+            reports::write_all(&reports::of_run(&folder.join(entry.folder()), &page, report))?;
         }
 
         if report.held() != self.broken {
             return Ok(());
         }
 
-        let folder = self.bundle.join(&finished.name);
-        write_report(&folder, &page, report)?;
-
-        // Write the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
-        // `again.txt` also has `--broken`, and applies the change again.
-        write(&folder, "scenario.toml", job.source.document.text())?;
-
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
         let has_programs = job.checked.scenario.setup().has_programs();
         let original = if has_programs { fs::canonicalize(&job.source.name).ok() } else { None };
         let file = original.unwrap_or_else(|| "scenario.toml".into());
-        write(&folder, "again.txt", &(self.rerun_command(&file.to_string_lossy(), report) + "\n"))?;
+        let command = self.rerun_command(&file.to_string_lossy(), report) + "\n";
 
-        write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;
-        let logs = folder.join("logs");
-        report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
+        // The command comes first, because a later run recognizes the files after it by that one.
+        let folder = self.bundle.join(&finished.name);
+        let mut all = reports::of_run(&folder, &page, report);
+        all.push(ReportFile::new(folder.join(RERUN_FILE), Kind::RerunCommand, command));
+        let mut add = |name: &str, text: String| {
+            all.push(ReportFile::new(folder.join(name), Kind::OfFailure(folder.clone()), text));
+        };
+
+        // This is the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
+        // `again.txt` also has `--broken`, and applies the change again.
+        add("scenario.toml", job.source.document.text().to_owned());
+        add("trace.txt", report.trace.join("\n") + "\n");
+        for (name, text) in &report.logs {
+            add(&format!("logs/{name}.log"), text.clone());
+        }
+        reports::write_all(&all)
     }
 
     fn index_entry(&self, finished: &Finished) -> IndexEntry {
@@ -431,8 +436,10 @@ impl Run {
         runs.retain(|run| new.iter().all(|newer| newer.folder() != run.folder()));
         runs.extend(new);
 
-        write(folder, INDEX_ENTRIES, &format!("{:#}\n", json!(runs)))?;
-        write(folder, "index.html", &index(runs))?;
+        reports::write_all(&[
+            ReportFile::new(folder.join(INDEX_ENTRIES), Kind::IndexEntries, format!("{:#}\n", json!(runs))),
+            ReportFile::new(folder.join("index.html"), Kind::IndexPage, index(runs)),
+        ])?;
         output.note(format!("reports: {}", folder.join("index.html").display()));
         Ok(())
     }
@@ -550,33 +557,6 @@ fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
         return Err(CliError::usage(message, "Pass a folder that contains .toml files."));
     }
     files.iter().map(|file| Source::read(file)).collect()
-}
-
-fn cannot_write(path: &Path, error: &io::Error) -> String {
-    format!("failed to write {}: {error}", path.display())
-}
-
-/// Writes the report of a run as an HTML page, as JSON and as CSV tables.
-pub(crate) fn write_report(folder: &Path, page: &Page<'_>, report: &Report) -> Result<(), String> {
-    let page = expect_serialized(serde_json::to_string(page));
-    write(folder, "report.html", &html(&page))?;
-
-    let note = note(&report.recording);
-    let mut json = json!(report);
-    json["note"] = note.into();
-    write(folder, "report.json", &format!("{json:#}\n"))?;
-
-    // A table of its own, so that the others keep their columns.
-    let row = note.map(|note| format!("\"{note}\"\n")).unwrap_or_default();
-    write(folder, "notes.csv", &format!("note\n{row}"))?;
-    csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
-}
-
-pub(crate) fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
-    let file = folder.join(name);
-    let text = if name.ends_with(".json") { printable_json(text) } else { text.into() };
-    let written = fs::create_dir_all(folder).and_then(|()| files::write(&file, text.as_bytes()));
-    written.map_err(|error| cannot_write(&file, &error))
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ use std::{
     thread,
 };
 use taonet_chain::ConsensusMode;
-use taonet_orchestrator::screen::Screen;
+use taonet_orchestrator::base::Screen;
 use taonet_simulator::{
     lab,
     sim::{
@@ -346,7 +346,9 @@ fn run_all(
     };
 
     thread::scope(|scope| {
-        for _ in 0..threads.unwrap_or_else(taonet_orchestrator::load::cores).clamp(1, storms.len().max(1)) {
+        for _ in
+            0..threads.unwrap_or_else(taonet_orchestrator::tools::load::cores).clamp(1, storms.len().max(1))
+        {
             scope.spawn(work);
         }
     });

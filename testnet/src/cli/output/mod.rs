@@ -24,7 +24,7 @@ pub(crate) mod table;
 pub(crate) use exit_code::{
     CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE, failure_if, system,
 };
-pub(crate) use taonet_simulator::figures::{self, amount, exact, grouped, percent, rounded};
+pub(crate) use taonet_explain::figures::{self, amount, exact, grouped, percent, rounded};
 pub(crate) use taonet_support::layout::{IS_QUIET, legend, shorten};
 
 use serde::Serialize;
@@ -42,13 +42,15 @@ use std::{
 use stdout::print;
 use taonet_api::ApiError;
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::connections;
 use taonet_orchestrator::{
-    network::programs::{terminal, wrapper::received},
-    screen::{
-        Screen, WIDTH, for_terminal,
-        wrapping::{fit_stderr, print_stderr, stderr_width},
+    base::{
+        Screen, connections,
+        screen::{
+            WIDTH, for_terminal,
+            wrapping::{fit_stderr, print_stderr, stderr_width},
+        },
     },
+    launch::wrapper::{received, terminal},
 };
 use taonet_support::{
     layout::{self, pastable},

@@ -13,8 +13,8 @@ use std::{
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
 use taonet_orchestrator::{
-    network::programs::wrapper::received,
-    screen::wrapping::{fit_stderr, stderr_width, stdout_width},
+    base::screen::wrapping::{fit_stderr, stderr_width, stdout_width},
+    launch::wrapper::received,
 };
 use taonet_support::{
     layout,

@@ -2,7 +2,7 @@
 
 use super::text;
 use taonet_simulator::{
-    harness::NetworkSpec,
+    network_file::NetworkSpec,
     scenario::{Document, read},
     sim::Random,
 };

@@ -3,6 +3,7 @@
 // Other systems do not allow such names.
 #[cfg(target_os = "linux")]
 mod not_utf8;
+mod reports;
 
 use crate::support::home::{Home, TAONET, said, text, until};
 use std::{

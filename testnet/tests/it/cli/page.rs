@@ -168,7 +168,7 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     assert_eq!(server.json("GET /api/network", "")["nodes"][0]["state"], "running");
     let folder = home.0.path().canonicalize().expect("it exists");
     home.json(&["down", "--keep", "--json"]);
-    assert_eq!(taonet_orchestrator::network::process::Writers::below(&folder).others(), []);
+    assert_eq!(taonet_orchestrator::base::process::Writers::below(&folder).others(), []);
 }
 
 #[test]

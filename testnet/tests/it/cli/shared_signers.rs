@@ -2,8 +2,9 @@
 
 use crate::{
     faults::accidents::{ends, spawn},
-    support::home::{Home, nodes, number, run, said, text, until},
+    support::home::{Home, nodes, number, run, said, text, until, with_client},
 };
+use rustix::process::{Pid, Signal, kill_process};
 use std::{
     io::{self, Read, Write},
     net::{Shutdown, TcpListener, TcpStream},
@@ -59,6 +60,59 @@ fn equal_transfers_through_different_nodes_each_arrive() {
     }
     run(&home, "dev mine 1");
     assert_eq!(balance(&home, "//Zed"), Tao::whole(6));
+}
+
+#[test]
+fn two_equal_transfers_around_a_restart_do_not_share_a_receipt() {
+    let home = Home::new();
+    home.up(&["--bare", "--blocks", "manual"]);
+    let pending = || {
+        let transfer = spawn(&home, TRANSFER);
+        until("the transfer is pending", || home.node_status()["mempool"] == 1);
+        transfer
+    };
+
+    let mut first = pending();
+    kill_process(Pid::from_child(&first), Signal::STOP).expect("it runs");
+    run(&home, "net restart n0");
+    let second = pending();
+    kill_process(Pid::from_child(&first), Signal::CONT).expect("it runs");
+    run(&home, "dev mine 1");
+
+    ends(second, 0, &[]);
+    until("the first transfer ends", || first.try_wait().expect("a process").is_some());
+    let first = first.wait_with_output().expect("its output");
+    assert!(!first.status.success(), "{}", said(&first));
+    assert_eq!(balance(&home, "//Zed"), Tao::whole(1));
+}
+
+#[test]
+fn a_transfer_whose_nonce_another_transaction_has_used_fails_without_more_blocks() {
+    let home = Home::new();
+    home.up(&["--bare", "--blocks", "manual"]);
+    let transfer = spawn(&home, TRANSFER);
+    until("the transfer is pending", || home.node_status()["mempool"] == 1);
+
+    // A freeze takes the nonce of a waiting transaction.
+    with_client(text(&run(&home, "status")["nodes"][0], "rpc"), async |client| {
+        let signer = client.signer(Keypair::from_uri("//Bob").expect("a URI"));
+        signer.submit(Call::FreezeColdkey { coldkey: account("//Bob") }).await.expect("accepted");
+    });
+    run(&home, "dev mine 1");
+    ends(transfer, 1, &["its nonce has been used"]);
+}
+
+#[test]
+fn a_transfer_after_a_revert_is_the_same_transaction() {
+    let home = Home::new();
+    home.up(&["--bare"]);
+    run(&home, "dev checkpoint start");
+
+    let [first, second] = [(); 2].map(|()| {
+        run(&home, "dev revert start");
+        text(&run(&home, TRANSFER), "id").to_owned()
+    });
+    assert_eq!(first, second);
 }
 
 /// Stands between a command and its node.

@@ -9,9 +9,9 @@ use std::{fs, path::Path, process::Command};
 use taonet_api::secrets;
 use taonet_chain::{AccountId, DevOptions, Genesis, Keypair, genesis::runtime::read_toml};
 use taonet_consensus::Link;
+use taonet_explain::{amount, grouped};
 use taonet_node::Settings;
 use taonet_simulator::{
-    explain::{amount, grouped},
     scenario::{expr, read_setup},
     sim::Random,
 };

@@ -12,6 +12,10 @@ use std::{
     fs::{self, File},
     process::{Child, Command, Output, Stdio},
 };
+use taonet_orchestrator::{
+    disk,
+    lifecycle::{Members, state},
+};
 
 const TRANSFER: &str = "wallet transfer --to //Zed --amount 1";
 
@@ -138,12 +142,12 @@ fn exhaustive_a_chain_is_saved_while_it_grows() {
 #[tokio::test]
 async fn a_node_is_never_paused_for_a_copy() {
     use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
-    use taonet_orchestrator::network::{Options, Running, record};
+    use taonet_orchestrator::{launch::Options, lifecycle::start};
     let home = Home::new();
     let options = Options { nodes: 1, bare: true, ..Options::default().binary(TAONET) };
-    let mut network = Running::start(&record::Home::at(home.0.path()), &options).await.expect("it starts");
-    network.record.save(&home.0.path().join("s")).await.expect("saved");
-    network.add_node(None, false).await.expect("added");
+    let mut network = start(&disk::Home::at(home.0.path()), &options).await.expect("it starts").running;
+    state::save(&mut network.record, &home.0.path().join("s")).await.expect("saved");
+    Members::of(&mut network.record).add_node(None).await.expect("added");
     // The system tells a parent if its child was stopped or continued.
     let pid = network.record.nodes[0].process.and_then(|node| Pid::from_raw(node.pid.cast_signed()));
     let changes = WaitIdOptions::STOPPED | WaitIdOptions::CONTINUED | WaitIdOptions::NOHANG;

@@ -17,11 +17,12 @@ use serde_json::Value;
 use std::{collections::BTreeSet, fs, os::unix::fs::PermissionsExt, path::Path, time::Duration};
 use taonet_api::proto::Head;
 use taonet_consensus::LinkStatus;
-use taonet_orchestrator::network::{
-    Options, Running,
-    links::{Change, Faults},
-    node::{self, Node, agree},
-    record,
+use taonet_orchestrator::{
+    control::node_links,
+    disk::{self, Faults, links::Change},
+    launch::{Options, nodes},
+    lifecycle::{Started, start},
+    observe::{Node, node::agree},
 };
 use taonet_simulator::sim::Random;
 use tempfile::TempDir;
@@ -32,7 +33,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A network of four nodes without neurons.
 struct Fixture {
-    network: Running,
+    network: Started,
     faults: Faults,
     _home: TempDir,
 }
@@ -40,8 +41,8 @@ struct Fixture {
 impl Fixture {
     async fn start() -> Fixture {
         let home = TempDir::new().expect("a folder");
-        let options = Options { bare: true, ..Options::default() }.binary(TAONET);
-        let network = Running::start(&record::Home::at(home.path()), &options).await;
+        let options = Options { bare: true, sdk_port: 0, ..Options::default() }.binary(TAONET);
+        let network = start(&disk::Home::at(home.path()), &options).await;
         Fixture {
             network: network.unwrap_or_else(|failure| panic!("{failure}")),
             faults: Faults::default(),
@@ -75,7 +76,9 @@ impl Fixture {
     }
 
     async fn put_links(&self) {
-        self.network.set_links(&self.faults).await.unwrap_or_else(|failure| panic!("{failure}"));
+        let record = &self.network.running.record;
+        self.faults.write(record).expect("written");
+        node_links::send(&self.faults, record).await.unwrap_or_else(|failure| panic!("{failure}"));
     }
 
     async fn partition(&mut self, groups: &[&[usize]]) {
@@ -90,21 +93,21 @@ impl Fixture {
     }
 
     fn kill(&self, node: usize) {
-        node::kill(&self.network.record.nodes[node]).unwrap_or_else(|failure| panic!("{failure}"));
+        nodes::kill(&self.network.running.record.nodes[node]).unwrap_or_else(|failure| panic!("{failure}"));
     }
 
     fn pause(&self, node: usize) {
-        node::pause(&self.network.record.nodes[node]).unwrap_or_else(|failure| panic!("{failure}"));
+        nodes::pause(&self.network.running.record.nodes[node]).unwrap_or_else(|failure| panic!("{failure}"));
     }
 
     async fn resume(&self, node: usize) {
-        let resumed = node::resume(&self.network.record.nodes[node]).await;
+        let resumed = nodes::resume(&self.network.running.record.nodes[node]).await;
         resumed.unwrap_or_else(|failure| panic!("{failure}"));
         self.put_links().await;
     }
 
     async fn restart(&mut self, node: usize) {
-        let restarted = node::restart(&mut self.network.record, node).await;
+        let restarted = nodes::restart(&mut self.network.running.record, node).await;
         restarted.unwrap_or_else(|failure| panic!("{failure}"));
     }
 
@@ -258,7 +261,7 @@ async fn a_random_sequence_of_faults_is_survived() {
 #[tokio::test]
 async fn dropping_a_network_stops_its_processes() {
     let fixture = Fixture::start().await;
-    let record = fixture.network.record.clone();
+    let record = fixture.network.running.record.clone();
     let alive: BTreeSet<&str> = record
         .nodes
         .iter()

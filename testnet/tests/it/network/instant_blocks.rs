@@ -14,7 +14,7 @@ use taonet_chain::{
     contracts::{self, Message},
     ethereum::{Address, DEV_CHAIN_ID, DEV_KEYS},
 };
-use taonet_orchestrator::network::process::Process;
+use taonet_orchestrator::base::Process;
 use taonet_subnets::amount::Tao;
 
 /// Starts a network with instant blocks and slots of an hour. A block that waited for its slot would hang the test.

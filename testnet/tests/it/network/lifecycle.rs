@@ -33,7 +33,7 @@ use taonet_node::{
     config::create_never_signed,
     store::{BLOCKS_PER_UNDO, DEFAULT_HISTORY},
 };
-use taonet_orchestrator::network::process::{Process, Writers};
+use taonet_orchestrator::base::{Process, process::Writers};
 
 /// Waits until the node has the block at a height, and returns it.
 fn block(home: &Home, node: &Value, height: u64) -> Value {

@@ -13,6 +13,7 @@ mod own_processes;
 pub(crate) mod platforms;
 mod resources;
 pub(crate) mod resume;
+mod stored_genesis;
 pub(crate) mod time;
 mod topologies;
 #[cfg(target_os = "linux")]

@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
     process::{Command, Stdio},
 };
-use taonet_orchestrator::network::process::Writers;
+use taonet_orchestrator::base::process::Writers;
 use tempfile::TempDir;
 
 const LIBRARY: &str = r#"

@@ -16,12 +16,15 @@ use std::{
     thread,
 };
 
-/// Runs its other arguments in a process in which the system call with the number `argv[1]` fails with ENOSYS.
+/// Runs its other arguments in a process in which the system calls with the numbers in `argv[1]` fail with ENOSYS.
 #[cfg(target_os = "linux")]
 const WITHOUT_SYSTEM_CALL: &str = r#"
 import ctypes, os, struct, sys
 load, equals, give = 0x20, 0x15, 0x06
-steps = [(load, 0, 0, 0), (equals, 0, 1, int(sys.argv[1])), (give, 0, 0, 0x50000 | 38), (give, 0, 0, 0x7FFF0000)]
+steps = [(load, 0, 0, 0)]
+for number in sys.argv[1].split():
+    steps += [(equals, 0, 1, int(number)), (give, 0, 0, 0x50000 | 38)]
+steps.append((give, 0, 0, 0x7FFF0000))
 code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
 prctl, word = ctypes.CDLL(None).prctl, ctypes.c_ulong
 assert prctl(38, word(1), word(0), word(0), word(0)) == 0, "PR_SET_NO_NEW_PRIVS"
@@ -29,12 +32,13 @@ assert prctl(22, word(2), struct.pack("HP", len(steps), ctypes.addressof(code)))
 os.execv(sys.argv[2], sys.argv[2:])
 "#;
 
-/// The program, on a system that lacks the system call with this number.
+/// The program, on a system that lacks the system calls with these numbers.
 #[cfg(target_os = "linux")]
-pub(crate) fn taonet_without(number: u16) -> Command {
+pub(crate) fn taonet_without(numbers: &[u16]) -> Command {
     crate::support::home::require_python();
+    let numbers = Vec::from_iter(numbers.iter().map(u16::to_string)).join(" ");
     let mut command = Command::new("python3");
-    command.args(["-c", WITHOUT_SYSTEM_CALL, &number.to_string(), crate::support::home::TAONET]);
+    command.args(["-c", WITHOUT_SYSTEM_CALL, &numbers, crate::support::home::TAONET]);
     command
 }
 
@@ -45,11 +49,36 @@ fn down_stops_a_network_on_a_kernel_without_pidfds() {
     for number in [434, 424] {
         let home = Home::new();
         let network = home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
-        let output = taonet_without(number).arg("down").env("TAONET_HOME", home.0.path()).output();
+        let output = taonet_without(&[number]).arg("down").env("TAONET_HOME", home.0.path()).output();
         let output = output.expect("python3 runs");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         assert!(!crate::support::home::runs(&nodes(&network)[0]["process"]["pid"]));
     }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn keys_are_saved_without_hard_links_and_exclusive_renames_and_never_overwritten() {
+    // `renameat2`, `linkat` and `link`.
+    let missing: &[u16] = if cfg!(target_arch = "x86_64") { &[316, 265, 86] } else { &[276, 37] };
+    let home = Home::new();
+    let run = |line: &str| {
+        let mut command = taonet_without(missing);
+        command.args(line.split(' ')).current_dir(home.0.path()).env("TAONET_HOME", home.0.path());
+        command.output().expect("python3 runs")
+    };
+
+    for line in ["wallet create one", "export nodes net --nodes 1", "up -d --nodes 1 --bare --blocks manual"]
+    {
+        let output = run(line);
+        assert!(output.status.success(), "{line}: {}", said(&output));
+    }
+
+    let keys = home.json(&["wallet", "list", "--json"]);
+    assert!(keys.to_string().contains("\"one\""), "{keys}");
+    let refusal = said(&run("wallet create one"));
+    assert!(refusal.contains("already exists"), "{refusal}");
+    assert_eq!(home.json(&["wallet", "list", "--json"]), keys);
 }
 
 /// RocksDB 8.4 changed this default, and the sizes of the store's levels assume the old one.

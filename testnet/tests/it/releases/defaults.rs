@@ -5,7 +5,7 @@ use crate::support::home::{Home, refused, run};
 use std::fs;
 use taonet_chain::{Genesis, params::runtimes::Runtime};
 use taonet_simulator::{
-    harness::spec::Defaults,
+    network_file::Defaults,
     scenario::{self, Document, Report, read_setup},
 };
 
@@ -40,8 +40,12 @@ fn genesis_in(home: &Home, folder: &str) -> Genesis {
 
 /// Runs a scenario on the chain that 0.10.0 and earlier made of it.
 pub(crate) fn run_with_old_defaults(text: &str) -> Report {
+    run_with(Defaults::Old, text)
+}
+
+pub(super) fn run_with(defaults: Defaults, text: &str) -> Report {
     let mut checked = scenario::read::read(text).expect("a scenario");
-    checked.scenario.network.defaults = Defaults::Old;
+    checked.scenario.network.defaults = defaults;
     let mut backend = scenario::start(&checked).expect("it starts");
     scenario::run(&checked, &mut *backend, &mut |_| {}).expect("it runs")
 }
@@ -211,7 +215,7 @@ fn a_new_host_joins_an_old_chain_even_if_it_starts_first() {
         Background::start(home, &["start", name, "--setup", &file, "--hosts", &list, "--insecure"])
     };
     let has_blocks = |index: usize| {
-        let rpc = format!("http://{}:{}", hosts[index], taonet_orchestrator::network::remote::RPC_PORT);
+        let rpc = format!("http://{}:{}", hosts[index], taonet_orchestrator::lifecycle::RPC_PORT);
         status(&rpc)["height"].as_u64().is_some_and(|height| height > 1)
     };
 

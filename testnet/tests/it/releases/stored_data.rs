@@ -3,6 +3,7 @@
 //! `releases/make.py` describes the fixtures, and `releases/story.txt` lists the commands that made them.
 
 mod migration;
+mod project;
 
 use crate::support::home::{Home, number, text};
 use serde_json::{Value, json};
@@ -17,6 +18,8 @@ use std::{
 use taonet_chain::memory::MemoryChain;
 use taonet_consensus::Store;
 use taonet_node::{NodeConfig, store::RocksStore};
+use taonet_p2p::Version;
+use taonet_simulator::harness::spec::Defaults;
 
 /// The release with database format 2.
 const FIRST: &str = "6c52541";
@@ -30,7 +33,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 11, "{names:?}");
+    assert!(names.len() >= 12, "{names:?}");
     names
 }
 
@@ -45,9 +48,14 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
-        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" => 4,
+        "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0" | "0.9.0" | "0.10.0" | "0.11.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
+}
+
+/// The defaults that a release gave to new networks.
+fn defaults(release: &str) -> Defaults {
+    if Version::parse(release) < Version::parse("0.11.0") { Defaults::Old } else { Defaults::Current }
 }
 
 /// The unpacked fixtures of a release.
@@ -259,7 +267,9 @@ kept_networks! {
     exhaustive_the_kept_network_of_0_8_0_has_its_values_and_goes_on "0.8.0";
     #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
     exhaustive_the_kept_network_of_0_9_0_has_its_values_and_goes_on "0.9.0";
-    the_kept_network_of_0_10_0_has_its_values_and_goes_on "0.10.0";
+    #[ignore = "exhaustive: use --ignored, or make test SUITE=exhaustive"]
+    exhaustive_the_kept_network_of_0_10_0_has_its_values_and_goes_on "0.10.0";
+    the_kept_network_of_0_11_0_has_its_values_and_goes_on "0.11.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -446,7 +456,7 @@ fn resumes_with_its_guest_node(release: &str) {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_exported_network_has_its_values_and_goes_on() {
-    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0"] {
+    for release in ["0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"] {
         export_has_its_values_and_goes_on(release);
     }
 }
@@ -546,10 +556,8 @@ fn exhaustive_a_scenario_has_the_same_findings() {
         if release != FIRST {
             // The state contains the revision and the defaults, so the roots are equal only under the release's.
             let story = fs::read_to_string(&file).expect("a scenario");
-            let report = super::defaults::run_with_old_defaults(&format!(
-                "revision = {}\n{story}",
-                revision(&release)
-            ));
+            let story = format!("revision = {}\n{story}", revision(&release));
+            let report = super::defaults::run_with(defaults(&release), &story);
             assert_eq!(json!(report.root), old[0]["report"]["root"], "{release}");
         }
     }

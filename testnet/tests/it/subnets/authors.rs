@@ -21,8 +21,8 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
-use taonet_orchestrator::network::{
-    node::NodeState,
+use taonet_orchestrator::base::{
+    NodeState,
     process::{Writers, wait_until},
 };
 use taonet_subnets::neurons::{

@@ -285,8 +285,9 @@ fn a_python_program_that_runs_without_the_shim_gets_a_warning() {
     for (setting, command, warns) in [
         (LIMIT, "sh replaces_path.sh", true),
         (LIMIT, "python3 -uE plain.py", true),
-        ("", "env -u PYTHONPATH python3 with_sdk.py", true),
-        ("", "sh replaces_path.sh", true),
+        ("", "env -u PYTHONPATH python3 plain.py", true),
+        ("", "python3 -c pass; sh replaces_path.sh", true),
+        ("", "python3 starts_helper.py", false),
         (LIMIT, "PYTHONPATH=$PYTHONPATH:. python3 plain.py -E", false),
     ] {
         let user =
@@ -295,7 +296,7 @@ fn a_python_program_that_runs_without_the_shim_gets_a_warning() {
             "plain.py",
             "import os, signal\nos.system('taonet axon commit -u 120 --data x')\nsignal.pause()",
         );
-        user.write("with_sdk.py", "import plain\nimport bittensor");
+        user.write("starts_helper.py", "import os\nos.system('python3 -I plain.py')");
         user.write("replaces_path.sh", "export PYTHONPATH=src\npython3 plain.py");
 
         for line in [UP, "status"] {

@@ -328,5 +328,8 @@ fn a_drill_changes_no_file_in_the_users_home() {
     let output = drill.env("HOME", user.path()).output().expect("taonet runs");
     assert!(String::from_utf8_lossy(&output.stdout).contains("kept row"), "{output:?}");
     assert_eq!(fs::read_to_string(state).expect("a file"), "mine");
-    assert_eq!(fs::read_dir(user.path()).expect("a folder").count(), 1);
+
+    // taonet creates the missing folders for downloads, which stay empty here.
+    let files = Command::new("find").args([".", "!", "-type", "d"]).current_dir(user.path()).output();
+    assert_eq!(files.expect("find runs").stdout, b"./.config/state\n");
 }

@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_api::{ApiError, Client};
-use taonet_orchestrator::network::record::{self, NetworkRecord, NodeRecord};
+use taonet_orchestrator::disk::{self, NetworkRecord, NodeRecord};
 use tempfile::TempDir;
 
 /// The path of the binary `taonet`.
@@ -86,7 +86,7 @@ impl Home {
 /// Reads that start no process, for tests that are not about the command.
 impl Home {
     fn networks(&self) -> Vec<NetworkRecord> {
-        record::Home::at(self.0.path()).records()
+        disk::Home::at(self.0.path()).records()
     }
 
     /// What `query status` says about the first running node.

@@ -14,7 +14,7 @@
 use super::Document;
 use crate::{
     HarnessError,
-    harness::{keys::is_like_address, spec::limits::check_sizes},
+    network_file::{keys::is_like_address, limits::check_sizes},
 };
 use std::collections::BTreeMap;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};

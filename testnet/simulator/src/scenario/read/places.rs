@@ -10,7 +10,7 @@
 //! root stakes and accounts, and must change with it.
 
 use super::{Document, HarnessError, Names, NetworkSpec, Value, lints::number};
-use crate::harness::{SubnetSpec, keys::set_param, spec::Refusal};
+use crate::network_file::{Refusal, SubnetSpec, keys::set_param};
 use taonet_chain::{GenesisError, ledger::accounts::EXISTENTIAL_DEPOSIT, text::places};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
 

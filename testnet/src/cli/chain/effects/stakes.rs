@@ -19,7 +19,7 @@ use taonet_chain::{
     ledger::{authorities, neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
-use taonet_simulator::explain::{
+use taonet_explain::{
     epoch::pay::{Pay, Role, of_stakers},
     roles::largest_validator,
 };

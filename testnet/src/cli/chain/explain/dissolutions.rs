@@ -7,7 +7,7 @@ use taonet_chain::{
     execute::movements,
     ledger::{accounts, subnets},
 };
-use taonet_simulator::explain::{
+use taonet_explain::{
     dissolution::{Dissolution, Proceeds},
     stake::{Stake, key_in_block},
 };

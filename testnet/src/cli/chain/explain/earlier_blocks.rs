@@ -12,7 +12,7 @@ use crate::cli::output::{CliError, wrap};
 use serde_json::{Value, json};
 use taonet_api::proto;
 use taonet_chain::{AccountId, Event, event::EventKind};
-use taonet_simulator::explain::{
+use taonet_explain::{
     epoch::{
         Epoch,
         change::{Change, Inputs, change},

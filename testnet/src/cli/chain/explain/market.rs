@@ -6,7 +6,7 @@ use crate::cli::{
     output::CliError,
 };
 use clap::Args;
-use taonet_simulator::explain::{self, drift::drift, epoch::pay, price::Order, screen, stakers::stakers};
+use taonet_explain::{self as explain, drift::drift, epoch::pay, price::Order, screen, stakers::stakers};
 use taonet_subnets::amount::Tao;
 
 /// The numbers of blocks over which a change of price can be explained. The first one for which the node still has the

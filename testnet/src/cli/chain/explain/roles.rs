@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 use taonet_api::proto;
+use taonet_explain::roles::{NeuronRole, RoleFacts};
 use taonet_node::directory::Members;
-use taonet_simulator::explain::roles::{NeuronRole, RoleFacts};
 
 /// The hotkeys of the neurons that are called validators. `neurons` is the whole metagraph of the subnet.
 pub(crate) fn validators(members: &Members, netuid: u16, neurons: &[proto::Neuron]) -> BTreeSet<String> {

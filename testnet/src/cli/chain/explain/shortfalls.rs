@@ -4,7 +4,7 @@
 use super::{Executed, Node};
 use crate::cli::output::CliError;
 use taonet_chain::{AccountId, state::StateRead};
-use taonet_simulator::explain::{
+use taonet_explain::{
     epoch::pay::{Participant, Pay, Shortfall},
     screen,
 };

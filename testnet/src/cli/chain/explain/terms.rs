@@ -20,12 +20,10 @@ use clap::{Arg, Args, Command, FromArgMatches, Subcommand};
 use serde::Serialize;
 use std::{ffi::OsString, process::ExitCode};
 use taonet_chain::params::{Param, Scope, names};
+use taonet_explain::error;
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::record::{Home, NetworkRecord};
-use taonet_simulator::{
-    explain::error,
-    scenario::{facts, file::nearest},
-};
+use taonet_orchestrator::disk::{Home, NetworkRecord};
+use taonet_simulator::scenario::{facts, file::nearest};
 use taonet_support::layout::pastable;
 
 /// Two tables: the book's glossary, and the rarer words.

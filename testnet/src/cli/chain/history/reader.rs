@@ -1,15 +1,13 @@
 //! Reads many past epochs at once, for `taonet history` and for the Python package.
-//!
-//! A node of an earlier release cannot send them in bulk. It is asked for the state of each epoch instead.
 
 use taonet_api::{
     ApiError, Client,
-    client::{BlockingClient, history::PastEpoch},
+    client::{BlockingClient, history::PastEpoch, other_version},
     proto,
 };
 use taonet_chain::{Code, Genesis};
-use taonet_orchestrator::screen::Screen;
-use taonet_simulator::explain::{grouped, payout::Payout};
+use taonet_explain::grouped;
+use taonet_orchestrator::base::Screen;
 
 /// How long a read may take before it shows its progress, in seconds.
 const SILENT_SECONDS: f64 = 2.0;
@@ -71,14 +69,7 @@ pub(crate) fn epoch_blocks(
     let mut blocks = vec![oldest];
 
     while blocks.len() < count && oldest > subnet.registered_at {
-        let page = match client.ask(|client| client.list_epochs(netuid, oldest, count - blocks.len()))? {
-            Some(page) => page,
-            None => {
-                let before = client.ask(|client| async move { client.at(oldest - 1).subnet(netuid).await });
-                Vec::from_iter(if_kept(before)?.map(|subnet| subnet.last_epoch_block))
-            }
-        };
-
+        let page = client.ask(|client| client.list_epochs(netuid, oldest, count - blocks.len()))?;
         let Some(last) = page.last().copied().filter(|last| *last < oldest) else { break };
         oldest = last;
         blocks.extend(page);
@@ -105,10 +96,10 @@ pub(crate) fn for_each_epoch(
     while done < blocks.len() {
         progress.show(done as u64, blocks.len() as u64, "epochs");
         let rest = &blocks[done..];
-        let page = match client.ask(|client| client.read_epochs(netuid, rest))? {
-            Some(page) if !page.is_empty() => page,
-            _ => vec![if_kept(epoch_from_states(client, netuid, rest[0]))?],
-        };
+        let page = client.ask(|client| client.read_epochs(netuid, rest))?;
+        if page.is_empty() {
+            return Err(other_version("the node has sent none of the requested epochs"));
+        }
 
         done += page.len();
         for (block, epoch) in rest.iter().zip(page) {
@@ -119,13 +110,4 @@ pub(crate) fn for_each_epoch(
         }
     }
     Ok(lost)
-}
-
-fn epoch_from_states(client: &BlockingClient, netuid: u16, block: u64) -> Result<PastEpoch, ApiError> {
-    let before = client.state_after(block - 1);
-    let payout = Payout::of_next_block(&before, block - 1, netuid).unwrap_or_default();
-    before.finish()?;
-
-    let metagraph = client.ask(|client| async move { client.at(block).metagraph(netuid).await })?;
-    Ok(PastEpoch { metagraph, payout })
 }

@@ -13,7 +13,7 @@ use crate::cli::{
 use serde_json::Value;
 use taonet_api::proto;
 use taonet_chain::ledger::{baskets::ESCROW, stakes::DEFAULT_TAKE};
-use taonet_simulator::explain::stakers::Staker;
+use taonet_explain::stakers::Staker;
 use taonet_support::layout::pastable;
 
 pub(crate) fn account(account: &proto::Account, names: &Names) -> String {

@@ -17,8 +17,8 @@ use crate::cli::{
 };
 use taonet_api::{ApiError, Client, proto};
 use taonet_chain::{AccountId, params::ParamId};
+use taonet_explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
 use taonet_neuron::roles::MinerScore;
-use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
 use taonet_subnets::neurons::beliefs::BASELINE_LABEL;
 use taonet_support::layout::pastable;
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use serde_json::Value;
-use taonet_orchestrator::screen::WIDTH;
+use taonet_orchestrator::base::screen::WIDTH;
 
 const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const BOB: &str = "5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E";

@@ -144,7 +144,7 @@ pub(super) async fn solve(
     difficulty: u64,
     threads: Option<NonZeroUsize>,
 ) -> Result<Solution, ApiError> {
-    let threads = threads.map_or_else(taonet_orchestrator::load::cores, NonZeroUsize::get);
+    let threads = threads.map_or_else(taonet_orchestrator::tools::load::cores, NonZeroUsize::get);
     let client = &session.client;
     let mut heads = client.heads(None).await?;
 

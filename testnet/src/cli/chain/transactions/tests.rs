@@ -22,7 +22,7 @@ use taonet_chain::{
     ledger::swaps::coldkey_hash,
     params::Param,
 };
-use taonet_simulator::harness::keys::KeyName;
+use taonet_simulator::network_file::keys::KeyName;
 use taonet_subnets::{amount::Alpha, yuma::submission::WeightsPayload};
 
 fn account(uri: &str) -> AccountId {

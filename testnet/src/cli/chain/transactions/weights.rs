@@ -41,8 +41,8 @@ use taonet_chain::{
     params::ParamId,
     roles,
 };
-use taonet_orchestrator::network::record::Home;
-use taonet_simulator::explain::error::ROOT_WEIGHTS_RETIRED;
+use taonet_explain::error::ROOT_WEIGHTS_RETIRED;
+use taonet_orchestrator::disk::Home;
 use taonet_subnets::yuma::{
     mechanisms::storage_index,
     submission::{Commitment, WeightsPayload},

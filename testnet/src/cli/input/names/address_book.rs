@@ -20,16 +20,17 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
+use taonet_explain as explain;
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::{
-    plan::{self, Preset},
-    record::{NetworkRecord, NeuronRecord},
-    stored::{
+use taonet_orchestrator::{
+    disk::{
+        NetworkRecord, NeuronRecord,
         accounts::{Named, hotkey_lines, lines, numbered_node_lines},
         names,
     },
+    launch::plan,
 };
-use taonet_simulator::{explain, scenario::file::nearest};
+use taonet_simulator::{network_file::Preset, scenario::file::nearest};
 
 /// A [`Named`] that owns its texts.
 #[derive(Clone, PartialEq)]

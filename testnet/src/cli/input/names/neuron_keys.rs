@@ -22,8 +22,8 @@ use std::{
 };
 use taonet_api::{ApiError, secrets::OF_SDK};
 use taonet_chain::{AccountId, ledger::stakes, state::StateRead};
-use taonet_orchestrator::network::stored::names::is_development;
-use taonet_simulator::harness::keys::{KeyName, uri};
+use taonet_orchestrator::disk::names::is_development;
+use taonet_simulator::network_file::keys::{KeyName, uri};
 
 /// What the names know about the transaction that is being built.
 #[derive(Default)]

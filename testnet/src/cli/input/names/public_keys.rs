@@ -12,7 +12,7 @@ use taonet_chain::{
     ethereum::{Address, DEV_KEYS},
     keys::DEV_ACCOUNTS,
 };
-use taonet_orchestrator::network::stored::names::is_development;
+use taonet_orchestrator::disk::names::is_development;
 
 impl Names {
     /// The reasons why `signer` should think twice before it signs `call`. Call this after resolving all arguments.

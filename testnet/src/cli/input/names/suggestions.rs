@@ -7,7 +7,7 @@ use crate::cli::input::{
 };
 use taonet_api::secrets;
 use taonet_chain::{AccountId, keys::DEV_ACCOUNTS};
-use taonet_orchestrator::network::stored::names::is_development;
+use taonet_orchestrator::disk::names::is_development;
 use taonet_support::{layout::pastable, text::quoted};
 
 /// Stands for a key that this computer does not have.

@@ -6,13 +6,14 @@
 //! 3. Where only an ed25519 key works, the name of an owner, `ann.cold` and `ann.hot` mean that key, with a note.
 //! 4. If the network's users have the SDK's keys, or it uses `sdk://ann`, a transaction refuses an `//ann` that the
 //!    network does not know.
+//! 5. A genesis funds `//ann` even if ann has the SDK's keys. Then a balance alone does not make `//ann` known.
 
 use super::{Names, address_book::Name, ask, hex_accounts::exists};
 use crate::cli::{input::keys, output};
 use std::{env, sync::atomic::Ordering};
 use taonet_api::{ApiError, ErrorName, secrets::OF_SDK};
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_simulator::harness::keys::KeyName;
+use taonet_simulator::network_file::keys::KeyName;
 use taonet_subnets::amount::RAO_PER_TAO;
 
 impl Names {
@@ -90,32 +91,42 @@ impl Names {
         let named = self.search(|entry| entry.uri.as_ref() == Some(&uri) && entry.name != uri);
         let is_named = named.is_some_and(|named| !self.known().nodes.contains(&named));
         let of_sdk = format!("{OF_SDK}{uri}");
-        let is_doubtful = {
-            let known = self.known();
-            let is_participant = is_named && known.in_use.contains(&uri);
-            !is_participant && (known.is_for_sdk || known.in_use.contains(&of_sdk))
-        };
-        if !is_doubtful || self.is_in_use(account)? {
+        let is_used = |uri: &String| self.known().in_use.contains(uri);
+        let is_participant = is_named && is_used(&uri);
+        let is_sdk_neuron = is_used(&format!("{of_sdk}//hot"));
+        let is_for_sdk = self.known().is_for_sdk;
+        if is_participant || !(is_for_sdk || is_sdk_neuron || is_used(&of_sdk)) {
             return Ok(());
         }
 
+        let is_coldkey = |entry: &Name| entry.name.ends_with(".cold") && entry.uri.as_ref() == Some(&of_sdk);
+        let owns_sdk_neuron = self.known().all.iter().any(is_coldkey);
+        if self.is_in_use(account, is_sdk_neuron || owns_sdk_neuron)? {
+            return Ok(());
+        }
+
+        // A neuron that belongs to somebody else has no coldkey of its own name.
+        let sdk_spelling = match uri.strip_prefix("//") {
+            Some(name) if is_sdk_neuron && !is_used(&of_sdk) => format!("{name}.cold"),
+            _ => of_sdk,
+        };
         Err(ApiError::named(
             Code::InvalidArgument,
             ErrorName::AmbiguousAccount,
             format!("{uri} has two accounts, and this network does not know taonet's; nothing was sent"),
             &format!(
-                "Write `{of_sdk}` for the account that the SDK and btcli have, or `{account}` for taonet's."
+                "Write `{sdk_spelling}` for the account that the SDK and btcli have, or `{account}` for taonet's."
             ),
         ))
     }
 
     /// Whether an account has anything on the chain. An authority's small balance proves nothing, because it gets fees.
-    fn is_in_use(&self, account: AccountId) -> Result<bool, ApiError> {
+    fn is_in_use(&self, account: AccountId, ignores_balance: bool) -> Result<bool, ApiError> {
         ask(self.global(), async move |client| {
             let mut details = client.account(&account).await?;
             let is_authority =
                 client.status().await?.authorities.iter().any(|seat| seat.account.parse() == Ok(account));
-            if is_authority && details.balance < RAO_PER_TAO {
+            if ignores_balance || (is_authority && details.balance < RAO_PER_TAO) {
                 details.balance = 0;
             }
             Ok(exists(&details))

@@ -7,8 +7,8 @@ use std::{
     time::Duration,
 };
 use taonet_orchestrator::{
-    drill::{Check, Event, Finding, Progress},
-    screen::Screen,
+    base::Screen,
+    tools::drill::{Check, Event, Finding, Progress},
 };
 use tokio::time::Instant;
 

@@ -3,7 +3,7 @@
 use crate::cli::output::wrap;
 use serde::Serialize;
 use std::collections::BTreeSet;
-use taonet_orchestrator::drill::{Finding, LongSleep, Verdict};
+use taonet_orchestrator::tools::drill::{Finding, LongSleep, Verdict};
 use taonet_support::layout;
 
 const NOT_COVERED: &str = "not covered: lying miners, resource leaks, a switch to commit-reveal, \

@@ -11,7 +11,7 @@
 use clap::{Arg, Args, Command};
 use std::{ffi::OsString, ops::Range};
 use taonet_node::cli::Global;
-use taonet_orchestrator::network::node::ALL_ORIGINS;
+use taonet_orchestrator::launch::nodes::ALL_ORIGINS;
 use taonet_simulator::scenario::file::nearest;
 
 /// Where Substrate nodes listen for peers by convention.

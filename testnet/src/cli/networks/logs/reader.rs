@@ -18,7 +18,7 @@ use std::{
     os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
 };
-use taonet_orchestrator::network::process::wait_until;
+use taonet_orchestrator::base::process::wait_until;
 use taonet_support::logging::log_file;
 
 /// How many bytes are read at a time.

@@ -1,20 +1,20 @@
 //! `taonet net link`, `heal` and `show` for the faults of single neurons.
 //!
 //! `net.rs` calls these functions, and prints the lines that they return. The nodes can tell a neuron's requests from
-//! others only if the neuron connects to ports of its own (`ports::OwnLink`). They apply the faults and count the
-//! traffic there. `network::faults::neuron_links` changes the faults, and collects the counts as `Traffic`.
+//! others only if the neuron connects to ports of its own (`OwnLink`). They apply the faults and count the
+//! traffic there. `control::neuron_links` changes the faults, and `observe::traffic` collects the counts as `Traffic`.
 
 use crate::cli::output::{CliError, Output, table::Table};
 use clap::Args;
-use taonet_orchestrator::network::{
-    faults::{
-        links::Change,
-        neuron_links::{self, NeuronChange, Traffic, ports},
+use taonet_orchestrator::{
+    control::{
+        neuron_links::{self, NeuronChange},
+        waits::readiness,
     },
-    members::deregistration::Replaced,
-    neurons,
-    record::NetworkRecord,
-    waits::readiness,
+    disk::{NetworkRecord, OwnLink, links::Change},
+    launch::{neuron_ports, neurons},
+    lifecycle::deregistration::{Replaced, give_uid_back},
+    observe::traffic::{self, Traffic},
 };
 use taonet_subnets::values;
 use taonet_support::layout::pastable;
@@ -72,9 +72,9 @@ pub(super) async fn change(
 
     // Faults are applied at an address that only this neuron uses. A built-in neuron gets one on its first fault,
     // and must restart to use it.
-    if neuron.program.is_none() && ports::OwnLink::of(neuron).is_none() && ports::are_possible(record).await?
+    if neuron.program.is_none() && OwnLink::of(neuron).is_none() && neuron_ports::are_possible(record).await?
     {
-        ports::open(record, &[neuron]).await?;
+        neuron_ports::open(record, &[neuron]).await?;
         if neuron.is_running() {
             output.note(format!("restarting the built-in neuron {name} to assign it an RPC address"));
             let (client, nonce) = neurons::restart(record, index).await?;
@@ -83,8 +83,7 @@ pub(super) async fn change(
     }
 
     neuron_links::change(record, name, &change).await?;
-    let row =
-        neuron_links::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
+    let row = traffic::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
     if row.connections == 0 && !row.is_partial && record.neurons[index].program.is_some() {
         output.warn(pastable(format!(
             "{name} has not connected to its assigned RPC address, so the fault has no effect yet; \
@@ -97,7 +96,7 @@ pub(super) async fn change(
 
 /// Removes the link faults of these neurons. Returns a line for each neuron that had any.
 pub(super) async fn heal(record: &NetworkRecord, names: &[String]) -> Result<Vec<String>, CliError> {
-    let mut faulty = neuron_links::traffic(record).await;
+    let mut faulty = traffic::traffic(record).await;
     faulty.retain(|row| names.contains(&row.name) && !row.faults.is_empty());
 
     for name in names {
@@ -114,7 +113,7 @@ pub(super) async fn give_uids_back(
 ) -> Result<Vec<String>, CliError> {
     let mut lines = Vec::new();
     for name in names {
-        if let Some(Replaced { uid, by, .. }) = record.give_uid_back(name).await? {
+        if let Some(Replaced { uid, by, .. }) = give_uid_back(record, name).await? {
             lines.push(pastable(format!(
                 "healed: {name} has UID {uid} again, and {by} has none; \
                  to publish {name}'s axon again, run: taonet restart {name}"

@@ -11,15 +11,11 @@
 use super::selection::{Member, Scope, named, select, split};
 use crate::cli::output::CliError;
 use taonet_orchestrator::{
-    network::{
-        faults::{lost_database::after_restart, neuron_links},
-        health::forecast::will_stop,
-        neurons,
-        node::{self, NodeState},
-        record::NetworkRecord,
-        waits::readiness,
-    },
-    screen::Screen,
+    base::{NodeState, Screen, not_running},
+    control::{after_restart, waits::readiness},
+    disk::{NetworkRecord, own_link},
+    launch::{neurons, nodes},
+    observe::will_stop,
 };
 
 /// What a command does to the processes of nodes and neurons.
@@ -84,12 +80,12 @@ impl Action {
         let mut starting = Vec::new();
         for member in chosen {
             let result = match (self, member) {
-                (Action::Kill, Member::Node(index)) => node::kill(&record.nodes[index]),
-                (Action::Pause, Member::Node(index)) => node::pause(&record.nodes[index]),
-                (Action::Resume, Member::Node(index)) => node::resume(&record.nodes[index]).await.map(drop),
+                (Action::Kill, Member::Node(index)) => nodes::kill(&record.nodes[index]),
+                (Action::Pause, Member::Node(index)) => nodes::pause(&record.nodes[index]),
+                (Action::Resume, Member::Node(index)) => nodes::resume(&record.nodes[index]).await.map(drop),
                 (Action::Restart, Member::Node(index)) => {
                     let what = format!("{} to restart", record.nodes[index].name);
-                    screen.waiting_for(&what, node::restart(record, index)).await.map(drop)
+                    screen.waiting_for(&what, nodes::restart(record, index)).await.map(drop)
                 }
                 (Action::Kill, Member::Neuron(neuron)) => neurons::kill(&record.neurons[neuron]),
                 (Action::Pause, Member::Neuron(neuron)) => neurons::pause(&record.neurons[neuron]),
@@ -124,7 +120,7 @@ impl Action {
         }
 
         // Wait until each restarted neuron works. A neuron that is cut off from the nodes cannot show that it does.
-        starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
+        starting.retain(|(index, _)| !own_link::is_cut_off(&record.neurons[*index]));
         for (index, (client, nonce)) in starting {
             let neuron = &record.neurons[index];
             screen.status(&format!(" waiting until {} is ready", neuron.name));
@@ -134,7 +130,7 @@ impl Action {
                     .map_err(|failure| failure.error)
             };
             if let Err(failure) =
-                taonet_orchestrator::network::waits::wait_report::saying(record, screen, works).await
+                taonet_orchestrator::control::waits::wait_report::saying(record, screen, works).await
             {
                 done.retain(|member| *member != Member::Neuron(index));
                 failed = failed.or(Some(failure));
@@ -169,7 +165,7 @@ impl Action {
         // A process that is named explicitly must still exist, unless it is to be restarted.
         match chosen.iter().find(|member| self != Action::Restart && member.state(record) == NodeState::Ended)
         {
-            Some(&ended) => Err(node::not_running(ended.name(record), ended.log(record)).into()),
+            Some(&ended) => Err(not_running(ended.name(record), ended.log(record)).into()),
             None => Ok((chosen, Vec::new())),
         }
     }

@@ -12,10 +12,10 @@ use taonet_node::{
     cli::Global,
     health::{AskFacts, HealthSnapshot},
 };
-use taonet_orchestrator::network::{
-    faults::recovery::{OwnNode, Survey},
-    health::node_requests::in_time,
-    record::NetworkRecord,
+use taonet_orchestrator::{
+    control::recovery::{OwnNode, Survey},
+    disk::NetworkRecord,
+    observe::in_time,
 };
 
 pub(super) fn run(global: &Global) -> CommandResult {

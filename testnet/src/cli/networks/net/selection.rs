@@ -2,7 +2,7 @@
 
 use crate::cli::output::CliError;
 use std::{collections::BTreeSet, path::Path};
-use taonet_orchestrator::network::{node::NodeState, record::NetworkRecord};
+use taonet_orchestrator::{base::NodeState, disk::NetworkRecord};
 
 /// A node or a neuron, by its index in the record. Nodes sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,7 +2,7 @@
 
 use super::{processes::left_as_they_are, *};
 use crate::cli::input::lookup::tests::record;
-use taonet_orchestrator::network::process::Process;
+use taonet_orchestrator::base::Process;
 
 #[test]
 fn times_and_losses_are_read_with_their_units() {

@@ -8,7 +8,10 @@ use taonet_api::{
 };
 use taonet_chain::CallError;
 use taonet_node::health::Verdict;
-use taonet_orchestrator::network::record::{NetworkRecord, NeuronRecord, NodeRecord};
+use taonet_orchestrator::{
+    disk::{NetworkRecord, NeuronRecord, NodeRecord},
+    observe::{ask_node, exit_reason},
+};
 use taonet_support::layout::pastable;
 
 /// The authorities and the subnets, according to the node with the highest block.
@@ -30,7 +33,7 @@ impl Members {
 
         let mut registered = BTreeMap::new();
         for netuid in record.netuids() {
-            let neurons = match node.ask(|client| async move { client.metagraph(netuid).await }).await {
+            let neurons = match ask_node(node, |client| async move { client.metagraph(netuid).await }).await {
                 Ok(metagraph) => metagraph.neurons,
                 Err(error) if error.name == CallError::SubnetNotExists.name() => Vec::new(),
                 // The health check reports a node that does not answer.
@@ -39,7 +42,7 @@ impl Members {
             registered.insert(netuid, neurons.into_iter().map(|neuron| neuron.hotkey).collect());
         }
 
-        let subnets = node.ask(|client| async move { client.subnets().await }).await;
+        let subnets = ask_node(node, |client| async move { client.subnets().await }).await;
         Members {
             authorities: Some(status.authorities.iter().map(|seat| seat.account.clone()).collect()),
             subnets: subnets.unwrap_or_default().subnets,
@@ -86,10 +89,10 @@ impl Members {
             }
         }
         for node in &record.nodes {
-            notes.extend(node.why_ended().map(|why| (node.name.as_str(), why)));
+            notes.extend(exit_reason::of_node(node).map(|why| (node.name.as_str(), why)));
         }
         for neuron in &record.neurons {
-            notes.extend(neuron.why_ended().map(|why| (neuron.name.as_str(), why)));
+            notes.extend(exit_reason::of_neuron(neuron).map(|why| (neuron.name.as_str(), why)));
         }
 
         // Members with the same note share a line.

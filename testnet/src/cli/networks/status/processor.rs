@@ -11,10 +11,11 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 use taonet_api::{Client, proto::Status};
-use taonet_orchestrator::network::{
-    process::proc_files::{self, Thread},
-    record::{NetworkRecord, NodeRecord},
-    time::Productions,
+use taonet_orchestrator::{
+    base::process::proc_files::{self, Thread},
+    control::Productions,
+    disk::{NetworkRecord, NodeRecord},
+    observe::ask_node,
 };
 use tokio::time::sleep;
 
@@ -54,7 +55,7 @@ impl Processor {
         let answers =
             record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
         if let Some((node, status)) = answers.max_by_key(|(_, status)| status.height) {
-            let answer = node.ask(|client| async move { Ok(is_on_time(&client, status).await) }).await;
+            let answer = ask_node(node, |client| async move { Ok(is_on_time(&client, status).await) }).await;
             if matches!(answer, Ok(Some(true))) {
                 return Processor::Enough;
             }

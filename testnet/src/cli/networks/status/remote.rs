@@ -15,9 +15,9 @@ use taonet_node::{
     cli::Global,
     health::{AskFacts, Facts, HealthSnapshot, Problem, Verdict},
 };
-use taonet_orchestrator::network::{
-    health::node_requests::{in_order, in_time},
-    remote::export::max_missed_slots,
+use taonet_orchestrator::{
+    lifecycle::export::max_missed_slots,
+    observe::{in_order, in_time},
 };
 use taonet_support::layout::pastable;
 

@@ -27,18 +27,14 @@ use taonet_api::proto::Production;
 use taonet_consensus::Production as Stored;
 use taonet_node::{Permission, cli::Global};
 use taonet_orchestrator::{
-    network::{
-        Running,
-        health::Health,
-        plan,
-        record::{Home, NetworkRecord},
-        state::StateFile,
-        stored::named_networks::Named,
-        time::{Productions, TimeControl},
-    },
-    screen::Screen,
+    base::Screen,
+    control::{Productions, TimeControl},
+    disk::{Home, NetworkRecord, named_networks::Named},
+    launch::Options,
+    lifecycle::{self, Started, state::StateFile},
+    observe::{Health, permissions},
 };
-use taonet_simulator::harness::{NetworkSpec, Preset, spec::SDK_SLOT_MS};
+use taonet_simulator::network_file::{NetworkSpec, Preset, SDK_SLOT_MS};
 use taonet_support::{files, layout::pastable, ports};
 
 /// The options that have an effect only when a network is created.
@@ -105,7 +101,7 @@ impl Up {
     }
 
     /// Says where the new network differs from what the options ask for.
-    pub(super) fn remark(&self, options: &plan::Options, screen: &mut Screen) {
+    pub(super) fn remark(&self, options: &Options, screen: &mut Screen) {
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
             screen.line(" --workdir has no effect: no programs from the --setup file are being started");
@@ -131,7 +127,7 @@ impl Up {
         }
 
         screen.line(format!(" port {port} is taken, so the SDK's endpoint is {url}"));
-        if port == plan::Options::default().sdk_port {
+        if port == Options::default().sdk_port {
             screen.line(" the SDK's network `local` will reach the other program, not this network");
         }
     }
@@ -301,9 +297,9 @@ impl Up {
     }
 
     /// The options that still apply to an existing chain: mainly which programs run, and where.
-    fn programs(&self) -> Result<plan::Options, CliError> {
+    fn programs(&self) -> Result<Options, CliError> {
         let source = self.source()?;
-        let options = plan::Options {
+        let options = Options {
             setup: source.as_ref().map(Source::setup_of_any_age).transpose()?,
             folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
             share: self.share.clone(),
@@ -311,12 +307,12 @@ impl Up {
             archive: self.archive,
             bare: self.bare,
             detached: self.detach,
-            ..plan::Options::default()
+            ..Options::default()
         };
 
         let file = self.setup.as_deref().unwrap_or("the description".as_ref());
         options.check().map_err(|what| CliError::new(format!("{}: {what}", file.display()), ""))?;
-        Ok(plan::Options { programs: self.run.iter().cloned().collect(), ..options })
+        Ok(Options { programs: self.run.iter().cloned().collect(), ..options })
     }
 
     /// Starts a stopped network again, or introduces one that is still running.
@@ -335,7 +331,7 @@ impl Up {
 
         self.share_again(&record)?;
         self.dir.get_or_init(|| record.dir.clone());
-        taonet_orchestrator::network::title(&record, screen);
+        lifecycle::title(&record, screen);
 
         // Warn before the start, which may fail because of the old commands.
         let applies_file = options.setup.is_some() && !was_running;
@@ -345,25 +341,26 @@ impl Up {
 
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
         let before = record.clone();
-        let resumed = Running::resume(record, &options, sdk_port, self.syncs(), screen).await;
+        let resumed = lifecycle::resume(record, &options, sdk_port, self.syncs(), screen).await;
         // A start that fails may still have stored the file's commands.
         if applies_file && (resumed.is_ok() || has_new_commands(&before)) {
             self.remember_setup(&before)?;
         }
         let network = resumed?;
+        let record = &network.running.record;
 
         // Apply the block production mode of `--blocks`, if it differs.
         if let Some(wanted) = self.production() {
             if wanted != Production::Interval {
-                network.record.require(Permission::ControlTime).await?;
+                permissions::require(record, Permission::ControlTime).await?;
             }
 
-            let now = Productions::ask(&network.record).await;
+            let now = Productions::ask(record).await;
             if now.common() != Some(wanted) && (wanted != Production::Interval || now.is_held()) {
-                let control = TimeControl::of(&network.record).await?.on_quorum_side(&network.record).await?;
+                let control = TimeControl::of(record).await?.on_quorum_side(record).await?;
                 // A network with a problem cannot be held, and must still start so that it can be repaired.
-                match Health::of(&network.record).await.problem() {
-                    Some(_) => control.release(wanted).await?,
+                match Health::of(record).await.problem() {
+                    Some(_) => control.switch_at_once(wanted).await?,
                     None => drop(control.switch_to(wanted).await?),
                 }
             }
@@ -373,7 +370,7 @@ impl Up {
             screen.line(" the chain already exists, so --setup only sets which programs run");
         }
         screen.done("resumed", if was_running { "it was already running" } else { "from where it stopped" });
-        self.note_taken_port(&network.record, true, screen);
+        self.note_taken_port(record, true, screen);
         self.remark(&options, screen);
         self.present_again(network, true, screen, output).await
     }
@@ -414,24 +411,25 @@ impl Up {
         let home = Home::find();
         let name = self.named(&origin);
         let network =
-            Running::restore(&home, file, name, &options, self.syncs(), self.opening(), screen).await?;
+            lifecycle::restore(&home, file, name, &options, self.syncs(), self.opening(), screen).await?;
 
-        self.remember(&network.record)?;
-        self.note_taken_port(&network.record, false, screen);
+        let record = &network.running.record;
+        self.remember(record)?;
+        self.note_taken_port(record, false, screen);
         self.remark(&options, screen);
         self.present_again(network, false, screen, output).await
     }
 
     async fn present_again(
         &self,
-        network: Running,
+        network: Started,
         resumed: bool,
         screen: &mut Screen,
         output: Output,
     ) -> CommandResult {
-        let production = Productions::ask(&network.record).await.common();
-        let netuid =
-            network.record.netuids().first().copied().unwrap_or_else(|| network.record.default_netuid());
+        let record = &network.running.record;
+        let production = Productions::ask(record).await.common();
+        let netuid = record.netuids().first().copied().unwrap_or_else(|| record.default_netuid());
         let start = Start { netuid, subnets: &[], ready_s: screen.seconds(), production, resumed };
         self.present(network, &start, screen, output).await
     }

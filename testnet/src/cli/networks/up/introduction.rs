@@ -10,15 +10,16 @@ use crate::cli::{
 };
 use taonet_api::proto::Production;
 use taonet_orchestrator::{
-    network::{
-        plan::Preset,
-        record::{Home, NetworkRecord},
+    base::{
+        Screen,
+        screen::{
+            program,
+            wrapping::{progress_width, stderr_width, wrapped},
+        },
     },
-    screen::{
-        Screen, program,
-        wrapping::{progress_width, stderr_width, wrapped},
-    },
+    disk::{Home, NetworkRecord},
 };
+use taonet_simulator::network_file::Preset;
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 use taonet_support::layout::{pastable, stack_descriptions};
 

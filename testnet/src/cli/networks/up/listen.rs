@@ -2,7 +2,7 @@
 //! that the ports are free, and prints the addresses for others.
 //!
 //! `Up::run` calls `check_consent` first. A new or restored network then goes through `check_ports` and `opening`, and
-//! a resumed one through `share_again`. An `Opening` says how a network is shared. `network::remote::visitors` stores
+//! a resumed one through `share_again`. An `Opening` says how a network is shared. `disk::sharing` stores
 //! it in the network's folder, and it takes effect when the nodes next start. The clients on other computers are called
 //! *visitors* there.
 
@@ -10,14 +10,12 @@ use super::Up;
 use crate::cli::{networks::status::substrate, output::CliError};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use taonet_orchestrator::{
-    network::{
-        record::NetworkRecord,
-        remote::{
-            RPC_PORT,
-            sharing::{self, HIGHEST_PORT, Opening},
-        },
+    base::Screen,
+    disk::{
+        NetworkRecord,
+        sharing::{self, HIGHEST_PORT, Opening},
     },
-    screen::Screen,
+    lifecycle::RPC_PORT,
 };
 
 /// Parses `IP` or `IP:PORT`.
@@ -131,6 +129,8 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
 
     let warning = " The keys are public: a remote client can spend any account's TAO, and sign as sudo or as an \
                    authority. Mining, reverts, the block mode and link faults are available only on this computer.\n";
-    screen
-        .line(taonet_support::layout::fit(warning, taonet_orchestrator::screen::wrapping::progress_width()));
+    screen.line(taonet_support::layout::fit(
+        warning,
+        taonet_orchestrator::base::screen::wrapping::progress_width(),
+    ));
 }

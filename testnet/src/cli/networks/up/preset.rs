@@ -3,8 +3,8 @@
 use super::{Pace, Up};
 use crate::cli::output::CliError;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use taonet_orchestrator::network::plan::Variant;
-use taonet_simulator::harness::{NetworkSpec, Preset};
+use taonet_orchestrator::launch::plan::Variant;
+use taonet_simulator::network_file::{NetworkSpec, Preset};
 
 pub(super) fn parser() -> impl TypedValueParser<Value = Preset> {
     let values = Preset::ALL.map(|preset| PossibleValue::new(preset.name()).help(help(preset)));

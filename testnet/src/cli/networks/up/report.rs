@@ -6,11 +6,12 @@ use crate::cli::{
 };
 use serde_json::json;
 use std::{io::Write, process::ExitCode};
+use taonet_explain::Names;
 use taonet_orchestrator::{
-    network::{epochs::Report, record::NetworkRecord},
-    screen::{program, wrapping::print_even_if_quiet},
+    base::screen::{program, wrapping::print_even_if_quiet},
+    control::waits::epochs::Report,
+    disk::NetworkRecord,
 };
-use taonet_simulator::explain::Names;
 use taonet_support::streams;
 use tokio::task::spawn_blocking;
 

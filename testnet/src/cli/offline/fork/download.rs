@@ -15,7 +15,7 @@ use std::{
 };
 use taonet_api::{ApiError, ErrorName};
 use taonet_chain::Genesis;
-use taonet_orchestrator::network::record::Home;
+use taonet_orchestrator::disk::Home;
 use taonet_runtime::Download;
 use taonet_support::files;
 

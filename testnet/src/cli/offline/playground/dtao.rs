@@ -20,7 +20,7 @@ use taonet_chain::{
     state::Overlay,
     step::{StepEvent, step_observed},
 };
-use taonet_simulator::explain::whole;
+use taonet_explain::whole;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::{I96F32, U64F64},

@@ -5,7 +5,7 @@
 use serde_json::{Map, Value, json};
 use std::{borrow::Cow, collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 use taonet_api::ApiError;
-use taonet_simulator::explain::whole;
+use taonet_explain::whole;
 use taonet_subnets::values::{self, Currency};
 
 /// An error repeats at most this many characters of the URL.

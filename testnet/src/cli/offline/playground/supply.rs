@@ -7,7 +7,7 @@ use super::inputs::Inputs;
 use serde_json::{Value, json};
 use taonet_api::ApiError;
 use taonet_chain::Timing;
-use taonet_simulator::explain::whole;
+use taonet_explain::whole;
 use taonet_subnets::{
     amount::{MAX_SUPPLY, Tao},
     halving::{block_emission, halvings},

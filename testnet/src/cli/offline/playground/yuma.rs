@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::array::from_fn;
 use taonet_api::ApiError;
 use taonet_chain::params::NetworkParams;
-use taonet_simulator::explain::whole;
+use taonet_explain::whole;
 use taonet_subnets::{
     amount::Alpha,
     emission::{Accrual, accrue},

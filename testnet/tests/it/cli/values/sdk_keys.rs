@@ -4,7 +4,7 @@ use super::{balance, json, says};
 use crate::support::home::{Home, TAONET, number, text};
 use std::{fs, process::Command};
 use taonet_chain::Keypair;
-use taonet_orchestrator::network::record;
+use taonet_orchestrator::disk;
 
 /// `//Bob` in Substrate's documentation.
 const BOB: &str = "5FHneW46xGXgs5mUiveU4sbTyGBzmstUspZC92UhjJM694ty";
@@ -99,9 +99,33 @@ fn an_owner_with_both_keys_is_told_which_one_was_taken() {
     mean(&home, &["cat.cold"], &of_cat);
     says(&home, "wallet balance both", true, &[&of_cat, "the ed25519 key //both", "uses sdk://both"]);
     says(&home, "wallet transfer -k olga --to bob --amount 1", true, &["key //olga", "uses sdk://olga"]);
-    says(&home, "wallet transfer --to //mallory --amount 1", true, &["uses sdk://mallory"]);
+    says(&home, "wallet transfer --to //both --amount 1", true, &["uses sdk://both"]);
+    says(&home, "wallet transfer -k //mallory --to bob --amount 1", true, &["uses sdk://mallory"]);
     says(&home, "wallet balance mallory", true, &["the sr25519 key sdk://mallory", "uses //mallory"]);
     assert!(!says(&home, "wallet balance both --quiet", true, &[]).contains("is read as"));
+}
+
+#[test]
+fn the_genesis_balance_of_an_unused_ed25519_account_does_not_let_it_be_paid() {
+    let home = start(OWNERS);
+    for (uri, meant) in [("//ann", "`sdk://ann`"), ("//mallory", "`sdk://mallory`"), ("//val", "`val.cold`")]
+    {
+        let before = balance(&home, uri);
+        for line in [format!("wallet transfer --to {uri} --amount 1"), format!("dev fund {uri} 1")] {
+            says(&home, &line, false, &["nothing was sent", meant]);
+        }
+        assert_eq!(balance(&home, uri), before);
+    }
+
+    // These are a built-in neuron, a subnet's owner, a stranger, and an account that is named by its address.
+    let address = Keypair::from_uri("//ann").expect("a key").account().to_string();
+    for account in ["//cat", "//olga", "//zoe", &address] {
+        says(&home, &format!("wallet transfer --to {account} --amount 1"), true, &[]);
+    }
+
+    // An account that has signed is in use.
+    says(&home, "wallet transfer -k //ann --to //zoe --amount 1", true, &[]);
+    says(&home, "wallet transfer --to //ann --amount 1", true, &["uses sdk://ann"]);
 }
 
 #[test]
@@ -180,7 +204,7 @@ fn where_only_ed25519_works_a_name_means_what_it_meant_in_0_1_0() {
     for key in ["sdk://mallory", "val"] {
         says(&home, &format!("miner -u 1 -k {key} --method none"), false, &["sr25519"]);
     }
-    let names = record::Home::at(home.0.path()).records()[0].names();
+    let names = disk::Home::at(home.0.path()).records()[0].names();
     assert!(names.contains(&("mallory".into(), "//mallory".into())), "{names:?}");
     assert!(names.iter().all(|(_, uri)| Keypair::from_uri(uri).is_ok()), "{names:?}");
 }

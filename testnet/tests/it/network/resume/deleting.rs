@@ -152,7 +152,7 @@ fn what_a_program_has_saved_survives_a_change_of_its_command() {
         run(&home, "down --keep");
     }
 
-    for saved in ["lab/m/state/scores", "lab/m/home/.bittensor/scores"] {
+    for saved in ["lab/m/logging.d/state/scores", "lab/m/home/.bittensor/scores"] {
         assert_eq!(fs::read_to_string(home.0.path().join(saved)).expect("it is there"), "first\nsecond\n");
     }
 }

@@ -104,7 +104,7 @@ fn a_database_is_migrated_where_folders_cannot_be_exchanged() {
     let dir = stored.network.join("n0");
     let old = contents(&dir.join("db"));
     let renameat2 = if cfg!(target_arch = "x86_64") { 316 } else { 276 };
-    let mut command = crate::network::platforms::taonet_without(renameat2);
+    let mut command = crate::network::platforms::taonet_without(&[renameat2]);
     command.args(["node", "--dir", "."]).current_dir(&dir).stderr(Stdio::piped());
     Node(command.spawn().expect("started")).wait_until_it_serves();
     // Then the states in which a crash between the renames leaves the folders: before the last, and after the first.

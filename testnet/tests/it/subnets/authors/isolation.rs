@@ -1,13 +1,16 @@
 //! The programs' copy of the project and their empty home, under `taonet up`. The suite `python` tests them in pytest.
 
+mod edits;
+mod git;
+mod home;
 mod saved_work;
 mod share;
 
 use crate::support::home::{Home, TAONET, said};
 use std::{
-    fs,
+    env, fs,
     os::unix::fs::symlink,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Command, Output},
 };
 use taonet_simulator::scenario::{Document, read_setup};
@@ -28,6 +31,12 @@ taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait && exec tail -f /dev/null
 ";
 
 const UP: &str = "up -d --no-sync --blocks instant --setup subnet.toml --name";
+
+const RESUME: &str = "up -d --no-sync --name lab";
+
+fn read(file: impl AsRef<Path>) -> String {
+    fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.as_ref().display()))
+}
 
 /// A user whose home has the folder `subnet`.
 struct User {
@@ -61,6 +70,18 @@ impl User {
         fs::write(self.original(file), text).expect("written");
     }
 
+    fn write_in_home(&self, file: &str, text: &str) {
+        let file = self.home.path().join(file);
+        fs::create_dir_all(file.with_file_name("")).and_then(|()| fs::write(file, text)).expect("written");
+    }
+
+    /// Creates a file of 2 GiB that takes no space.
+    fn write_large(&self, file: &str) {
+        let file = self.original(file);
+        fs::create_dir_all(file.with_file_name("")).expect("a folder");
+        fs::File::create(file).and_then(|file| file.set_len(2 << 30)).expect("a sparse file");
+    }
+
     fn stored(&self, file: &str) -> PathBuf {
         self.networks.0.path().join(file)
     }
@@ -73,6 +94,7 @@ impl User {
         let mut command = Command::new(TAONET);
         command.args(line.split(' ')).current_dir(self.original(""));
         command.env("HOME", self.home.path()).env("TAONET_HOME", self.networks.0.path());
+        command.env_remove("XDG_CACHE_HOME").env_remove("HF_HOME").env_remove("CARGO_HOME");
         command
     }
 
@@ -81,10 +103,32 @@ impl User {
     }
 
     fn run(&self, line: &str) -> String {
-        let output = self.try_run(line);
-        assert!(output.status.success(), "{line}: {}", said(&output));
-        said(&output)
+        succeed(&mut self.command(line))
     }
+
+    /// Runs a script in a folder of the user's home, and returns what it has printed.
+    fn shell(&self, folder: impl AsRef<Path>, script: &str) -> String {
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", script]).current_dir(self.home.path().join(folder));
+        succeed(
+            shell
+                .env_clear()
+                .envs(env::var_os("PATH").map(|path| ("PATH", path)))
+                .env("HOME", self.home.path()),
+        )
+    }
+}
+
+fn succeed(command: &mut Command) -> String {
+    let output = command.output().expect("it runs");
+    assert!(output.status.success(), "{command:?}: {}", said(&output));
+    said(&output)
+}
+
+/// The files that a command has set aside, by its note.
+fn set_aside(printed: &str) -> Vec<PathBuf> {
+    let words = printed.split([' ', ',', '\n']);
+    words.filter(|word| word.contains("/replaced/")).map(PathBuf::from).collect()
 }
 
 #[test]
@@ -97,15 +141,14 @@ fn a_restart_applies_the_users_edits_and_keeps_what_the_program_has_saved() {
     assert!(!user.stored("lab/m/workdir/data").exists() && !user.original("scores").exists());
 
     user.run("down --keep lab");
-    user.write("scores", "mine");
-    assert!(user.run("up -d --no-sync --name lab").contains("not overwritten with your version"));
+    assert!(!user.run(RESUME).contains("your edits"));
     assert_eq!(user.read("lab/m/workdir/scores"), "122");
     assert_eq!(user.read("lab/m/home/scores"), "122");
 
     // The user's own command is no program of the network.
     assert_eq!(user.run("run -- printenv HOME"), user.home.path().to_string_lossy());
     user.run("down lab");
-    assert_eq!(fs::read_dir(user.home.path()).expect("a folder").count(), 1);
+    assert!(!user.home.path().join("scores").exists());
 }
 
 #[test]
@@ -116,9 +159,13 @@ fn the_networks_of_another_taonet_home_in_the_project_are_not_copied() {
         assert!(done.expect("taonet runs").status.success(), "{line}");
     }
 
+    fs::remove_file(user.original(".taonet/other/.created-by-taonet")).expect("removed");
+    user.write("data/network.json", "the user's");
+
     user.run(&format!("{UP} lab"));
     assert!(user.original(".taonet/other/genesis.toml").exists());
     assert!(!user.stored("lab/m/workdir/.taonet/other").exists());
+    assert_eq!(user.read("lab/m/workdir/data/network.json"), "the user's");
 }
 
 #[test]
@@ -131,6 +178,7 @@ fn an_update_does_not_follow_a_link_that_a_program_has_made() {
     fs::rename(user.original("data/old"), user.original("data/new")).expect("renamed");
     user.run("restart m");
     assert!(elsewhere.join("old").exists() && !elsewhere.join("new").exists());
+    assert!(user.stored("lab/m/workdir/data/new").exists());
 }
 
 #[test]
@@ -179,14 +227,16 @@ fn a_wrong_key_gets_a_hint() {
 }
 
 #[test]
-fn a_program_that_fails_is_told_that_it_ran_in_a_copy() {
+fn a_program_that_misses_a_file_is_told_that_it_ran_in_a_copy() {
     let user = User::new();
-    user.write("miner.sh", "exit 3");
 
-    for isolate in [true, false] {
+    for (program, isolate, is_told) in
+        [("cat ~/key", true, true), ("cat ~/key", false, false), ("echo TypeError: bad operand", true, false)]
+    {
+        user.write("miner.sh", &format!("{program}; exit 3"));
         user.write("subnet.toml", &format!("isolate = {isolate}{NETWORK}"));
         let error = said(&user.try_run(&format!("{UP} lab")));
         assert!(error.contains("exit status: 3"), "{error}");
-        assert_eq!(error.contains("programs run in a copy of your project"), isolate, "{error}");
+        assert_eq!(error.contains("programs run in a copy of your project"), is_told, "{error}");
     }
 }

@@ -1,6 +1,6 @@
 //! However an isolated network ends, what its programs have saved survives, and the command says where.
 
-use super::{MINER, NETWORK, UP, User};
+use super::{MINER, NETWORK, RESUME, UP, User};
 use crate::support::home::until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
@@ -111,6 +111,52 @@ fn the_state_in_the_folder_of_the_sdk_is_kept_too() {
         "cd $BT_LOGGING_LOGGING_DIR; mkdir netuid1; printf sdk > netuid1/state.npz; exit 1",
     );
     assert_eq!(saved(&user.try_run(UP_UNNAMED), "state.npz"), ["sdk"]);
+}
+
+#[test]
+fn files_directly_in_the_logging_folder_are_kept_whatever_their_names() {
+    for isolate in [true, false] {
+        let user = User::new();
+        user.write("subnet.toml", &format!("isolate = {isolate}{NETWORK}"));
+        user.write("miner.sh", "exit 1");
+        assert!(!user.try_run(UP_UNNAMED).status.success() && !user.stored("networks.trash").exists());
+
+        user.write("miner.sh", "printf mine > $BT_LOGGING_LOGGING_DIR/scores.json; exit 1");
+        assert_eq!(saved(&user.try_run(UP_UNNAMED), "scores.json"), ["mine"]);
+    }
+}
+
+#[test]
+fn a_program_of_an_earlier_release_keeps_the_neurons_folder_for_its_state() {
+    let user = User::with_network();
+    user.run("down --keep lab");
+    user.shell(user.stored("lab/m"), "rm -rf logging.d; printf 1 > state");
+
+    user.write("miner.sh", &format!("printf 2 >> $BT_LOGGING_LOGGING_DIR/state{MINER}"));
+    user.run(RESUME);
+    user.run("down --keep lab");
+    user.write("subnet.toml", &NETWORK.replace("miner.sh", "miner.sh again"));
+    user.run(&format!("{UP} lab"));
+
+    assert_eq!(saved(&user.try_run("net remove m -y"), "state"), ["122"]);
+    assert_eq!(user.shell(user.stored("saved.files/lab-m-1"), "ls -m"), "home, state");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_read_only_folder_is_updated_and_removed() {
+    let user = User::new();
+    user.write("miner.sh", &format!("mkdir -p ~/own; touch ~/own/file; chmod 555 data ~/own{MINER}"));
+    // Permissions do not bind root, unless it gives up these capabilities.
+    let drop_rights = "setpriv --bounding-set=-dac_override,-dac_read_search";
+    let prefix = if rustix::process::geteuid().is_root() { drop_rights } else { "" };
+    let taonet = format!("TAONET_HOME='{}' {prefix} '{}'", user.stored("").display(), super::TAONET);
+
+    let steps =
+        format!("{taonet} {UP} lab; printf new > data/old; {taonet} restart m; {taonet} net remove m -y");
+    user.shell("subnet", &steps);
+    assert_eq!(user.read("saved.files/lab-m-1/scores"), "11");
+    assert!(user.stored("saved.files/lab-m-1/own/file").exists() && !user.stored("lab/m").exists());
 }
 
 #[test]

@@ -1,29 +1,9 @@
 //! Programs reach only the real files that the user shares, and never the real wallets.
 
-use super::{MINER, NETWORK, UP, User};
+use super::{MINER, NETWORK, RESUME, UP, User, read, set_aside};
 use crate::support::home::said;
 use serde_json::json;
-use std::{fs, os::unix::fs::MetadataExt, path::Path};
-
-const RESUME: &str = "up -d --no-sync --name lab";
-
-fn read(file: impl AsRef<Path>) -> String {
-    fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.as_ref().display()))
-}
-
-impl User {
-    fn write_in_home(&self, file: &str, text: &str) {
-        let file = self.home.path().join(file);
-        fs::create_dir_all(file.with_file_name("")).and_then(|()| fs::write(file, text)).expect("written");
-    }
-
-    /// Creates a file of 2 GiB that takes no space.
-    fn write_large(&self, file: &str) {
-        let file = self.original(file);
-        fs::create_dir_all(file.with_file_name("")).expect("a folder");
-        fs::File::create(file).and_then(|file| file.set_len(2 << 30)).expect("a sparse file");
-    }
-}
+use std::{fs, os::unix::fs::MetadataExt};
 
 #[test]
 fn a_program_of_run_changes_no_real_file() {
@@ -96,18 +76,18 @@ fn a_folder_that_is_shared_later_is_the_real_one_and_what_was_saved_in_its_copy_
     user.run(&format!("{UP} lab"));
     user.run("down --keep lab");
 
-    assert!(user.run(&format!("{RESUME} --share data")).contains("data.old-1"));
+    let aside = set_aside(&user.run(&format!("{RESUME} --share data")));
     assert!(user.stored("lab/m/workdir/data/old").exists());
-    assert_eq!([read(user.original("data/new")), user.read("lab/m/workdir/data.old-1/new")], ["x", "x"]);
+    assert_eq!([read(user.original("data/new")), read(aside[0].join("new"))], ["x", "x"]);
 }
 
 #[test]
 fn sharing_a_file_in_a_cache_does_not_hide_the_rest_of_it() {
     let user = User::new();
-    user.write_in_home(".cache/models/token", "secret");
-    user.write_in_home(".cache/models/weights", "large");
-    user.run(&format!("{UP} lab --share ~/.cache/models/token"));
-    assert_eq!(user.read("lab/m/home/.cache/models/weights"), "large");
+    user.write_in_home(".cache/torch/token", "secret");
+    user.write_in_home(".cache/torch/weights", "large");
+    user.run(&format!("{UP} lab --share ~/.cache/torch/token"));
+    assert_eq!(user.read("lab/m/home/.cache/torch/weights"), "large");
 }
 
 #[test]
@@ -172,6 +152,32 @@ fn nothing_is_linked_for_its_size_and_the_error_has_the_line_that_helps() {
     assert_eq!(user.read("other/m/workdir/.git/HEAD"), "main");
     assert!(user.stored("other/m/workdir/models").is_symlink());
     assert!(!user.stored("other/m/workdir/.git/objects/pack").exists());
+}
+
+#[test]
+fn a_copy_that_is_too_large_costs_no_registration_and_stops_no_program() {
+    let user = User::with_network();
+    user.write_large("model.bin");
+    let add = || user.command("net add late --miner --no-wait --run true").output().expect("taonet runs");
+    let neurons = || user.run("query metagraph 1 --json").matches("\"hotkey\"").count();
+
+    let before = neurons();
+    for refused in [add(), user.try_run("restart m")] {
+        assert!(said(&refused).contains(r#"["model.bin"]"#), "{}", said(&refused));
+    }
+    assert_eq!(neurons(), before);
+    user.run("pause m");
+
+    fs::remove_file(user.original("model.bin")).expect("removed");
+    assert!(add().status.success() && neurons() > before);
+}
+
+#[test]
+fn a_failure_of_the_copy_is_the_error_of_a_new_neuron() {
+    let user = User::with_network();
+    fs::write(user.stored("lab/.isolation/workdir/manifest.json"), "damaged").expect("written");
+    let error = said(&user.try_run("net add late --miner --no-wait --run true"));
+    assert!(error.contains("failed to copy") && !user.stored("lab/late").exists(), "{error}");
 }
 
 #[test]

@@ -1,0 +1,86 @@
+//! Limits how long the programs of neurons sleep, so that they keep up with fast blocks. The Python shim applies the
+//! limit (`shim/taonet_sleeps.py`).
+//!
+//! A network stores the limit of each subnet when it starts, so a restarted program keeps it. The variable
+//! [`VARIABLE`] replaces the `max_sleep` of a network file.
+
+use crate::{
+    base::{NetworkDir, unwritable},
+    disk::records::record::{NetworkRecord, NeuronRecord},
+};
+use std::{env, ffi::OsString, fs, io, path::Path, time::Duration};
+use taonet_api::ApiError;
+use taonet_simulator::network_file::{NetworkSpec, SubnetSpec};
+use taonet_support::files;
+
+/// The variable with which a user sets the limit.
+pub(crate) const VARIABLE: &str = "TAONET_MAX_SLEEP";
+
+fn of_variable() -> io::Result<Option<Duration>> {
+    let text = env::var(VARIABLE).ok().filter(|text| !text.is_empty());
+    let invalid = |error| io::Error::new(io::ErrorKind::InvalidInput, format!("{VARIABLE}: {error}"));
+    text.map(|text| SubnetSpec::read_max_sleep(&text)).transpose().map_err(invalid)
+}
+
+/// Sets the limit for the programs of a subnet that start from now on. Running programs that started with a limit lose
+/// it with `None`, and get it back with another call.
+pub(crate) fn set(network: &Path, netuid: u16, limit: Option<Duration>) -> io::Result<()> {
+    let file = NetworkDir::at(network).max_sleep(netuid);
+    match limit {
+        Some(limit) => files::replace(&file, format!("{}ms", limit.as_millis()).as_bytes()),
+        None if file.exists() => fs::remove_file(file),
+        None => Ok(()),
+    }
+}
+
+/// Sets a limit for the programs that start from now on without another one. Only the shim learns of it, so a program
+/// that shortens its own interval while `TAONET_MAX_SLEEP_MS` is set keeps its real one.
+pub(crate) fn set_hidden(network: &Path, limit: Duration) -> io::Result<()> {
+    files::replace(&NetworkDir::at(network).hidden_max_sleep(), limit.as_millis().to_string().as_bytes())
+}
+
+/// Stores the limits that the variable or a description give. Without either, the stored ones stay.
+pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
+    let given = of_variable().map_err(|error| ApiError::invalid(error, "Example: 1s"))?;
+    if given.is_none() && setup.is_none() {
+        return Ok(());
+    }
+
+    let subnets = Vec::from_iter(setup.into_iter().flat_map(NetworkSpec::numbered));
+    for netuid in record.netuids() {
+        // The only subnet of a file may stand for a fork's, which has another netuid.
+        let subnet = subnets.iter().find(|(number, _)| *number == netuid || subnets.len() == 1);
+        set(&record.dir, netuid, given.or_else(|| subnet?.1.max_sleep)).map_err(unwritable)?;
+    }
+    Ok(())
+}
+
+/// Whether a neuron's program may sleep for longer than this.
+pub(crate) fn may_exceed(neuron: &NeuronRecord, time: Duration) -> bool {
+    let file = neuron.folder().network().max_sleep(neuron.netuid);
+    let limit = of_variable().ok().flatten().or_else(|| read(&file));
+    limit.is_none_or(|limit| limit > time)
+}
+
+fn read(file: &Path) -> Option<Duration> {
+    SubnetSpec::read_max_sleep(&files::read_own(file).ok()?).ok()
+}
+
+/// The variables that tell the limit to the program that this wrapper starts, for the neuron in `dir`.
+pub(crate) fn environment(dir: &Path) -> io::Result<Vec<(&'static str, OsString)>> {
+    let millis = |limit: Duration| ("TAONET_MAX_SLEEP_MS", limit.as_millis().to_string().into());
+    if let Some(limit) = of_variable()? {
+        return Ok(vec![millis(limit)]);
+    }
+
+    // With a stored limit, the program also learns the file, because `set` may lift the limit while it runs.
+    let stored = || {
+        let file = NetworkDir::at(dir.parent()?).max_sleep(env::var("TAONET_NETUID").ok()?.parse().ok()?);
+        Some(vec![millis(read(&file)?), ("TAONET_MAX_SLEEP_FILE", file.into())])
+    };
+    let hidden = || {
+        let millis = files::read_own(&NetworkDir::at(dir.parent()?).hidden_max_sleep()).ok()?;
+        Some(vec![("TAONET_HIDDEN_MAX_SLEEP_MS", millis.into())])
+    };
+    Ok(stored().or_else(hidden).unwrap_or_default())
+}

@@ -1,0 +1,8 @@
+//! The record of a network: how it is read and found, and the lock for changing it.
+
+pub(super) mod genesis_summary;
+pub mod named_networks;
+pub(super) mod process_manager;
+pub(super) mod record;
+pub mod record_cache;
+pub(super) mod turn;

@@ -1,0 +1,35 @@
+//! Plans a network's folder, and starts, pauses and ends its processes.
+//!
+//! It may write what a process needs, start it, and wait until it answers. It makes no blocks, and leaves the order
+//! of a whole start to `lifecycle`.
+//!
+//! A network comes from a preset, from a [`Fork`](plan::Fork) of another network, or from a
+//! [`NetworkSpec`](taonet_simulator::harness::NetworkSpec) (see [`Options::of`]). The test harness can run the same
+//! `NetworkSpec` in memory.
+//!
+//! A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their settings
+//! from the environment:
+//!
+//! | variable | value |
+//! |---|---|
+//! | `TAONET_RPC` | the gRPC endpoints of all nodes, separated by commas; the preferred node is first |
+//! | `TAONET_KEY_FILE` | the file with the hotkey's seed, 64 hex digits, readable by its owner only |
+//! | `TAONET_NETUID` | the subnet |
+//! | `TAONET_TOKEN` | the token of the nodes, if they need one |
+//! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
+//!
+//! Custom programs also get a wallet (`wallet.rs`), a home in which it is found (`user_home.rs`), and the environment
+//! variables of the official SDK (`sdk.rs`).
+
+pub mod neuron_ports;
+pub mod neurons;
+pub mod nodes;
+pub mod plan;
+pub mod processes;
+#[cfg(test)]
+mod tests;
+pub mod wrapper;
+
+pub use plan::{Options, limits::MAX_NODES};
+
+pub(crate) use plan::limits::MAX_NEURON_PROCESSES;

@@ -1,0 +1,582 @@
+//! Plans, starts, pauses, kills and restarts the miners and validators of a network.
+//!
+//! A neuron's record comes from `of_setup` (a description) or `neurons` (the development preset). `write` then creates
+//! its folder, and `start` runs the `command` that is built from the record. Other commands learn what has happened to
+//! a neuron from marker files beside its log (`base/layout.rs`).
+//!
+//! Rules:
+//! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
+//! 2. A neuron may be a user's own *custom program*, which may use the official SDK (`super::programs::sdk`). Only a
+//!    scenario can run trading accounts, or miners that join later. Outside a scenario, a description with either is
+//!    refused.
+//! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
+//!    netuid is appended to each name.
+//! 4. A custom program runs under a wrapper process (`wrapper.rs`). A neuron with the empty command has no process.
+//! 5. A miner keeps its port, because the chain limits how often it may publish another one.
+//!
+//! Rules for the development preset:
+//! 1. The subnet `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
+//! 2. Every other subnet has two validators, named `val-` plus the next unused letter. Such a subnet also has one miner
+//!    for each of its first three mining methods. The miners are named after the subnet, for example `see-1` to
+//!    `see-3`. In every eighth round, the validators pay for their queries as customers do.
+//! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
+
+use super::{neuron_ports, processes::taonet, wrapper};
+use crate::{
+    base::{
+        NeuronDir, Ports, Process, ProcessDir, failure, key, not_running,
+        process::{stop_all, wait_until},
+        request_failure, stuck, system_failure, unwritable,
+    },
+    disk::{
+        NetworkRecord, NeuronRecord, NodeRecord, OwnLink,
+        isolation::{self, common_home, workdir},
+        logging_folder, proxy, sdk, shim, syncs, user_home, wallet,
+    },
+    observe::{
+        connect_to, cut_off_last, leading_node,
+        on_chain::{self, next_nonce},
+        shim_problems, version_key,
+    },
+};
+use rustix::process::Signal;
+use std::{
+    collections::BTreeMap,
+    env,
+    ffi::OsString,
+    fs, io,
+    os::unix::fs::MetadataExt,
+    path::{Path, PathBuf},
+};
+use taonet_api::{ApiError, Client, client::Access, network_id::NetworkId};
+use taonet_chain::{
+    Genesis, Keypair,
+    genesis::{
+        DEV_MINERS, DEV_VALIDATORS, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake,
+        GenesisSubnet,
+    },
+    roles::payments::customer_key,
+};
+use taonet_explain::roles::NeuronRole;
+use taonet_simulator::network_file::{
+    MinerSpec, NetworkSpec,
+    keys::{self, KeyName},
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    neurons::{MinerPolicy, registry::AnyTask},
+};
+
+/// Creates the record of a neuron that has no folder yet. `keys` are the URIs of its hotkey and its coldkey.
+pub(crate) fn neuron(
+    name: &str,
+    keys: (String, String),
+    netuid: u16,
+    role: NeuronRole,
+) -> Result<NeuronRecord, String> {
+    let (uri, coldkey_uri) = keys;
+    let hotkey = key::account(&uri).map_err(|error| error.to_string())?.to_string();
+    let name = name.to_owned();
+    let role = role.name().to_owned();
+    Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
+}
+
+/// Lists the neurons of a description. Unless `in_scenario` is set, refuses trading accounts and miners that join
+/// later, because only a scenario can send their transactions.
+pub(crate) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
+    let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
+    if !in_scenario && let Some(account) = trader {
+        return Err(format!(
+            "the account {} has `trades`, which is only supported in a scenario",
+            account.name
+        ));
+    }
+
+    let mut miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
+    if !in_scenario && let Some(miner) = miners.find(|miner| miner.joins.is_some()) {
+        return Err(format!("{} has `joins`, which is only supported in a scenario", miner.name));
+    }
+
+    let uri = |name: &str, which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
+    let uris = |name: &str, coldkey: &Option<String>| {
+        let coldkey = uri(coldkey.as_deref().unwrap_or(name), KeyName::Cold)?;
+        Ok::<_, String>((uri(name, KeyName::Hot)?, coldkey))
+    };
+    let address = |name: String| {
+        let account = keys::account(&name, KeyName::Hot);
+        account.map(|account| account.to_string()).ok_or_else(|| format!("invalid name `{name}`"))
+    };
+
+    let mut all = Vec::new();
+    for (netuid, subnet) in setup.numbered() {
+        for validator in &subnet.validators {
+            all.push(NeuronRecord {
+                policy: Some(validator.policy.clone().try_map(address)?.to_string()),
+                timeout_ms: Some(subnet.timeout_ms),
+                program: validator.command.clone(),
+                questions: subnet.questions.clone(),
+                sdk: sdk::stated(validator.sdk, validator.command.as_deref(), true),
+                ..neuron(
+                    &validator.name,
+                    uris(&validator.name, &validator.coldkey)?,
+                    netuid,
+                    NeuronRole::Validator,
+                )?
+            });
+        }
+
+        for miner in &subnet.miners {
+            let (method, policy) = method_and_policy(miner, &subnet.name)?;
+            let method = Some(method);
+            let program = miner.command.clone();
+            let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, NeuronRole::Miner)?;
+            let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), miner.is_awaited());
+            all.push(NeuronRecord { method, policy, program, sdk, ..plain });
+        }
+    }
+
+    // The name is also that of the neuron's folder, so a name that is used on several subnets gets the netuid appended.
+    let mut uses = BTreeMap::<String, usize>::new();
+    for neuron in &all {
+        *uses.entry(neuron.name.clone()).or_default() += 1;
+    }
+    for neuron in &mut all {
+        if uses[&neuron.name] > 1 {
+            neuron.name = format!("{}-{}", neuron.name, neuron.netuid);
+        }
+    }
+
+    Ok(all)
+}
+
+/// Returns a miner's method and policy. The returned policy is `None` if the miner's policy specifies nothing but the
+/// method.
+fn method_and_policy(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
+    let mut policy = miner.policy.clone();
+    let (default, methods) = AnyTask::methods_of(subnet);
+    if policy.method.is_empty() {
+        default.clone_into(&mut policy.method);
+    }
+
+    let unknown = policy.methods().find(|method| !methods.contains(method));
+    if let (Some(method), None) = (unknown, &miner.command) {
+        let name = &miner.name;
+        return Err(format!("the built-in miner has no method {method}; use your own program for {name}"));
+    }
+
+    let method = policy.method.clone();
+    let is_plain = policy == MinerPolicy::by(method.as_str());
+    Ok((method, (!is_plain).then(|| policy.to_string())))
+}
+
+/// Writes a neuron's keys into its folder, which is new or has been cleared, and reserves its ports. Returns the
+/// completed record.
+pub(crate) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> io::Result<NeuronRecord> {
+    let dir = network.join(&neuron.name);
+    let folder = NeuronDir::at(&dir);
+    fs::create_dir_all(&dir)?;
+    if neuron.sdk != Some(true) {
+        let key = Keypair::from_uri(&neuron.uri);
+        let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
+        syncs::save_key(network, &folder.key(), &key)?;
+    }
+
+    if let Some(questions) = &neuron.questions {
+        fs::write(folder.questions(), questions)?;
+    }
+
+    let has_axon = neuron.program.is_some() || neuron.is_miner();
+    let axon_port = if has_axon { Some(ports.reserve(neuron.axon_port.unwrap_or(0))?) } else { None };
+    let neuron = NeuronRecord { log: folder.log(), axon_port, ..neuron };
+
+    // A custom program gets a wallet, and none of the settings of built-in neurons.
+    if neuron.program.is_some() {
+        wallet::write(&dir, &neuron)?;
+        fs::write(&neuron.log, "")?;
+        logging_folder::create(&dir)?;
+        // `sdk` is stored as `Some(false)` below, so only this marker tells the wrapper to watch the wallet.
+        if neuron.sdk.is_none() {
+            folder.undecided().set()?;
+        }
+
+        let origin = origin(&neuron)?;
+        return Ok(NeuronRecord {
+            method: None,
+            policy: None,
+            timeout_ms: None,
+            sdk: neuron.sdk.or(Some(false)),
+            origin,
+            ..neuron
+        });
+    }
+
+    // A built-in validator serves its scores over HTTP.
+    let port = if neuron.is_validator() { Some(ports.reserve(0)?) } else { None };
+    Ok(NeuronRecord { scores: port.map(|port| format!("http://127.0.0.1:{port}/scores")), ..neuron })
+}
+
+/// Computes a fingerprint of a custom program's folder from the inode and the change time of one file. A copy of the
+/// folder has a different fingerprint.
+fn origin(neuron: &NeuronRecord) -> io::Result<String> {
+    let file = fs::symlink_metadata(neuron.folder().public_coldkey())?;
+    Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
+}
+
+/// Whether the neuron is built in, or its command was stored in this very folder. A command in a copied folder may come
+/// from somebody else, and must not be run.
+pub(crate) fn is_trusted(neuron: &NeuronRecord) -> bool {
+    neuron.program.is_none() || origin(neuron).is_ok_and(|origin| origin == neuron.origin)
+}
+
+/// Starts a miner or a validator, unless it has no program.
+pub(crate) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<Process>> {
+    if network.neurons[index].is_idle() {
+        return Ok(None);
+    }
+
+    // Remove the marker files of the previous run.
+    let folder = network.neurons[index].folder();
+    folder.finished().clear()?;
+    folder.opened_wallet().clear()?;
+
+    let mut command = command(network, index)?;
+    command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
+    if network.neurons[index].program.is_none() {
+        command.envs(NetworkId::of(&network.dir).map(|id| (NetworkId::VARIABLE, id.to_string())));
+    }
+    Process::start(&mut command, &network.neurons[index].log).map(Some)
+}
+
+/// Builds the command that runs a neuron. Built-in neurons and custom programs get their settings from the same
+/// environment variables. The list of nodes is rotated for each neuron, to spread the load. Nodes that are
+/// cut off come last.
+pub(crate) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::process::Command> {
+    let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
+    let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
+    let nodes = cut_off_last(network, from.iter().chain(before));
+    let own = OwnLink::of(neuron).unwrap_or_default();
+    let api_access = |node: &NodeRecord| {
+        let (common, access) = node.api_access();
+        (own.rpc(node).unwrap_or(common), access)
+    };
+    let (rpc, access): (Vec<String>, Vec<Access>) = nodes.into_iter().map(api_access).unzip();
+    // One token and one certificate are enough, because all nodes of a network share them.
+    let access = access.into_iter().next().unwrap_or_default();
+    let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
+
+    let mut command = taonet(network)?;
+    match &neuron.program {
+        Some(program) => {
+            if let Some(path) = path_with(Path::new(command.get_program())) {
+                command.env("PATH", path);
+            }
+            let copies = network.folder().isolation();
+            let workdir = workdir::of(&copies, &neuron.workdir)?;
+            workdir::confine(&mut command, &copies, neuron)?;
+            command.envs(common_home::environment(&copies));
+            logging_folder::create(dir)?;
+            user_home::prepare(network, neuron)?;
+            shim_problems::reset(&neuron.folder())?;
+            command
+                .env(wrapper::DIR_VARIABLE, dir)
+                .envs(shim::environment(network, std::slice::from_ref(neuron))?);
+            command.envs(proxy::environment(network));
+            // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
+            // signs with the neuron's key.
+            command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
+            command.env("TAONET_SCORES_FILE", neuron.scores_file());
+            command.envs(sdk::environment(network, neuron)).arg("wrap").arg(workdir).arg(program)
+        }
+        None => command.arg(neuron.role().unwrap_or(NeuronRole::Miner).name()),
+    };
+
+    let scores =
+        neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
+    let key = if neuron.sdk == Some(true) { neuron.folder().hotkey() } else { neuron.folder().key() };
+    let listen_port = if neuron.is_miner() { neuron.axon_port } else { None };
+    let listen = listen_port.map(|port| format!("127.0.0.1:{port}"));
+
+    let settings: [(&str, Option<OsString>); 12] = [
+        ("TAONET_RPC", Some(rpc.join(",").into())),
+        ("TAONET_KEY_FILE", Some(key.into())),
+        ("TAONET_NETUID", Some(neuron.netuid.to_string().into())),
+        ("TAONET_TOKEN", access.token.map(Into::into)),
+        ("TAONET_CA", access.ca.map(Into::into)),
+        ("TAONET_INSECURE", access.insecure.then(|| "true".into())),
+        ("TAONET_LISTEN", listen.map(Into::into)),
+        ("TAONET_METHOD", neuron.method.as_ref().map(Into::into)),
+        ("TAONET_POLICY", neuron.policy.as_ref().map(Into::into)),
+        ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string().into())),
+        ("TAONET_QUESTIONS", Some(neuron.folder().questions()).filter(|file| file.exists()).map(Into::into)),
+        ("TAONET_SCORES", scores.map(Into::into)),
+    ];
+
+    command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));
+    Ok(command)
+}
+
+/// Adds the folder of this program to `PATH`, so that a custom program can call `taonet`. If that folder belongs to a
+/// Python virtual environment, the program also finds that environment's Python.
+fn path_with(taonet: &Path) -> Option<OsString> {
+    let folder = std::path::absolute(taonet.parent()?).ok()?;
+    let mut all: Vec<PathBuf> = env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect();
+    if !all.contains(&folder) {
+        all.insert(0, folder);
+    }
+    env::join_paths(all).ok()
+}
+
+/// Sends `signal` to a built-in neuron. For a custom program, sends the signal `to_wrapper` to the wrapper instead.
+fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, ApiError> {
+    let process =
+        neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
+    process.signal(if neuron.program.is_some() { to_wrapper } else { signal });
+    Ok(process)
+}
+
+/// Marks a neuron as restarting for as long as the returned file is open. The mark is a lock on that file, so it
+/// disappears even if the command is interrupted.
+fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
+    let marker = neuron.folder().restarting();
+    marker.set().map_err(unwritable)?;
+    fs::File::open(marker.path())
+        .and_then(|file| file.lock().map(|()| file))
+        .map_err(|error| system_failure("failed to lock the neuron's folder", &error))
+}
+
+/// Ends a neuron immediately, and marks it as killed.
+///
+/// # Errors
+/// Fails if the neuron is not running, or does not end.
+pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
+    // Mark it first, so that a command which waits for the neuron does not take its end for a crash.
+    neuron.folder().killed().set().map_err(unwritable)?;
+    let process = send(neuron, Signal::KILL, Signal::USR2)?;
+    // A paused wrapper handles the signal only once it is resumed.
+    process.signal(Signal::CONT);
+    if wait_until(|| !process.is_running()) { Ok(()) } else { Err(stuck(&neuron.name, &neuron.log)) }
+}
+
+/// Pauses a neuron; its connections stay open.
+///
+/// # Errors
+/// Fails if the neuron is not running.
+pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
+    let is_paused = || neuron.process.is_some_and(|process| process.is_paused());
+    // Do not signal a wrapper that is already paused. The signal would stay pending, and would pause the wrapper again
+    // right after it is resumed.
+    if !is_paused() {
+        // The signal would kill a wrapper that has only just started. It sets this mark once it handles signals.
+        if neuron.program.is_some() {
+            let mark = ProcessDir::orphan_note(&neuron.log);
+            wait_until(|| mark.exists() || !neuron.process.is_some_and(|process| process.is_running()));
+        }
+        send(neuron, Signal::STOP, Signal::USR1)?;
+    }
+    if wait_until(is_paused) { Ok(()) } else { Err(not_running(&neuron.name, &neuron.log)) }
+}
+
+/// Stops a neuron if it runs, and starts it again. Returns a client for a running node, and the nonce that the neuron's
+/// next transaction will have.
+///
+/// # Errors
+/// Fails if the neuron cannot be stopped or started, or if no node is running. Also fails for a custom program whose
+/// folder was copied from elsewhere.
+pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Client, u64), ApiError> {
+    let neuron = &network.neurons[index];
+
+    // Run a stored command only if it is known to come from this computer.
+    if let Some(program) = &neuron.program
+        && neuron.origin.is_empty()
+    {
+        let check = "an earlier version of taonet stored the neuron's command without recording its origin, so \
+            it is not trusted";
+        let rpc = network.nodes.first().map_or("", |node| &node.rpc);
+        let key = neuron.folder().key();
+        let key = taonet_support::text::quoted(&key.to_string_lossy());
+        let variables = format!("TAONET_RPC={rpc} TAONET_KEY_FILE={key} TAONET_NETUID={}", neuron.netuid);
+        let remedy = format!("run it yourself: {variables} {}", taonet_support::text::printable(program));
+        return Err(ApiError { remedy, ..failure(&neuron.name, check) });
+    }
+
+    if !is_trusted(neuron) {
+        let check = "the network's folder is a copy, so the neuron's stored command is not trusted";
+        let remedy = format!(
+            "after `taonet down --keep`, specify the programs again: taonet up --name {} --setup FILE",
+            network.id
+        );
+        return Err(ApiError { remedy, ..failure(&neuron.name, check) });
+    }
+
+    let node = leading_node(network).await;
+    let none = || request_failure(ApiError::not_found("no node is running", &network.how_to_resume()));
+    let client = connect_to(node.ok_or_else(none)?).await.map_err(request_failure)?;
+
+    // If the copy is too large, the old process keeps running.
+    isolation::check(network, neuron)?;
+
+    // A custom program always has ports of its own. A built-in neuron has them only after a fault.
+    if isolation::runs_program(neuron) || OwnLink::of(neuron).is_some() {
+        neuron_ports::open(network, &[neuron]).await?;
+    }
+
+    let _lock = lock_for_restart(neuron)?;
+    let nonce = replace_process(network, index, &client).await;
+    let folder = network.neurons[index].folder();
+    folder.killed().clear().and(folder.restarting().clear()).map_err(unwritable)?;
+    Ok((client, nonce?))
+}
+
+/// Stops the old process and starts a new one. Returns the nonce of the new process's first transaction.
+async fn replace_process(
+    network: &mut NetworkRecord,
+    index: usize,
+    client: &Client,
+) -> Result<u64, ApiError> {
+    let neuron = &network.neurons[index];
+    if !stop_all(neuron.process.as_slice()).is_empty() {
+        return Err(stuck(&neuron.name, &neuron.log));
+    }
+
+    // This follows the stop, because a program that saves a file as it ends would overwrite the user's edit.
+    if isolation::runs_program(neuron) {
+        isolation::prepare(network)?;
+    }
+
+    let nonce = next_nonce(neuron, client).await.map_err(request_failure)?;
+    let system = |error| system_failure("failed to start a neuron", &error);
+
+    if neuron.is_validator() && neuron.program.is_some() {
+        let height = client.status().await.map_err(request_failure)?.height;
+        version_key::note_start(neuron, height).await?;
+    }
+
+    // A miner must keep the port that it has published, because the chain limits how often it may publish another.
+    if neuron.is_miner() && neuron.program.is_none() {
+        // A state file has no ports, and neither has the record of version 0.4.0.
+        let published = on_chain::published_port(client, neuron.netuid, &neuron.hotkey).await;
+        if let Some(port) = published.map_err(request_failure)?.filter(|port| Some(*port) != neuron.axon_port)
+        {
+            network.neurons[index].axon_port = Some(Ports::default().reserve(port).map_err(system)?);
+        }
+    }
+
+    network.neurons[index].process = start(network, index).map_err(system)?;
+    network.write().map_err(system)?;
+    Ok(nonce)
+}
+
+/// The name of the built-in subnet whose miners solve travelling salesman problems.
+pub const TOUR: &str = "tour";
+
+/// How long validators wait for answers, in milliseconds. The value is long (most of a tempo), because language models
+/// are slow.
+const TIMEOUT_MS: u64 = 4_000;
+
+/// The neurons that the development preset gives these subnets, in the order of their netuids and UIDs.
+pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
+    // Validators are named by letter, and `tour` has the first three.
+    let mut letters = if subnets.iter().any(|name| name == TOUR) { 'd'..='z' } else { 'a'..='z' };
+    let mut all = Vec::new();
+    for (netuid, subnet) in (1..).zip(subnets) {
+        let named = |name: &str, coldkey: &str, role| {
+            neuron(name, (format!("//{name}"), coldkey.to_owned()), netuid, role)
+        };
+
+        let is_tour = subnet == TOUR;
+        let validators: Vec<char> =
+            if is_tour { vec!['a', 'b', 'c'] } else { letters.by_ref().take(2).collect() };
+        for letter in validators {
+            let (_, coldkey, ..) = DEV_VALIDATORS[(letter as usize - 'a' as usize) % DEV_VALIDATORS.len()];
+            let policy = if is_tour { None } else { Some("pays:8".to_owned()) };
+            let timeout_ms = if is_tour { None } else { Some(TIMEOUT_MS) };
+            all.push(NeuronRecord {
+                policy,
+                timeout_ms,
+                ..named(&format!("val-{letter}"), coldkey, NeuronRole::Validator)?
+            });
+        }
+
+        let methods = AnyTask::methods_of(subnet).1.into_iter().take(if is_tour { 5 } else { 3 });
+        for ((number, method), (_, coldkey)) in (1..).zip(methods).zip(DEV_MINERS) {
+            let name = if is_tour { format!("m{number}") } else { format!("{subnet}-{number}") };
+            // A miner with the method `mixture` buys two answers from other miners for each answer that it sells, so it
+            // charges more.
+            let policy = (method == "mixture").then(|| "mixture+price:0.003".to_owned());
+            all.push(NeuronRecord {
+                method: Some(method.to_owned()),
+                policy,
+                ..named(&name, coldkey, NeuronRole::Miner)?
+            });
+        }
+    }
+    Ok(all)
+}
+
+/// Replaces the single subnet of [`Genesis::dev`] with the subnets named in `subnets`. Each new subnet starts with a
+/// copy of the original subnet's pool.
+pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<Genesis, String> {
+    let tour = genesis.subnets.remove(0);
+    let neurons = neurons(subnets)?;
+    let key = |uri: &str| Keypair::from_uri(uri).map_err(|error| error.to_string());
+
+    if subnets.iter().all(|name| name != TOUR) {
+        genesis.root.stakes.retain(|stake| tour.neurons.iter().all(|neuron| neuron.hotkey != stake.hotkey));
+    }
+
+    for (netuid, name) in (1..).zip(subnets) {
+        let mut subnet = GenesisSubnet { netuid, name: name.clone(), ..tour.clone() };
+        if name != TOUR {
+            subnet.neurons = Vec::new();
+            subnet.stakes = Vec::new();
+            for (uid, neuron) in neurons.iter().filter(|neuron| neuron.netuid == netuid).enumerate() {
+                let hot_keypair = key(&neuron.uri)?;
+                let coldkey = key(&neuron.coldkey_uri)?.account();
+                let hotkey = hot_keypair.account();
+                let permit = neuron.is_validator();
+                subnet.neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
+
+                if permit {
+                    let (.., alpha, tao) = DEV_VALIDATORS[uid];
+                    subnet.stakes.push(GenesisStake { hotkey, coldkey, alpha: Alpha::whole(alpha) });
+                    genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: Tao::whole(tao) });
+                }
+
+                // The account from which the neuron pays when it buys answers.
+                let account = customer_key(&hot_keypair).account();
+                genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1_000) });
+            }
+        }
+
+        genesis.subnets.push(subnet);
+    }
+    Ok(genesis)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_of_an_interrupted_restart_does_not_count() {
+        let dir = tempfile::tempdir().expect("a folder");
+        let neuron = NeuronRecord { log: dir.path().join("log"), ..NeuronRecord::default() };
+        neuron.folder().restarting().set().expect("written");
+        assert!(!neuron.is_restarting());
+        let _lock = lock_for_restart(&neuron).expect("locked");
+        assert!(neuron.is_restarting());
+    }
+    use taonet_chain::{ConsensusMode, DevOptions};
+
+    #[test]
+    fn every_validator_and_every_elected_authority_has_root_stake() {
+        for (names, validators) in [("see", 2), ("tour", 3), ("text,hear,see,health,see-hear,tour", 13)] {
+            let genesis =
+                Genesis::dev(DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() });
+            let subnets: Vec<String> = names.split(',').map(str::to_owned).collect();
+            let genesis = with_subnets(genesis, &subnets).expect("built-in subnets");
+            assert_eq!(genesis.root.stakes.len(), validators + genesis.authorities.len(), "{names}");
+            genesis.build().expect(names);
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Gives the neurons of a resumed or restored network the programs of a network file and of `--run`.
+//!
+//! `lifecycle/resume.rs` and `lifecycle/state.rs` call `Programs::of`, which computes the new records and writes
+//! nothing. A restored network then calls `write` for each neuron. A resumed one calls `replace` for those that differ
+//! (`is_same`), or whose folder is a copy. In a record, `program` is `None` for a built-in neuron, and empty for one
+//! that runs nothing. `sdk == Some(true)` means that its hotkey is an sr25519 key.
+//!
+//! Rules:
+//! 1. Neurons are matched by name and role. They keep their keys, because the chain knows them by those.
+//! 2. The file decides what a neuron runs: a command, or a built-in policy with its questions.
+
+use super::Options;
+use crate::{
+    base::{NeuronDir, Ports},
+    disk::{NeuronRecord, clear_neuron_folder, imports, remove_folder, sdk, set_aside},
+    launch::neurons,
+};
+use std::{collections::BTreeMap, env, fs, io, path::Path};
+use taonet_api::ApiError;
+use taonet_support::layout::pastable;
+
+/// What the options say about the neurons of a network.
+pub(crate) struct Programs {
+    /// The neurons that the options describe, by their index in the network's record.
+    pub(crate) described: BTreeMap<usize, NeuronRecord>,
+    /// The names of the file's neurons that the network does not have.
+    pub(crate) missing: Vec<String>,
+}
+
+impl Programs {
+    /// Matches the neurons in `options` with `known`, the neurons that the network has.
+    pub(crate) fn of(options: &Options, known: &[NeuronRecord]) -> Result<Programs, String> {
+        let mut all = match &options.setup {
+            Some(setup) => {
+                Options { folder: options.folder.clone(), ..Options::of(setup.clone()) }.neurons()?
+            }
+            None => Vec::new(),
+        };
+
+        let index_of = |new: &NeuronRecord| {
+            known.iter().position(|old| old.name == new.name && old.role() == new.role())
+        };
+        let missing: Vec<String> =
+            all.iter().filter(|new| index_of(new).is_none()).map(|new| new.name.clone()).collect();
+        if !all.is_empty() && missing.len() == all.len() {
+            return Err(format!("the network has none of the file's neurons: {}", missing.join(" ")));
+        }
+
+        // A command from `--run` overrides the file.
+        for (name, command) in &options.programs {
+            let old = known.iter().find(|old| old.name == *name);
+            let old =
+                old.ok_or_else(|| format!("the network has no neuron {name} to assign the program to"))?;
+            let workdir = env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?;
+            let mut new = [NeuronRecord {
+                program: Some(command.clone()),
+                workdir,
+                sdk: None,
+                questions: questions(old).map_err(|error| error.sentence)?,
+                ..old.clone()
+            }];
+            sdk::choose_keys(&mut new, false)?;
+
+            all.retain(|other| other.name != *name);
+            all.extend(new);
+        }
+
+        let pairs: Vec<(usize, &NeuronRecord)> =
+            all.iter().filter_map(|new| Some((index_of(new)?, new))).collect();
+        let mut described = BTreeMap::new();
+        for &(index, new) in &pairs {
+            let mut neuron = with_work_of(&known[index], new)?;
+            // A policy names other neurons by their hotkeys. Replace those of the file by the registered ones.
+            for (index, other) in &pairs {
+                neuron.policy =
+                    neuron.policy.map(|policy| policy.replace(&other.hotkey, &known[*index].hotkey));
+            }
+            described.insert(index, neuron);
+        }
+
+        Ok(Programs { described, missing })
+    }
+
+    /// What the user should know about the neurons that were left out.
+    pub(crate) fn note(&self) -> Option<String> {
+        if self.missing.is_empty() {
+            return None;
+        }
+
+        let names = self.missing.join(" ");
+        Some(pastable(format!(
+            " neurons in the file but not in the network: {names}; add them with `taonet net add`"
+        )))
+    }
+}
+
+/// Returns the neuron `old` with the program or the built-in policy of `new`. Fails if that cannot use `old`'s keys.
+fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, String> {
+    let name = &old.name;
+    let is_built_in = new.program.is_none();
+    if is_built_in && old.sdk == Some(true) {
+        return Err(format!(
+            "{name} is registered with SDK (sr25519) keys, which a built-in neuron cannot use"
+        ));
+    }
+
+    // A program that uses the SDK needs sr25519 keys. One that imports it indirectly may never open its wallet, and
+    // a stored network may have run it with ed25519 keys, so it is allowed.
+    let may_do_without = |command: &String| {
+        !imports::directly(command, &new.workdir) && imports::indirectly(command, &new.workdir)
+    };
+    if new.sdk == Some(true)
+        && old.sdk != Some(true)
+        && !new.is_idle()
+        && !new.program.iter().any(may_do_without)
+    {
+        return Err(format!("{name}'s program uses the SDK, but {name} is registered with ed25519 keys"));
+    }
+
+    Ok(NeuronRecord {
+        program: new.program.clone(),
+        workdir: new.workdir.clone(),
+        method: if is_built_in { new.method.clone() } else { None },
+        policy: if is_built_in { new.policy.clone() } else { None },
+        timeout_ms: if is_built_in { new.timeout_ms } else { None },
+        questions: new.questions.clone(),
+        sdk: if is_built_in { None } else { old.sdk },
+        scores: None,
+        ..old.clone()
+    })
+}
+
+/// The questions of a validator: from its folder once it has one, and until then from its record.
+pub(crate) fn questions(neuron: &NeuronRecord) -> Result<Option<String>, ApiError> {
+    let Some(file) = neuron.log.parent().map(|dir| NeuronDir::at(dir).questions()) else {
+        return Ok(neuron.questions.clone());
+    };
+    match fs::read_to_string(&file) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read
+            .map(Some)
+            .map_err(|error| ApiError::invalid(format!("{}: {error}", file.display()), "Repair the file.")),
+    }
+}
+
+/// Whether a neuron runs what `new` describes.
+pub(crate) fn is_same(old: &NeuronRecord, new: &NeuronRecord) -> bool {
+    (&old.program, &old.workdir, &old.method, &old.policy, old.timeout_ms)
+        == (&new.program, &new.workdir, &new.method, &new.policy, new.timeout_ms)
+        && (new.program.is_some() || questions(old).is_ok_and(|old| old == new.questions))
+}
+
+/// Writes the folder of a neuron.
+pub(crate) fn write(
+    neuron: NeuronRecord,
+    is_awaited: bool,
+    network: &Path,
+    ports: &mut Ports,
+) -> io::Result<NeuronRecord> {
+    let neuron = neurons::write(neuron, network, ports)?;
+    if !is_awaited {
+        neuron.folder().not_awaited().set()?;
+    }
+    Ok(neuron)
+}
+
+/// Like [`write()`], in the place of the neuron `old`. Its log stays, and so does what its program has saved.
+pub(crate) fn replace(
+    old: &NeuronRecord,
+    new: NeuronRecord,
+    is_awaited: bool,
+    network: &Path,
+    ports: &mut Ports,
+) -> io::Result<NeuronRecord> {
+    let dir = network.join(&new.name);
+    let logs = taonet_support::logging::log_file::all(&NeuronDir::at(&dir).log())
+        .map(|file| Some((fs::read(&file).ok()?, file)));
+
+    if old.program.is_none() {
+        remove_folder(&dir)?;
+    } else if neurons::is_trusted(old) {
+        clear_neuron_folder(&dir)?;
+    } else {
+        // The folder may come from somebody else, and a program runs code that it finds in its home.
+        set_aside(&dir)?;
+    }
+
+    let neuron = write(new, is_awaited, network, ports)?;
+    for (bytes, file) in logs.into_iter().flatten() {
+        fs::write(file, bytes)?;
+    }
+    Ok(neuron)
+}

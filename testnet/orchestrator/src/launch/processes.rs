@@ -1,0 +1,44 @@
+//! Prepares a new process of a network, and stops all of them.
+
+use crate::{
+    base::{
+        Process,
+        process::{OwnerLock, SUPERVISOR_VARIABLE, Writers, open_files, pid_files::OrphanMark, stop_all},
+    },
+    disk::{NetworkRecord, ProcessManager, user_home},
+};
+use std::{env, io, path::PathBuf, process::Command};
+
+/// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
+pub fn taonet(network: &NetworkRecord) -> io::Result<Command> {
+    let own = network.binary == PathBuf::new();
+    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
+    command.envs(open_files::for_child());
+
+    if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
+        command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
+    } else {
+        command.env_remove(SUPERVISOR_VARIABLE);
+    }
+    Ok(command)
+}
+
+/// Stops all processes of the network, and returns any processes that are still running afterwards.
+pub fn stop(record: &mut NetworkRecord) -> Vec<Process> {
+    ProcessManager::of(record).find();
+    let stuck = stop_all(&record.processes());
+
+    // Also stop any other process that writes to the logs: the page, the market's sellers, and what is left of a
+    // custom program whose wrapper was killed. The notes lead to the latter only when the members have ended.
+    let others =
+        if stuck.is_empty() { ProcessManager::of(record).writers() } else { Writers::below(&record.dir) };
+    let left = stop_all(&others.others());
+    if left.is_empty() {
+        OrphanMark::remove_all(&record.dir);
+    }
+
+    for home in user_home::all(record) {
+        user_home::unlink(&home);
+    }
+    left
+}

@@ -1,0 +1,141 @@
+//! The shell scripts that start the miners and validators of an exported network.
+//!
+//! A script finds its key relative to itself, so the network's folder can be moved. It passes its settings in
+//! variables, which built-in neurons and custom programs both read, and which the user's own flags override.
+
+use super::{
+    READABLE,
+    keyring::{self, Keyring},
+    loopback,
+};
+use crate::{disk::NeuronRecord, launch::plan::invalid};
+use serde::Serialize;
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+use taonet_subnets::neurons::Policy;
+use taonet_support::{files, text::quoted};
+
+/// The folder of the scripts, within that of the network.
+const FOLDER: &str = "neurons";
+
+const EXECUTABLE: u32 = 0o755;
+
+const HEADER: &str = r#"#!/bin/sh
+set -e
+network=$(CDPATH= cd -- "$(dirname -- "$0")/.." && pwd)
+unset TAONET_KEY TAONET_NETWORK TAONET_SETUP
+"#;
+
+#[derive(Serialize)]
+pub struct ExportedNeuron {
+    name: String,
+    role: String,
+    netuid: u16,
+    pub script: PathBuf,
+}
+
+/// A script that is not written yet.
+pub(super) struct Script<'a> {
+    neuron: &'a NeuronRecord,
+    text: String,
+}
+
+/// A script for each neuron that has a program. All use the node at `rpc`. `hosts` are those of all nodes.
+pub(super) fn plan<'a>(
+    neurons: &'a [NeuronRecord],
+    keyring: &Keyring,
+    rpc: &str,
+    hosts: &[String],
+) -> io::Result<Vec<Script<'a>>> {
+    let running = neurons.iter().filter(|neuron| !neuron.is_idle());
+    running.map(|neuron| Ok(Script { neuron, text: text(neuron, neurons, keyring, rpc, hosts)? })).collect()
+}
+
+fn text(
+    neuron: &NeuronRecord,
+    all: &[NeuronRecord],
+    keyring: &Keyring,
+    rpc: &str,
+    hosts: &[String],
+) -> io::Result<String> {
+    let name = &neuron.name;
+    if neuron.sdk == Some(true) {
+        return Err(invalid(format!(
+            "{name} needs an official SDK wallet, which is not exported; remove it from the file, and register a \
+             wallet of your own with btcli"
+        )));
+    }
+
+    let key = keyring.get(&neuron.uri).and_then(|new| new.name.as_ref());
+    let key = key.ok_or_else(|| invalid(format!("{name} has no hotkey")))?;
+
+    let mut lines = vec![
+        HEADER.to_owned(),
+        format!("export TAONET_RPC={rpc}"),
+        format!("export TAONET_NETUID={}", neuron.netuid),
+        format!("export TAONET_KEY_FILE=\"$network/{}/{key}\"", keyring::FOLDER),
+    ];
+    // TAONET_LISTEN would not do: a host may be a name, or the address of a router that forwards its ports.
+    if !neuron.is_validator() && hosts.iter().any(|host| loopback(host).is_none()) {
+        lines.push(format!("export TAONET_NODE_HOSTS={}", hosts.join(",")));
+    }
+    if neuron.questions.is_some() {
+        lines.push(format!("export TAONET_QUESTIONS=\"$network/{}\"", questions_file(neuron)));
+    }
+
+    if let Some(program) = &neuron.program {
+        lines.push(format!("cd {}", quoted(files::utf8_path(&neuron.workdir)?)));
+        lines.push(format!("exec sh -c {}\n", quoted(program)));
+    } else {
+        for (variable, value) in [
+            ("TAONET_METHOD", neuron.method.clone()),
+            ("TAONET_POLICY", policy(neuron, all, keyring)?),
+            ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string())),
+        ] {
+            lines.extend(value.map(|value| format!("export {variable}={}", quoted(&value))));
+        }
+        lines.push(format!("exec taonet {} \"$@\"\n", neuron.role));
+    }
+    Ok(lines.join("\n"))
+}
+
+/// The neuron's policy. That of a validator may name the hotkeys of a cabal, which have been replaced.
+fn policy(neuron: &NeuronRecord, all: &[NeuronRecord], keyring: &Keyring) -> io::Result<Option<String>> {
+    let Some(text) = neuron.policy.as_ref().filter(|_| neuron.is_validator()) else {
+        return Ok(neuron.policy.clone());
+    };
+
+    let new_address = |old: String| {
+        // The address may be that of an sr25519 key, as for a neuron without a program, so go by the URI.
+        let member = all.iter().find(|member| member.hotkey == old);
+        let new = member.and_then(|member| keyring.get(&member.uri)).map(|new| new.key.account().to_string());
+        new.ok_or_else(|| {
+            invalid(format!("the policy of {} refers to an account that is not a neuron", neuron.name))
+        })
+    };
+    let policy = text.parse::<Policy<String>>().map_err(invalid)?;
+    Ok(Some(policy.try_map(new_address)?.to_string()))
+}
+
+/// The file of a validator's questions, relative to the network's folder.
+fn questions_file(neuron: &NeuronRecord) -> String {
+    format!("{FOLDER}/{}.questions", neuron.name)
+}
+
+impl Script<'_> {
+    pub(super) fn write(&self, network: &Path) -> io::Result<ExportedNeuron> {
+        let NeuronRecord { name, role, netuid, questions, .. } = self.neuron;
+        let folder = network.join(FOLDER);
+        fs::create_dir_all(&folder)?;
+
+        if let Some(questions) = questions {
+            files::create(&network.join(questions_file(self.neuron)), questions.as_bytes(), READABLE)?;
+        }
+
+        let script = folder.join(format!("{name}.sh"));
+        files::create(&script, self.text.as_bytes(), EXECUTABLE)?;
+        Ok(ExportedNeuron { name: name.clone(), role: role.clone(), netuid: *netuid, script })
+    }
+}

@@ -1,0 +1,124 @@
+//! The pipe's requests about the programs of a network of processes.
+
+use super::answers::{Answer, encode};
+use crate::cli::output::block_on;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::path::Path;
+use taonet_api::{ApiError, secrets::OF_SDK};
+use taonet_orchestrator::{
+    base::process::stop_all,
+    control::{block_driver::Follower, waits::wait_report::Awaited},
+    disk::{NetworkRecord, NeuronRecord, accounts, isolation},
+    observe::{
+        crashes,
+        failure::after_timeout,
+        program_warnings, refused_weights,
+        shim_problems::{self, ShimProblem},
+    },
+};
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Ask {
+    /// Makes a block without waiting for weights. Fails if a neuron has crashed, unless it is in `may_crash`.
+    Follow { may_crash: Vec<String> },
+    /// What the network waits for.
+    Awaited,
+    /// A sentence for each validator whose latest weights the chain has refused.
+    Refused,
+    /// Like `Awaited`, but adds a diagnosis of the timeout and a hint. Also keeps the logs.
+    Timeout {
+        /// Whether the blocks were waiting for weights.
+        holds_blocks: bool,
+        /// Whether the caller was waiting for a file.
+        awaits_file: bool,
+    },
+    /// The error of each program that runs but is dead, by name, and the warnings about the others.
+    Troubles,
+    /// The neurons that have a name, but are not in the network's record.
+    Unrecorded,
+    /// Where the programs save their files.
+    Files,
+    /// Stops the programs, which may save files as they end. Returns the warnings about the user's files.
+    Finish,
+}
+
+impl Ask {
+    /// Answers for the network in `dir`.
+    pub(super) fn answer(self, dir: &Path, follower: &mut Follower) -> Answer {
+        let gone = || ApiError::not_found("failed to read network.json", "Start a new network.");
+        let mut record = NetworkRecord::with_processes(dir).ok_or_else(gone)?;
+
+        let answer = block_on(async {
+            Ok(match self {
+                Ask::Follow { may_crash } => {
+                    crashes::none_ended(&mut record, |neuron| {
+                        !neuron.is_killed() && !may_crash.contains(&neuron.name)
+                    })?;
+                    follower.next_block(&record).await?.into()
+                }
+                Ask::Awaited => {
+                    let awaited = Awaited::of(&record).await;
+                    awaited.summary().map(|summary| summary + &awaited.last_words()).into()
+                }
+                Ask::Refused => refused_weights::sentences(&record).await.into(),
+                Ask::Timeout { holds_blocks, awaits_file } => {
+                    let awaited = Awaited::of(&record).await;
+                    let (diagnosis, remedy) = awaited.diagnosis();
+                    json!({
+                        "awaited": awaited.summary(),
+                        "diagnosis": after_timeout(&record, &diagnosis, awaits_file).trim_start(),
+                        "remedy": remedy.or_else(|| awaited.validator_hint(holds_blocks)),
+                    })
+                }
+                Ask::Troubles => troubles(&record),
+                Ask::Unrecorded => {
+                    record.unrecorded_neurons().iter().map(|(name, uri)| neuron(name, uri)).collect()
+                }
+                Ask::Files => files(&record),
+                Ask::Finish => {
+                    let programs = record.neurons.iter().filter(|neuron| isolation::runs_program(neuron));
+                    // `taonet down` follows, and reports a process that does not end.
+                    stop_all(&Vec::from_iter(programs.filter_map(|neuron| neuron.process)));
+                    let changes = isolation::change_warning(&record)?;
+                    changes.into_iter().chain(program_warnings::of(&record).await).collect()
+                }
+            })
+        });
+
+        answer.map(encode).map_err(|error| error.error)
+    }
+}
+
+/// A neuron with some of the fields that it would have in a network's record.
+fn neuron(name: &str, uri: &str) -> Value {
+    let path = uri.trim_start_matches(OF_SDK);
+    json!({ "name": name, "hotkey": accounts::account(uri), "uri": path, "sdk": path != uri })
+}
+
+/// Answers [`Ask::Files`], with the fields of `ProgramFiles` in Python.
+fn files(record: &NetworkRecord) -> Value {
+    let copies = record.folder().isolation();
+    let neurons = record.neurons.iter().map(|neuron| neuron.log.parent());
+    let keys = record.neurons.iter().map(|neuron| neuron.folder().hotkeys());
+
+    json!({
+        "snapshot": record.folder().program_snapshot(),
+        "common": [copies.home(), copies.workdir()],
+        "neurons": Vec::from_iter(neurons),
+        "scores": Vec::from_iter(record.neurons.iter().map(NeuronRecord::scores_file)),
+        "untouched": Vec::from_iter(keys),
+    })
+}
+
+/// Answers [`Ask::Troubles`].
+fn troubles(record: &NetworkRecord) -> Value {
+    let dead = record.neurons.iter().filter_map(|neuron| {
+        let sentence = crashes::death(neuron)?.to_detail().sentence;
+        let remedy = ShimProblem::of(&neuron.folder()).map(|problem| problem.remedy);
+        Some(json!({ "name": neuron.name, "sentence": sentence, "remedy": remedy }))
+    });
+    let warnings = record.neurons.iter().filter_map(crashes::warning).chain(shim_problems::warning(record));
+    json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
+}

@@ -1,0 +1,97 @@
+//! A kept network resumes with the files that its program saved under a release.
+
+use super::{Stored, folder, releases};
+use crate::support::home::{Home, TAONET, said, until};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    os::unix::fs::{MetadataExt, symlink},
+    path::Path,
+    process::Command,
+};
+
+/// What the paths in the archive have in place of the user's home.
+const PLACEHOLDER: &str = "/FOLDER";
+
+/// Puts `home` into the JSON files and the links below `path`.
+fn replace_placeholder(path: &Path, home: &str) {
+    if let Ok(target) = fs::read_link(path) {
+        fs::remove_file(path).expect("removed");
+        symlink(target.to_string_lossy().replace(PLACEHOLDER, home), path).expect("a link");
+    } else if path.is_dir() {
+        for entry in Vec::from_iter(fs::read_dir(path).expect("a folder").flatten()) {
+            replace_placeholder(&entry.path(), home);
+        }
+    } else if path.extension().is_some_and(|extension| extension == "json") {
+        let text = fs::read_to_string(path).expect("a file");
+        fs::write(path, text.replace(PLACEHOLDER, home)).expect("written");
+    }
+}
+
+fn replace_value(file: &Path, pointer: &str, value: Value) {
+    let mut json: Value = serde_json::from_slice(&fs::read(file).expect("a file")).expect("JSON");
+    *json.pointer_mut(pointer).expect(pointer) = value;
+    fs::write(file, serde_json::to_string_pretty(&json).expect("JSON")).expect("written");
+}
+
+/// Unpacks the user's home, and makes its network look as if it had been created there.
+fn unpack(release: &str, home: &Path) -> Stored {
+    let mut tar = Command::new("tar");
+    tar.args(["--no-same-owner", "-pxf"]).arg(folder(release).join("project.tar.xz"));
+    assert!(tar.current_dir(home).status().expect("tar runs").success(), "tar needs xz");
+    replace_placeholder(home, &home.to_string_lossy());
+
+    let networks = Home::new();
+    let network = networks.0.path().join("lab");
+    fs::rename(home.join("home/lab"), &network).expect("moved");
+
+    let root = network.join(".isolation/workdir/root");
+    let copy = root.join(home.strip_prefix("/").expect("an absolute path"));
+    fs::create_dir_all(&copy).expect("a folder");
+    fs::rename(root.join(&PLACEHOLDER[1..]), copy).expect("moved");
+
+    // With other inodes, the network would count as a copy from somebody else.
+    let inode = network.join(".isolation").metadata().expect("a folder").ino();
+    replace_value(&network.join(".isolation/settings.json"), "/inode", json!(inode));
+    let key = network.join("m/coldkeypub.txt").metadata().expect("a file");
+    let origin = format!("{} {}.{:09}", key.ino(), key.ctime(), key.ctime_nsec());
+    replace_value(&network.join("network.json"), "/neurons/0/origin", json!(origin));
+
+    Stored { home: networks, network, reported: Value::Null }
+        .with_free_ports_in(&["network.json", "n0/node.toml"])
+}
+
+#[test]
+fn a_program_finds_the_files_that_it_has_saved_and_the_users_edits() {
+    let with_project = releases().into_iter().filter(|release| folder(release).join("project").exists());
+    let with_project = Vec::from_iter(with_project);
+    assert!(!with_project.is_empty());
+
+    for release in with_project {
+        let user = tempfile::tempdir().expect("a folder");
+        let home = user.path().canonicalize().expect("a path");
+        let stored = unpack(&release, &home);
+        let project = home.join("subnet");
+        fs::write(project.join("version"), "2\n").expect("written");
+
+        let mut up = Command::new(TAONET);
+        up.args(["up", "-d", "--name", "lab"]).current_dir(&project);
+        let output =
+            up.env("HOME", &home).env("TAONET_HOME", stored.home.0.path()).output().expect("it runs");
+        assert!(output.status.success(), "{release}: {}", said(&output));
+
+        let miner = stored.network.join("m");
+        let expected = [
+            (miner.join("workdir/new"), "1\n2\n"),
+            (miner.join("workdir/old"), "0\n1\n2\n"),
+            (miner.join("home/own"), "1\n2\n"),
+            (project.join("data/shared"), "0\n1\n2\n"),
+            (project.join("old"), "0\n"),
+        ];
+        for (file, text) in expected {
+            let has_text = || fs::read_to_string(&file).is_ok_and(|found| found == text);
+            until(&format!("{} of {release} has {text:?}", file.display()), has_text);
+        }
+        assert!(!project.join("new").exists() && !home.join("own").exists());
+    }
+}
