@@ -226,6 +226,8 @@ fn subnet(cell: Cell, side: usize, random: &mut Random) -> Subnet {
         // Validators set their weights only once, and must not become inactive.
         activity_cutoff_factor: u32::MAX,
         commit_reveal: false,
+        // The bonds of a new subnet, which the playground shows too.
+        yuma3: true,
         ..Params::default()
     };
     Subnet { params, neurons, ..Subnet::default() }
