@@ -176,11 +176,25 @@ fn the_list_has_groups_with_the_lessons_first_and_whole_descriptions() {
     let home = Home::new();
     let screen = String::from_utf8(home.taonet(&["scenario", "list"]).stdout).expect("text");
     let titles: Vec<_> = screen.lines().filter(|line| line.starts_with(char::is_alphabetic)).collect();
-    assert_eq!((titles[0], titles.len()), ("Lessons", 6), "{screen}");
+    assert_eq!((titles[0], titles.len()), ("Lessons", 7), "{screen}");
     let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
     for one in home.json(&["scenario", "list", "--json"]).as_array().expect("a list") {
         assert!(words.contains(&format!("{} {}", text(one, "name"), text(one, "about"))), "{one}");
         assert!(titles.contains(&text(one, "group")), "{one}");
+    }
+}
+
+#[test]
+fn the_title_of_a_quirk_says_whether_it_holds_under_runtime_495() {
+    let home = Home::new();
+    let list = home.json(&["scenario", "list", "--json"]);
+    let all = list.as_array().expect("a list");
+    let quirks = Vec::from_iter(all.iter().filter(|one| text(one, "group").starts_with("Quirks")));
+    assert_eq!(quirks.len(), 9);
+
+    for quirk in quirks {
+        let run = home.taonet(&["scenario", "run", text(quirk, "name"), "--runtime", "495"]);
+        assert_eq!(run.status.success(), text(quirk, "group").contains("495"), "{quirk}");
     }
 }
 

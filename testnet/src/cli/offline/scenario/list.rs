@@ -6,13 +6,14 @@ use std::process::ExitCode;
 use taonet_simulator::scenario::{BackendKind, library, read::read};
 
 /// The title of each group, and the scenario of the [`library`] with which it begins.
-const GROUPS: [(&str, &str); 6] = [
+const GROUPS: [(&str, &str); 7] = [
     ("Lessons", "first-epoch"),
-    ("Quirks of runtime 425", "last-buyer"),
+    ("Quirks of runtimes 425 and 495", "last-buyer"),
+    ("Quirks of runtime 425 only", "dividends-without-stakers"),
     ("Scoring and selling answers", "leaked-answers"),
     ("Theft", "theft-and-pause"),
     ("Governance", "key-to-holders"),
-    ("Runtime 495", "emission-gate"),
+    ("Rules that are new since runtime 425", "emission-gate"),
 ];
 
 /// The column in which descriptions begin.
